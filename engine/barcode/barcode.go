@@ -1,6 +1,6 @@
 // Package barcode finds and decodes PDF417 and QR symbols in photographs.
 //
-// zxinggo thresholds the picture, reads the codewords and corrects their errors. Its detectors are not used: the one for
+// zxinggo reads the codewords and corrects their errors. Its detectors are not used: the one for
 // PDF417 stops at the first false start pattern and tolerates little skew, and the one for QR takes time cubic in the number of
 // finder patterns, cannot be cancelled, and samples dense symbols through a single alignment pattern.
 //
@@ -48,17 +48,22 @@ const (
 // returns the distinct symbols in the order of finding. If there are none, the error is ErrNotFound or ErrDamaged.
 func Scan(ctx context.Context, p *picture.Picture, enough func(Symbol) bool) ([]Symbol, error) {
 	s := &scan{enough: enough, failure: ErrNotFound}
-	for _, v := range planViews(max(p.Width, p.Height)) {
-		if s.isOver(ctx) {
-			break
+	p = p.Frozen()
+	side := max(p.Width, p.Height)
+	views := planViews(side)
+	first := newGrey(p, p.Bounds(), views[0].scale)
+	s.search(ctx, first, false)
+	textured := findTextured(p, first)
+	for _, v := range views[1:] {
+		// A large view is searched as a whole only once something has shown a symbol that did not decode.
+		isWorthAll := func() bool { return v.scale*float64(side) <= usualSide || errors.Is(s.failure, ErrDamaged) }
+		for _, part := range textured {
+			if !s.isOver(ctx) && !isWorthAll() {
+				s.search(ctx, newGrey(p, part, v.scale), v.sharpen)
+			}
 		}
-		g := newGrey(p, v.scale)
-		if v.sharpen {
-			g = g.sharpen(2, 2)
-		}
-		if bits := g.threshold(); bits != nil {
-			s.findQR(ctx, g, bits)
-			s.findPDF417(ctx, g, bits)
+		if !s.isOver(ctx) && isWorthAll() {
+			s.search(ctx, newGrey(p, p.Bounds(), v.scale), v.sharpen)
 		}
 	}
 	switch {
@@ -100,6 +105,17 @@ type scan struct {
 }
 
 func (s *scan) isOver(ctx context.Context) bool { return s.done || ctx.Err() != nil }
+
+// search looks for symbols in a view, or in a part of one.
+func (s *scan) search(ctx context.Context, g *grey, sharpen bool) {
+	if sharpen {
+		g = g.sharpen(2, 2)
+	}
+	if bits := g.threshold(); bits != nil {
+		s.findQR(ctx, g, bits)
+		s.findPDF417(ctx, g, bits)
+	}
+}
 
 // try runs a decoder, records its symbol and reports whether there was one.
 func (s *scan) try(format Format, decode func() (string, error)) bool {

@@ -1,12 +1,12 @@
 package barcode
 
+// #cgo CFLAGS: -O3
+// #include "grey.h"
+import "C"
+
 import (
 	"image"
 	"math"
-
-	"github.com/ericlevine/zxinggo"
-	"github.com/ericlevine/zxinggo/binarizer"
-	"github.com/ericlevine/zxinggo/bitutil"
 
 	"gatehouse/engine/picture"
 )
@@ -28,16 +28,9 @@ type grey struct {
 	pix           []byte
 }
 
-func newGrey(p *picture.Picture, scale float64) *grey {
-	if scale != 1 {
-		p = p.Resize(max(1, int(scale*float64(p.Width))), max(1, int(scale*float64(p.Height))))
-	}
-	g := &grey{p.Width, p.Height, make([]byte, p.Width*p.Height)}
-	for i := range g.pix {
-		rgb := p.Pix[3*i : 3*i+3]
-		g.pix[i] = byte((77*int(rgb[0]) + 150*int(rgb[1]) + 29*int(rgb[2])) >> 8)
-	}
-	return g
+func newGrey(p *picture.Picture, part image.Rectangle, scale float64) *grey {
+	width, height := max(1, int(scale*float64(part.Dx()))), max(1, int(scale*float64(part.Dy())))
+	return &grey{width, height, p.Grey(part, width, height)}
 }
 
 // at interpolates the brightness at p. Outside the picture it is white, which gives a tightly cropped symbol its quiet zone.
@@ -66,68 +59,16 @@ func (g *grey) extract(width, height int, source func(point) point) *grey {
 // blur returns the mean of the pixels within radius, horizontally and vertically.
 func (g *grey) blur(radius int) *grey {
 	out := &grey{g.width, g.height, make([]byte, len(g.pix))}
-	row := func(y int) []byte { return g.pix[min(max(y, 0), g.height-1)*g.width:][:g.width] }
-	columns := make([]int, g.width)
-	for y := -radius - 1; y < radius; y++ {
-		for x, v := range row(y) {
-			columns[x] += int(v)
-		}
-	}
-	reciprocal := 1 << 16 / ((2*radius + 1) * (2*radius + 1))
-	for y := range g.height {
-		leaving := row(y - radius - 1)
-		for x, v := range row(y + radius) {
-			columns[x] += int(v) - int(leaving[x])
-		}
-		sum := 0
-		for x := -radius - 1; x < radius; x++ {
-			sum += columns[min(max(x, 0), g.width-1)]
-		}
-		for x := range g.width {
-			sum += columns[min(x+radius, g.width-1)] - columns[max(x-radius-1, 0)]
-			out.pix[y*g.width+x] = byte((sum*reciprocal + 1<<15) >> 16)
-		}
-	}
+	sums := make([]C.uint16_t, 2*(g.width+radius))
+	C.gh_box_blur(out.cRow(0), g.cRow(0), C.int64_t(g.width), C.int64_t(g.height), C.int(radius), &sums[0])
 	return out
 }
 
 // sharpen applies an unsharp mask, which restores the contrast that narrow bars lose to blur.
 func (g *grey) sharpen(radius, amount int) *grey {
 	out := g.blur(radius)
-	for i, v := range g.pix {
-		out.pix[i] = byte(min(max(int(v)+amount*(int(v)-int(out.pix[i])), 0), 255))
-	}
+	C.gh_unsharp(out.cRow(0), g.cRow(0), C.int64_t(len(g.pix)), C.int16_t(amount))
 	return out
 }
 
-// threshold returns the dark pixels, or nil if the picture is small and has no contrast.
-func (g *grey) threshold() *bitutil.BitMatrix {
-	source := zxinggo.NewGrayImageLuminanceSource(&image.Gray{Pix: g.pix, Stride: g.width, Rect: image.Rect(0, 0, g.width, g.height)})
-	bits, err := binarizer.NewHybrid(source).BlackMatrix()
-	if err != nil {
-		return nil
-	}
-	return bits
-}
-
-// appendEdges appends the positions at which the colour changes along a row, or along a column if vertical is set. The
-// surroundings count as white, so a dark run begins at every even index and ends at the next.
-func appendEdges(edges []int, bits *bitutil.BitMatrix, line int, vertical bool) []int {
-	length, dark := bits.Width(), false
-	if vertical {
-		length = bits.Height()
-	}
-	for i := range length {
-		x, y := i, line
-		if vertical {
-			x, y = line, i
-		}
-		if bits.Get(x, y) != dark {
-			edges, dark = append(edges, i), !dark
-		}
-	}
-	if dark {
-		edges = append(edges, length)
-	}
-	return edges
-}
+func (g *grey) cRow(y int) *C.uint8_t { return (*C.uint8_t)(&g.pix[y*g.width]) }

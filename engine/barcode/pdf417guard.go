@@ -28,18 +28,16 @@ type guard struct {
 // findGuards returns the guards that the rows cross, or the columns if vertical is set, the longest first. Between them, rows
 // and columns find a symbol at any angle.
 func findGuards(bits *bitutil.BitMatrix, vertical bool) []*guard {
-	lines, along, across := bits.Height(), point{1, 0}, point{0, 1}
+	along, across := point{1, 0}, point{0, 1}
 	if vertical {
-		lines, along, across = bits.Width(), across, along
+		bits, along, across = transpose(bits), across, along
 	}
 	var open, all []*guard
-	var edges []int
-	for line := 0; line < lines; line += 1 + lines/800 {
+	for line, edges := range rowEdges(bits, 1+bits.Height()/800) {
 		origin := across.times(float64(line) + 0.5)
 		open = slices.DeleteFunc(open, func(g *guard) bool {
 			return origin.minus(g.last).dot(across) > min(float64(4*len(g.centres)+4), 2*g.width)
 		})
-		edges = appendEdges(edges[:0], bits, line, vertical)
 		for _, reading := range []point{along, along.times(-1)} {
 			for i := 0; i+8 < len(edges); i += 2 {
 				stop, ok := matchGuard(edges[i : i+9])

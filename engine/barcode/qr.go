@@ -67,7 +67,7 @@ func (s *scan) readQR(ctx context.Context, g *grey, bits *bitutil.BitMatrix, c c
 // readMesh compares every module with those around it, as sampled and sharpened, and decodes the result.
 func (s *scan) readMesh(g *grey, m *mesh) bool {
 	modules := g.extract(m.size, m.size, m.locate)
-	mean := modules.blur(4)
+	mean := modules.blur(6)
 	for _, modules := range []*grey{modules, modules.sharpen(1, 1)} {
 		bits := bitutil.NewBitMatrix(m.size)
 		for i, v := range modules.pix {

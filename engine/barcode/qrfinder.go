@@ -25,13 +25,14 @@ type finder struct {
 // findFinders returns the most distinct finder patterns. They are light on dark if inverted is set.
 func findFinders(bits *bitutil.BitMatrix, inverted bool) []finder {
 	var all []finder
-	var edges []int
 	first := 0
 	if inverted {
 		first = 1
 	}
-	for y := 0; y < bits.Height() && len(all) < maxCandidates; y += 1 + bits.Height()/1200 {
-		edges = appendEdges(edges[:0], bits, y, false)
+	for y, edges := range rowEdges(bits, 1+bits.Height()/1200) {
+		if len(all) >= maxCandidates {
+			break
+		}
 		for i := first; i+5 < len(edges); i += 2 {
 			var e [6]float64
 			for k := range e {
