@@ -61,11 +61,7 @@ func (o *detections) findBands(quarters int) []box {
 	scale := float64(bandSide) / float64(max(p.Width, p.Height))
 	w, h := max(1, int(float64(p.Width)*scale)), max(1, int(float64(p.Height)*scale))
 	if o.small == nil {
-		g := newGreyImage(w, h)
-		for i, v := range p.Luma(w, h) {
-			g.px[i] = byte(v + 0.5)
-		}
-		o.small = &g
+		o.small = &greyImage{w, h, p.Grey(p.Bounds(), w, h)}
 	}
 	g := *o.small
 	if quarters == 1 {

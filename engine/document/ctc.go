@@ -2,6 +2,7 @@ package document
 
 import (
 	"math"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -92,7 +93,7 @@ func (e emission) decode(grammar []mrz.Set) (d decodedLine, ok bool) {
 	fromChar := make([][symbols]int8, steps*n) // how (t, k, c) was reached
 	fromBlank := make([]int8, steps*n)         // how the blank of (t, k) was reached: 0 from itself
 	top, second := make([]int, n), make([]int, n)
-	start := 0.0
+	start, floor := 0.0, math.Log(probabilityFloor)
 	logs := make(map[mrz.Set]*[symbols]float64) // log probabilities at this step, by set
 	for _, set := range grammar {
 		logs[set] = new([symbols]float64)
@@ -100,7 +101,10 @@ func (e emission) decode(grammar []mrz.Set) (d decodedLine, ok bool) {
 	for t := range steps {
 		for set, lp := range logs {
 			for c, p := range restrictToSet(set, &e[t]) {
-				lp[c] = math.Log(max(float64(p), probabilityFloor))
+				lp[c] = floor
+				if p > probabilityFloor {
+					lp[c] = math.Log(float64(p))
+				}
 			}
 		}
 		blankLog := math.Log(max(float64(e[t][0]), probabilityFloor))
@@ -120,11 +124,8 @@ func (e emission) decode(grammar []mrz.Set) (d decodedLine, ok bool) {
 				repeated = enter.better(before[again]+repeatPenalty, again).better(before[second[k-1]], second[k-1])
 			}
 			set, lp, now, then, from := grammar[k], logs[grammar[k]], &chars[k], &next[k], &fromChar[t*n+k]
-			for c := range symbols {
-				if !set.Has(c) {
-					then[c] = impossibleScore
-					continue
-				}
+			for rest := uint64(set) & (1<<symbols - 1); rest != 0; rest &= rest - 1 { // The other characters stay impossible.
+				c := bits.TrailingZeros64(rest)
 				w := other
 				if c == again {
 					w = repeated

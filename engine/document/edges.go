@@ -1,5 +1,10 @@
 package document
 
+// #cgo CFLAGS: -O3
+// #include <stdint.h>
+// void gh_steepest(int16_t *dx, int16_t *dy, const uint8_t *px, int64_t w, int64_t h);
+import "C"
+
 import (
 	"cmp"
 	"math"
@@ -44,10 +49,7 @@ func newEdgeMap(p *picture.Picture) *edgeMap {
 	scale := max(1, float64(max(p.Width, p.Height))/edgeSide)
 	m := &edgeMap{w: max(3, int(float64(p.Width)/scale)), h: max(3, int(float64(p.Height)/scale)), scale: scale}
 	small := p.Extract(m.w, m.h, picture.Crop(0, 0, float64(m.w)*scale, float64(m.h)*scale, m.w, m.h), picture.Replicate)
-	m.gradient = make([]gradient, m.w*m.h)
-	for _, channel := range opponentChannels(small) {
-		m.addGradients(channel)
-	}
+	m.gradient = steepestGradients(opponentChannels(small))
 	for _, s := range mergeSegments(m.segments()) {
 		m.edges = append(m.edges, m.newEdge(s.line()))
 	}
@@ -65,20 +67,22 @@ func opponentChannels(p *picture.Picture) [3]greyImage {
 	return [3]greyImage{luma.morphClose(strokeWidth, strokeWidth).blur(), red.blur().blur(), blue.blur().blur()}
 }
 
-// addGradients keeps a channel's Sobel gradient wherever it is the strongest so far.
-func (m *edgeMap) addGradients(g greyImage) {
-	for y := 1; y < m.h-1; y++ {
-		above, row, below := g.rowWithNeighbours(y)
-		out := m.gradient[y*m.w:][:m.w]
-		for x := 1; x < m.w-1; x++ {
-			dx := float32(int(above[x+1])+2*int(row[x+1])+int(below[x+1])-int(above[x-1])-2*int(row[x-1])-int(below[x-1])) / 3
-			dy := float32(int(below[x-1])+2*int(below[x])+int(below[x+1])-int(above[x-1])-2*int(above[x])-int(above[x+1])) / 3
-			if squared, best := dx*dx+dy*dy, max(out[x].step, minStep); squared > best*best {
-				step := float32(math.Sqrt(float64(squared)))
-				out[x] = gradient{dx / step, dy / step, step}
-			}
+// steepestGradients returns each pixel's Sobel gradient in the channel in which it is strongest.
+func steepestGradients(channels [3]greyImage) []gradient {
+	const gain = 3 // of the operator, on a blurred step
+	out := make([]gradient, len(channels[0].px))
+	dx, dy := make([]C.int16_t, len(out)), make([]C.int16_t, len(out))
+	for _, g := range channels {
+		C.gh_steepest(&dx[0], &dy[0], (*C.uint8_t)(&g.px[0]), C.int64_t(g.w), C.int64_t(g.h))
+	}
+	for i := range out {
+		x, y := float32(dx[i])/gain, float32(dy[i])/gain
+		if squared := x*x + y*y; squared > minStep*minStep {
+			step := float32(math.Sqrt(float64(squared)))
+			out[i] = gradient{x / step, y / step, step}
 		}
 	}
+	return out
 }
 
 func (g gradient) evidence() float32 { return min(1, float32(math.Sqrt(float64(g.step/clearStep)))) }
@@ -147,10 +151,8 @@ func (m *edgeMap) segments() (found []segment) {
 		}
 		chain, free[start] = append(chain[:0], start), false
 		normal := vec{float64(m.gradient[start].x), float64(m.gradient[start].y)}
-		var s segment
 		for k := 0; k < len(chain); k++ {
 			i := chain[k]
-			s = s.plus(pointSegment(vec{float64(i % m.w), float64(i / m.w)}, float64(m.gradient[i].evidence())))
 			for _, j := range [...]int{i - 1, i + 1, i - m.w - 1, i - m.w, i - m.w + 1, i + m.w - 1, i + m.w, i + m.w + 1} {
 				if !free[j] {
 					continue
@@ -162,6 +164,10 @@ func (m *edgeMap) segments() (found []segment) {
 			}
 		}
 		if len(chain) >= minSegment {
+			var s segment
+			for _, i := range chain {
+				s = s.plus(pointSegment(vec{float64(i % m.w), float64(i / m.w)}, float64(m.gradient[i].evidence())))
+			}
 			found = append(found, s)
 		}
 	}

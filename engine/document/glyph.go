@@ -113,17 +113,3 @@ func (c *cell) normalise() {
 		c[i] /= float32(math.Sqrt(float64(squares)))
 	}
 }
-
-// minInkDeviation is the minimum standard deviation, in grey levels, that counts as ink. Less is sensor or
-// JPEG noise.
-const minInkDeviation = 2
-
-// correlation returns the correlation of the cell with glyph g, from -1 to 1, or 0 for a cell without ink.
-func (c *cell) correlation(g *cell) float64 {
-	sum, squares, dot := c.moments(g)
-	variance := squares - sum*sum/float32(len(c))
-	if variance <= minInkDeviation*minInkDeviation*float32(len(c)) {
-		return 0
-	}
-	return float64(-dot / float32(math.Sqrt(float64(variance)))) // ink is dark
-}

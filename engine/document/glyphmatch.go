@@ -106,11 +106,10 @@ func (s *strip) correlateCell(out *glyphScores, k int, drift [2]float64, nudges 
 	for _, d := range nudges {
 		d = [2]float64{drift[0] + d[0], drift[1] + d[1]}
 		s.sample(&out.grid, k, d[0], d[1], &c)
-		for i := range mrz.Symbols {
-			v := t.match(&c, i)
-			out.correlations[k][i] = max(out.correlations[k][i], float32(v))
-			if v > best && set.Has(i) {
-				best, at = v, d
+		for i, v := range t.matchAll(&c) {
+			out.correlations[k][i] = max(out.correlations[k][i], v)
+			if float64(v) > best && set.Has(i) {
+				best, at = float64(v), d
 			}
 		}
 	}

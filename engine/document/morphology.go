@@ -1,5 +1,14 @@
 package document
 
+// #cgo CFLAGS: -O3
+// #include "morphology.h"
+import "C"
+
+import (
+	"bytes"
+	"unsafe"
+)
+
 // greyImage is an 8-bit greyscale image.
 type greyImage struct {
 	w, h int
@@ -7,6 +16,10 @@ type greyImage struct {
 }
 
 func newGreyImage(w, h int) greyImage { return greyImage{w, h, make([]byte, w*h)} }
+
+func cBytes[T byte | bool](b []T) *C.uint8_t {
+	return (*C.uint8_t)(unsafe.Pointer(unsafe.SliceData(b)))
+}
 
 // reflectIndex mirrors an index at the borders, without repeating the border pixels.
 func reflectIndex(i, n int) int {
@@ -25,19 +38,12 @@ func reflectIndex(i, n int) int {
 // blur is a 3×3 binomial filter.
 func (g greyImage) blur() greyImage {
 	out := newGreyImage(g.w, g.h)
-	sum := make([]uint16, g.w) // weighted sum of three rows
+	if g.w == 0 {
+		return out
+	}
 	for y := range g.h {
 		a, b, c := g.rowWithNeighbours(y)
-		for x := range sum {
-			sum[x] = uint16(a[x]) + 2*uint16(b[x]) + uint16(c[x])
-		}
-		o := out.px[y*g.w:][:g.w]
-		for x := 1; x < g.w-1; x++ {
-			o[x] = byte((sum[x-1] + 2*sum[x] + sum[x+1] + 8) / 16)
-		}
-		for _, x := range []int{0, g.w - 1} {
-			o[x] = byte((sum[reflectIndex(x-1, g.w)] + 2*sum[x] + sum[reflectIndex(x+1, g.w)] + 8) / 16)
-		}
+		C.gh_binomial(cBytes(out.px[y*g.w:]), cBytes(a), cBytes(b), cBytes(c), C.size_t(g.w))
 	}
 	return out
 }
@@ -59,84 +65,69 @@ func (g greyImage) morphOpen(w, h int) greyImage  { return g.erode(w, h).dilate(
 // rankFilter applies a minimum or maximum filter along rows, then columns. It doubles the window in each
 // pass: the result for n pixels is combined from two overlapping windows whose size is a power of two. The
 // borders are padded with the value outside, which must never affect the result.
-func (g greyImage) rankFilter(w, h int, outside byte, pick func(dst, a, b []byte)) greyImage {
-	pad, above := w/2, h/2*g.w
-	line, all := make([]byte, g.w+2*pad), make([]byte, len(g.px)+2*above)
+func (g greyImage) rankFilter(w, h int, outside byte, pick func(px []byte, ahead int)) greyImage {
+	stride := g.w + w/2 // Two rows share the padding between them.
+	all := bytes.Repeat([]byte{outside}, (g.h+h)*stride)
 	for y := range g.h {
-		for i := range pad {
-			line[i], line[pad+g.w+i] = outside, outside
-		}
-		copy(line[pad:], g.px[y*g.w:][:g.w])
-		have := 1
-		for ; 2*have <= w; have *= 2 {
-			n := len(line) - have
-			pick(line[:n], line, line[have:])
-		}
-		pick(all[above+y*g.w:][:g.w], line, line[w-have:])
+		copy(all[(y+h/2)*stride+w/2:], g.px[y*g.w:][:g.w])
 	}
-	for i := range above {
-		all[i], all[above+len(g.px)+i] = outside, outside
+	for have := 1; have < w; have *= 2 {
+		pick(all, min(have, w-have))
 	}
-	have := 1
-	for ; 2*have <= h; have *= 2 {
-		n := len(all) - have*g.w
-		pick(all[:n], all, all[have*g.w:])
+	for have := 1; have < h; have *= 2 {
+		pick(all, min(have, h-have)*stride)
 	}
-	out := greyImage{g.w, g.h, all[:len(g.px)]}
-	pick(out.px, all, all[(h-have)*g.w:])
-	return out
+	for y := range g.h {
+		copy(all[y*g.w:], all[y*stride:][:g.w])
+	}
+	return greyImage{g.w, g.h, all[:len(g.px)]}
+}
+
+// maxOf and minOf replace each pixel by the maximum and minimum of itself and the one that lies so far ahead.
+func maxOf(px []byte, ahead int) {
+	C.gh_larger(cBytes(px), cBytes(px[ahead:]), C.size_t(len(px)-ahead))
+}
+func minOf(px []byte, ahead int) {
+	C.gh_smaller(cBytes(px), cBytes(px[ahead:]), C.size_t(len(px)-ahead))
 }
 
 // blackHat returns the black top-hat transform: dark marks smaller than w × h.
 func (g greyImage) blackHat(w, h int) greyImage {
 	out := g.morphClose(w, h)
-	for i := range out.px {
-		out.px[i] -= g.px[i]
-	}
+	C.gh_subtract(cBytes(out.px), cBytes(g.px), C.size_t(len(g.px)))
 	return out
 }
 
 // edgeMagnitude returns the magnitude of the horizontal Scharr derivative, scaled to 0..255. It is 0 at the
 // left and right borders.
 func (g greyImage) edgeMagnitude() greyImage {
-	edges := make([]uint16, len(g.px))
-	const most = 16 * 255
-	lo, hi := uint16(most), uint16(0)
-	sum := make([]int32, g.w) // weighted sum of three rows
+	edges, most := make([]C.int16_t, len(g.px)), C.int16_t(1)
 	for y := range g.h {
 		a, b, c := g.rowWithNeighbours(y)
-		for x := range sum {
-			sum[x] = 3*(int32(a[x])+int32(c[x])) + 10*int32(b[x])
-		}
-		o := edges[y*g.w:][:g.w]
-		for x := 1; x < g.w-1; x++ {
-			d := sum[x+1] - sum[x-1]
-			o[x] = uint16(max(d, -d))
-		}
-		for _, v := range o {
-			lo, hi = min(lo, v), max(hi, v)
-		}
+		most = max(most, C.gh_scharr(&edges[y*g.w], cBytes(a), cBytes(b), cBytes(c), C.size_t(g.w)))
 	}
 	out := newGreyImage(g.w, g.h)
-	if hi > lo {
-		var spread [most + 1]byte
-		for v := lo; v <= hi; v++ {
-			spread[v] = byte(255 * int32(v-lo) / int32(hi-lo))
-		}
-		for i, v := range edges {
-			out.px[i] = spread[v]
-		}
-	}
+	C.gh_stretch(cBytes(out.px), &edges[0], C.size_t(len(edges)), most)
 	return out
+}
+
+// histogram counts the pixels of each level. Neighbours, which are often equal, have separate counters, so that they do not wait
+// for each other.
+func (g greyImage) histogram() (hist [256]float64) {
+	var counts [256][4]uint32
+	for i, v := range g.px {
+		counts[v][i&3]++
+	}
+	for v, c := range &counts {
+		hist[v] = float64(c[0] + c[1] + c[2] + c[3])
+	}
+	return hist
 }
 
 // otsuThreshold returns the threshold that best splits the histogram (Otsu 1979). Pixels above it are
 // foreground.
 func (g greyImage) otsuThreshold() byte {
-	var hist [256]float64
-	for _, v := range g.px {
-		hist[v]++
-	}
+	hist := g.histogram()
 	n, sum := float64(len(g.px)), 0.0
 	for v, c := range hist {
 		sum += float64(v) * c
@@ -159,12 +150,8 @@ func (g greyImage) otsuThreshold() byte {
 
 // levelAtRank returns the value that would have the index rank if the pixels were sorted.
 func (g greyImage) levelAtRank(rank int) int {
-	var hist [256]int
-	for _, v := range g.px {
-		hist[v]++
-	}
-	level := 0
-	for rank -= hist[0]; rank >= 0 && level < 255; rank -= hist[level] {
+	hist, level := g.histogram(), 0
+	for below := hist[0]; below <= float64(rank) && level < 255; below += hist[level] {
 		level++
 	}
 	return level
@@ -173,18 +160,12 @@ func (g greyImage) levelAtRank(rank int) int {
 // binarise returns an image that is 255 wherever p exceeds the threshold.
 func (g greyImage) binarise(threshold byte) greyImage {
 	out := newGreyImage(g.w, g.h)
-	for i, v := range g.px {
-		if v > threshold {
-			out.px[i] = 255
-		}
-	}
+	C.gh_binarise(cBytes(out.px), cBytes(g.px), C.size_t(len(g.px)), C.uint8_t(threshold), 255)
 	return out
 }
 
 func (g greyImage) mask() []bool {
 	m := make([]bool, len(g.px))
-	for i, v := range g.px {
-		m[i] = v != 0
-	}
+	C.gh_binarise(cBytes(m), cBytes(g.px), C.size_t(len(g.px)), 0, 1)
 	return m
 }

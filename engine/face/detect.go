@@ -294,12 +294,12 @@ func (a *Analyser) letterbox(dst, part []float32, inner *picture.Target, ox, oy 
 	c := t.Channels()
 	for ch := range c {
 		grey := (paddingGrey - t.Mean[ch]) / t.Std[ch]
-		for i := range t.Width * t.Height {
-			at := ch*t.Width*t.Height + i
-			if t.Interleaved {
-				at = i*c + ch
-			}
-			dst[at] = grey
+		plane, step := dst[ch*t.Width*t.Height:][:t.Width*t.Height], 1
+		if t.Interleaved {
+			plane, step = dst[ch:c*t.Width*t.Height], c
+		}
+		for i := 0; i < len(plane); i += step {
+			plane[i] = grey
 		}
 	}
 	for y := range inner.Height {

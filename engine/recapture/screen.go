@@ -176,7 +176,7 @@ func peakProminence(out, power *spectrum, floor float32) {
 	for y := range tileSide {
 		row, up3, down3, up4, down4 := &smooth[y], &smooth[wrapIndex(y-3)], &smooth[wrapIndex(y+3)], &smooth[wrapIndex(y-4)], &smooth[wrapIndex(y+4)]
 		for x := range tileSide {
-			around := max(row[wrapIndex(x-4)]+row[wrapIndex(x+4)], up4[x]+down4[x], up3[wrapIndex(x-3)]+down3[wrapIndex(x+3)],
+			around := highest(row[wrapIndex(x-4)]+row[wrapIndex(x+4)], up4[x]+down4[x], up3[wrapIndex(x-3)]+down3[wrapIndex(x+3)],
 				up3[wrapIndex(x+3)]+down3[wrapIndex(x-3)])
 			least := floor
 			if (x+1)%blockCycles <= 2 && (y+1)%blockCycles <= 2 {
@@ -222,12 +222,12 @@ func sharedPeak(missFraction float64, groups ...[]spectrum) float64 {
 
 // highestAround returns the largest value of a bin and its eight neighbours.
 func (s *spectrum) highestAround(x, y int) float64 {
-	var highest float32
+	var most float32
 	for j := y - 1; j <= y+1; j++ {
 		row := &s[wrapIndex(j)]
-		highest = max(highest, row[wrapIndex(x-1)], row[wrapIndex(x)], row[wrapIndex(x+1)])
+		most = highest(most, row[wrapIndex(x-1)], row[wrapIndex(x)], row[wrapIndex(x+1)])
 	}
-	return float64(highest)
+	return float64(most)
 }
 
 // rainbowStrength returns the maximum asymmetry of the spectrum of Cb + i·Cr. A cycling hue has all its
