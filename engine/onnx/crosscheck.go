@@ -34,7 +34,7 @@ func (s *Session) crossCheck(ctx context.Context, n *gpuNetwork, shape []int64, 
 	l := n.queue
 	failures := l.gpu.failures.Load()
 	return s.runOnCPU(ctx, shape, data, func(ours []Output) error {
-		if cosine := agreement(its, ours); cosine < minCosine {
+		if cosine := s.agreement(its, ours); cosine < minCosine {
 			l.rejectFP16()
 			l.gpu.recordFailure(fmt.Errorf("%s: %w: agreement is %.4f", s.name, errGPUMismatch, cosine))
 		} else {
@@ -46,9 +46,12 @@ func (s *Session) crossCheck(ctx context.Context, n *gpuNetwork, shape []int64, 
 
 // agreement returns a lower bound of the cosine between the GPU's and the CPU's outputs, or 0 if their shapes differ.
 // It compares each picture separately, so that one wrong result is not averaged away.
-func agreement(gpu, cpu []Output) float64 {
+func (s *Session) agreement(gpu, cpu []Output) float64 {
 	if !slices.EqualFunc(gpu, cpu, func(a, b Output) bool { return slices.Equal(a.Shape, b.Shape) }) {
 		return 0
+	}
+	if s.lines != nil {
+		gpu, cpu = scoreClasses(gpu[0], cpu[0]), scoreClasses(cpu[0], cpu[0])
 	}
 	lowest := 1.0
 	for i, want := range cpu {

@@ -47,13 +47,18 @@ func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 		return nil, explainGPUError(err)
 	}
 	defer p.Destroy()
+	// From Ampere on, TF32 rounds the factors of FP32 to 10 bits. Without it, the provider avoids Tensor Cores for FP16 too.
+	tf32 := "0"
+	if n.FP16 {
+		tf32 = "1"
+	}
 	err = p.Update(map[string]string{
 		"device_id":                    strconv.Itoa(int(c)),
 		"gpu_mem_limit":                strconv.FormatInt(n.MemoryLimit, 10),
 		"arena_extend_strategy":        "kSameAsRequested",
 		"cudnn_conv_algo_search":       "HEURISTIC", // an exhaustive search takes seconds for each network
 		"cudnn_conv_use_max_workspace": "0",
-		"use_tf32":                     "0", // from Ampere on, the default rounds factors to 10 bits
+		"use_tf32":                     tf32,
 		"use_ep_level_unified_stream":  "1", // a stream of the session's own would bring a second pair of handles
 	})
 	if err == nil {

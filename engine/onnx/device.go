@@ -34,6 +34,7 @@ var ErrOutOfMemory = errors.New("the device is out of memory")
 type NetworkSpec struct {
 	Name        string
 	Model       []byte
+	FP16        bool // Model is the result of rewrite.ToFP16
 	Input       string
 	Outputs     []string
 	Shape       Shape // of every input that it will get

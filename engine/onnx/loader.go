@@ -62,7 +62,7 @@ func (n *gpuNetwork) load() error {
 		return err
 	}
 	failures := c.failures.Load()
-	loaded, err := s.loadOn(c, n.queue.model, n.shape, n.arena.Load())
+	loaded, err := s.loadOn(c, n.queue.model, n.queue.half.Load(), n.shape, n.arena.Load())
 	switch {
 	case err == nil:
 		n.mu.Lock()
@@ -85,8 +85,8 @@ func (n *gpuNetwork) load() error {
 }
 
 // loadOn loads a model file for one shape with a memory limit, and warms it up.
-func (s *Session) loadOn(c *gpu, model []byte, shape Shape, arena int64) (LoadedModel, error) {
-	loaded, err := c.Load(NetworkSpec{Name: s.name, Model: model, Input: s.input, Outputs: s.outputs, Shape: shape, MemoryLimit: arena})
+func (s *Session) loadOn(c *gpu, model []byte, half bool, shape Shape, arena int64) (LoadedModel, error) {
+	loaded, err := c.Load(NetworkSpec{Name: s.name, Model: model, FP16: half, Input: s.input, Outputs: s.outputs, Shape: shape, MemoryLimit: arena})
 	if err != nil {
 		return nil, err
 	}
@@ -197,9 +197,6 @@ func (s *Session) queueOn(c *gpu) *batchQueue {
 		return s.queues[i]
 	}
 	l := &batchQueue{gpu: c, session: s, workers: s.rt.workers}
-	if s.rt.dryRun {
-		l.model, l.placed = s.model, true
-	}
 	for _, shape := range s.gpuShapes {
 		n := &gpuNetwork{queue: l, shape: shape}
 		n.arena.Store(estimateArena(s.model, shape))

@@ -3,6 +3,7 @@ package onnx
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"gatehouse/engine/pack"
@@ -22,7 +23,11 @@ type Network struct {
 // needs memory only for the models in which it differs. For a model that accepts any size, gpuSizes lists the
 // sizes that may run on a GPU.
 func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model, gpuSizes ...Size) *Network {
-	session, release := r.acquireSession(p, m, gpuShapes(m.Input, gpuSizes))
+	return r.newNetwork(m, r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, gpuShapes(m.Input, gpuSizes)...))
+}
+
+func (r *Runtime) newNetwork(m *pack.Model, fresh *Session) *Network {
+	session, release := r.acquireSession(m, fresh)
 	return &Network{
 		Session: session,
 		close:   sync.OnceValue(release),
@@ -51,15 +56,16 @@ type sharedSession struct {
 	users int
 }
 
-// acquireSession returns the session of a model, and a function that closes it once its last user is done.
-func (r *Runtime) acquireSession(p *pack.Pack, m *pack.Model, shapes []Shape) (_ *Session, release func() error) {
-	key := fmt.Sprintf("%s %q %q %q %d %v", m.SHA256, m.Name, m.Input.Name, m.Outputs, m.Input.Batch, shapes)
+// acquireSession returns the session of a model, which is fresh if it has none yet, and a function that closes it once its last user is done.
+func (r *Runtime) acquireSession(m *pack.Model, fresh *Session) (_ *Session, release func() error) {
+	key := fmt.Sprintf("%s %q %q %q %d %v", m.SHA256, m.Name, m.Input.Name, m.Outputs, m.Input.Batch, fresh.gpuShapes)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.shared[key]
 	if s == nil {
-		s = &sharedSession{Session: r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, shapes...)}
-		s.samples = r.newSampler(m)
+		s = &sharedSession{Session: fresh}
+		s.size = Size{m.Input.Width, m.Input.Height}
+		s.samples = r.newSampler(m, s.lines != nil)
 		if r.cache != nil {
 			s.id = key
 		}
@@ -81,6 +87,13 @@ func (r *Runtime) acquireSession(p *pack.Pack, m *pack.Model, shapes []Shape) (_
 	}
 }
 
+// newInput returns a buffer of the given length, which the caller returns to n.inputs.
+func (n *Network) newInput(values int) *[]float32 {
+	buf := n.inputs.Get().(*[]float32)
+	*buf = slices.Grow((*buf)[:0], values)[:values]
+	return buf
+}
+
 // Feed runs the model on count pictures of the target's size. fill writes each picture into its part of the
 // tensor. use receives the outputs, which are valid only until it returns.
 func (n *Network) Feed(ctx context.Context, t picture.Target, count int, fill func(i int, dst []float32), use func([]Output) error) error {
@@ -89,12 +102,9 @@ func (n *Network) Feed(ctx context.Context, t picture.Target, count int, fill fu
 	}
 	c := t.Channels()
 	size := c * t.Width * t.Height
-	buf := n.inputs.Get().(*[]float32)
+	buf := n.newInput(count * size)
 	defer n.inputs.Put(buf)
-	if cap(*buf) < count*size {
-		*buf = make([]float32, count*size)
-	}
-	data := (*buf)[:count*size]
+	data := *buf
 	for i := range count {
 		fill(i, data[i*size:][:size])
 	}

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gatehouse/engine/onnx/fp16"
+	"gatehouse/engine/onnx/rewrite"
 )
 
 // A GPU is not faster for every model, and FP16 is not accurate enough for every model. Before a model first runs
@@ -66,15 +66,18 @@ type placementState struct {
 func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	s := q.session
 	q.half.Store(false)
-	if s.samples == nil || s.rt.skipPlacement {
+	if model, err = s.GPUModel(); err != nil {
+		return nil, err
+	}
+	if s.samples == nil || s.rt.skipPlacement || s.rt.dryRun {
 		q.report(q.newRow(FP32, true, "placed without a measurement"))
-		return s.model, nil
+		return model, nil
 	}
 	t, err := q.newTrial(fit)
 	if err != nil {
 		return nil, err
 	}
-	full, err := t.measure(s.model, FP32)
+	full, err := t.measure(model, FP32)
 	if err != nil {
 		return nil, err
 	}
@@ -83,11 +86,11 @@ func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 		q.report(full)
 		return nil, fmt.Errorf("%w: %w", errWarmUp, errGPUMismatch)
 	}
-	half, halfModel, err := q.tryFP16(t)
+	half, halfModel, err := q.tryFP16(t, model)
 	if err != nil {
 		return nil, err
 	}
-	best, model := &full, s.model
+	best := &full
 	switch cpu := t.cpu.time; {
 	case halfModel == nil:
 	case half.Agreement < minFP16Agreement:
@@ -119,11 +122,11 @@ func (p *Placement) advantage(cpu time.Duration, cores int) string {
 }
 
 // tryFP16 measures the FP16 variant. If there is none that runs, it returns no model, and the row says why.
-func (q *batchQueue) tryFP16(t *trial) (row Placement, model []byte, err error) {
+func (q *batchQueue) tryFP16(t *trial, full []byte) (row Placement, model []byte, err error) {
 	if q.halfFailed.Load() {
 		return q.newRow(FP16, false, "failed a later run or cross-check"), nil, nil
 	}
-	if model, err = fp16.Convert(q.session.model); err == nil {
+	if model, err = rewrite.ToFP16(full); err == nil {
 		row, err = t.measure(model, FP16)
 	}
 	if err == nil || errors.Is(err, ErrLost) || errors.Is(err, errPlaceAgain) {

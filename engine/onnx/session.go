@@ -9,6 +9,8 @@ import (
 	"time"
 
 	ort "github.com/yalue/onnxruntime_go"
+
+	"gatehouse/engine/onnx/rewrite"
 )
 
 // Session runs one model. It is initialised on first use, so that a command loads only the models that it
@@ -19,7 +21,9 @@ type Session struct {
 	model   []byte
 	input   string
 	outputs []string
-	id      string // names the model in the runtime's cache; empty if it is not cached
+	size    Size        // of its input; 0 where it is free or unknown
+	lines   *lineFormat // nil unless it belongs to a LineNetwork
+	id      string      // names the model in the runtime's cache; empty if it is not cached
 
 	mu     sync.RWMutex // held for reading by runs, for writing by Close
 	once   sync.Once
@@ -74,6 +78,15 @@ func (s *Session) warmOn(c *gpu) error {
 
 // DeclaredGPUShapes returns the shapes in which the model may run on a GPU. The caller must not change them.
 func (s *Session) DeclaredGPUShapes() []Shape { return s.gpuShapes }
+
+// GPUModel returns the model as a GPU runs it in FP32.
+func (s *Session) GPUModel() ([]byte, error) {
+	model, err := rewrite.EqualPadding(s.model, s.input, s.size.Width, s.size.Height)
+	if err != nil || s.lines == nil {
+		return model, err
+	}
+	return s.lines.forGPU(model)
+}
 
 // GPUShapes returns the shapes in which the model is ready to run on a device.
 func (s *Session) GPUShapes(device string) (ready []Shape) {
@@ -208,6 +221,11 @@ func (s *Session) runOnCPU(ctx context.Context, shape []int64, data []float32, u
 		return err
 	}
 	defer leave()
+	return s.lines.adapt(s.inferCached)(ctx, shape, data, use)
+}
+
+// inferCached is infer behind the runtime's cache, if it has one.
+func (s *Session) inferCached(ctx context.Context, shape []int64, data []float32, use func([]Output) error) error {
 	if s.id == "" {
 		return s.infer(ctx, shape, data, use)
 	}

@@ -11,7 +11,7 @@ import (
 // next of them, and any other input runs on the CPU.
 //
 // Pictures themselves are never padded: the text detector pools over its whole input, so a margin would change
-// its results everywhere.
+// its results everywhere. Only lines of text get one, which their models are rewritten to ignore.
 
 const (
 	// minGPUPixels is the size below which a picture takes less time on the CPU than its way to a GPU and back.
@@ -21,6 +21,8 @@ const (
 	largePicture = 1 << 20
 	// maxBatchBytes bounds the input of a batch of several pictures, and with it the network's memory.
 	maxBatchBytes = 12 << 20
+	// lineBatchBytes bounds the input of a batch of lines. It holds about as many of each width as one document has.
+	lineBatchBytes = 3 << 19
 )
 
 // Shape is the shape of an input tensor. Its first dimension is the batch.
@@ -68,6 +70,17 @@ func gpuShapes(in pack.Input, sizes []Size) (shapes []Shape) {
 				shapes = append(shapes, append(Shape{n}, one[1:]...))
 			}
 		}
+	}
+	return shapes
+}
+
+// lineShapes returns the shapes in which a recogniser of lines may run on a GPU, the narrowest first. On real documents, half
+// of the lines fit the first width, and an MRZ fits the third.
+func lineShapes(channels, height int) (shapes []Shape) {
+	for _, width := range []int{256, 512, 1280, 4096} {
+		shape := inputShape(1, channels, Size{width, height}, false)
+		shape[0] = min(max(lineBatchBytes/shape.bytes(), 1), maxBatchSize)
+		shapes = append(shapes, shape)
 	}
 	return shapes
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	ort "github.com/yalue/onnxruntime_go"
-
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
 )
@@ -25,7 +23,7 @@ const sampleWidth, sampleHeight = 320, 64
 type sampler func(picture Shape, count int64) ([]float32, error)
 
 // newSampler returns the sampler of a model, or nil if the runtime has no samples.
-func (r *Runtime) newSampler(m *pack.Model) sampler {
+func (r *Runtime) newSampler(m *pack.Model, withMargin bool) sampler {
 	if r.samples == nil {
 		return nil
 	}
@@ -39,11 +37,16 @@ func (r *Runtime) newSampler(m *pack.Model) sampler {
 		if t.Width, t.Height = int(shape[3]), int(shape[2]); t.Interleaved {
 			t.Width, t.Height = int(shape[2]), int(shape[1])
 		}
+		padded := t.Width
+		if withMargin {
+			t.Width -= padded / 4
+		}
 		one := shape[1:].Values()
 		data := make([]float32, count*one)
 		for i := range count {
 			p := pictures[int(i)%len(pictures)]
-			p.Warp(data[i*one:][:one], &t, picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height), picture.Replicate)
+			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height), picture.Replicate)
+			addMargin(data[i*one:][:one], t.Width, padded)
 		}
 		return data, nil
 	}
@@ -69,11 +72,8 @@ func (s *Session) runReference(ctx context.Context, shape Shape, data []float32)
 	ref := &reference{inputs: slices.Collect(slices.Chunk(data, int(shape[1:].Values()))), time: math.MaxInt64}
 	for batch := range slices.Chunk(data, int(shape.Values())) {
 		out, took, err := s.timeOnCPU(ctx, shape, batch)
-		if err == nil {
-			err = checkBatch(out, shape[0])
-		}
 		if err != nil {
-			return nil, cmp.Or(ctx.Err(), fmt.Errorf("%s: %w: %v", s.name, ErrModel, err))
+			return nil, err
 		}
 		ref.time = min(ref.time, took/time.Duration(shape[0]))
 		for i := range shape[0] {
@@ -87,26 +87,13 @@ func (s *Session) runReference(ctx context.Context, shape Shape, data []float32)
 
 // timeOnCPU runs one batch for a caller that holds a worker, so that the wait for it is not timed.
 func (s *Session) timeOnCPU(ctx context.Context, shape Shape, data []float32) (all []Output, took time.Duration, err error) {
-	in, err := ort.NewTensor(ort.NewShape(shape...), data)
-	if err != nil {
-		return nil, 0, err
-	}
-	defer in.Destroy()
-	out := make([]ort.Value, len(s.outputs))
-	defer s.releaseOutputs(out, false)
 	begun := s.rt.now()
-	if err := s.run(ctx, in, out); err != nil {
-		return nil, 0, err
-	}
-	took = s.rt.now().Sub(begun)
-	for i, v := range out {
-		t, ok := v.(*ort.Tensor[float32])
-		if !ok {
-			return nil, 0, fmt.Errorf("output %s is not float32", s.outputs[i])
-		}
-		all = append(all, Output{t.GetShape(), slices.Clone(t.GetData())})
-	}
-	return all, took, nil
+	err = s.lines.adapt(s.infer)(ctx, shape, data, func(out []Output) error {
+		took = s.rt.now().Sub(begun)
+		all = cloneOutputs(out)
+		return checkBatch(out, shape[0])
+	})
+	return all, took, err
 }
 
 // outputsOf returns one picture's part of a batch's outputs.
@@ -173,7 +160,7 @@ func (t *trial) measure(model []byte, p Precision) (Placement, error) {
 	row := t.queue.newRow(p, false, "")
 	row.Batch, row.Agreement = int(t.large.shape[0]), 1
 	for _, n := range slices.Compact([]*gpuNetwork{t.small, t.large}) {
-		took, agreement, err := t.run(model, n)
+		took, agreement, err := t.run(model, p, n)
 		switch {
 		case err == nil:
 		case errors.Is(err, ErrLost):
@@ -197,9 +184,9 @@ func (t *trial) measure(model []byte, p Precision) (Placement, error) {
 
 // run loads a model file in the place of a network, and runs full batches of samples. It returns the shortest time
 // of a batch, and the lowest agreement of any picture.
-func (t *trial) run(model []byte, n *gpuNetwork) (fastest time.Duration, lowest float64, err error) {
+func (t *trial) run(model []byte, p Precision, n *gpuNetwork) (fastest time.Duration, lowest float64, err error) {
 	s := t.queue.session
-	loaded, err := s.loadOn(t.queue.gpu, model, n.shape, n.arena.Load())
+	loaded, err := s.loadOn(t.queue.gpu, model, p == FP16, n.shape, n.arena.Load())
 	if err != nil {
 		return 0, 0, err
 	}
@@ -226,7 +213,7 @@ func (t *trial) run(model []byte, n *gpuNetwork) (fastest time.Duration, lowest 
 			return 0, 0, fmt.Errorf("%w: %w", errWarmUp, err)
 		}
 		for i := range n.shape[0] {
-			lowest = min(lowest, agreement(outputsOf(out, i), t.cpu.outputs[sample(i)]))
+			lowest = min(lowest, s.agreement(outputsOf(out, i), t.cpu.outputs[sample(i)]))
 		}
 	}
 	return fastest, lowest, nil

@@ -20,7 +20,7 @@ import (
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
-	"gatehouse/engine/onnx/fp16"
+	"gatehouse/engine/onnx/rewrite"
 )
 
 // usualVerifications is the length of a full run.
@@ -289,7 +289,7 @@ func (c *gpuCheck) measureFP16() {
 			continue
 		}
 		batch, plans := n.DeclaredGPUShapes()[0][0], int64(0)
-		model, err := fp16.Convert(c.engine.Pack().Bytes(n.Model))
+		model, err := rewrite.ToFP16(c.engine.Pack().Bytes(n.Model))
 		if err == nil {
 			plans, err = c.runAlone(n, model, batch, batch)
 		}

@@ -18,7 +18,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
-	"gatehouse/engine/onnx/fp16"
+	"gatehouse/engine/onnx/rewrite"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -43,7 +43,7 @@ func TestPackKeepsItsResultsInFP16(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, convert := range map[string]func([]byte) ([]byte, error){"Convert": fp16.Convert, "Emulate": fp16.Emulate} {
+	for name, convert := range map[string]func([]byte) ([]byte, error){"Convert": rewrite.ToFP16, "Emulate": rewrite.EmulateFP16} {
 		c, err := newPrecisionComparison(full, convert)
 		if err != nil {
 			t.Fatal(err)

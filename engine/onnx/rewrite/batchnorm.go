@@ -1,4 +1,4 @@
-package fp16
+package rewrite
 
 import (
 	"math"
@@ -37,20 +37,7 @@ func foldBatchNorms(nodes []node, outputs []string) (folded []node) {
 }
 
 // kernelRank returns the number of spatial dimensions of a convolution, or 0 if the node does not state it.
-func kernelRank(conv node) (rank int) {
-	for _, f := range conv.attribute("kernel_shape") {
-		if f.number != attrInts {
-			continue
-		}
-		if f.bytes == nil {
-			rank++
-		}
-		for _, b := range f.bytes { // packed: the last byte of each varint has its top bit clear
-			rank += int(1 - b>>7)
-		}
-	}
-	return rank
-}
+func kernelRank(conv node) int { return len(conv.ints("kernel_shape")) }
 
 // foldBatchNorm returns the nodes of one convolution that computes norm(conv(x)).
 func foldBatchNorm(conv, norm node) []node {

@@ -1,4 +1,4 @@
-package fp16_test
+package rewrite_test
 
 import (
 	"errors"
@@ -8,7 +8,7 @@ import (
 
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
-	"gatehouse/engine/onnx/fp16"
+	"gatehouse/engine/onnx/rewrite"
 	"gatehouse/engine/onnxwriter"
 )
 
@@ -65,7 +65,7 @@ func TestEmulateRoundsIntermediateResults(t *testing.T) {
 		op(g, "Conv", "c", "b", "one")
 		op(g, "Sub", "y", "c", "large")
 	})
-	if got, want := run(t, fp16.Emulate, model, 0.25, 0.75, 3, 65000), []float32{0, 1, 3, float32(math.Inf(1))}; !slices.Equal(got, want) {
+	if got, want := run(t, rewrite.EmulateFP16, model, 0.25, 0.75, 3, 65000), []float32{0, 1, 3, float32(math.Inf(1))}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
@@ -99,7 +99,7 @@ func TestSensitivePartsStayInFP32(t *testing.T) {
 		},
 	} {
 		x := []float32{1, 300, 512, 1000}
-		for _, convert := range []func([]byte) ([]byte, error){fp16.Convert, fp16.Emulate} {
+		for _, convert := range []func([]byte) ([]byte, error){rewrite.ToFP16, rewrite.EmulateFP16} {
 			if y := run(t, convert, build(t, add), x...); !slices.Equal(y, x) {
 				t.Errorf("%s: got %v, want %v", name, y, x)
 			}
@@ -108,11 +108,11 @@ func TestSensitivePartsStayInFP32(t *testing.T) {
 }
 
 func TestModelsWithoutAVariant(t *testing.T) {
-	if _, err := fp16.Convert(build(t, func(g *onnxwriter.Graph) { op(g, "Relu", "y", "x") })); !errors.Is(err, fp16.ErrUnsuitable) {
+	if _, err := rewrite.ToFP16(build(t, func(g *onnxwriter.Graph) { op(g, "Relu", "y", "x") })); !errors.Is(err, rewrite.ErrUnsuitable) {
 		t.Errorf("without a convolution: %v", err)
 	}
 	model := build(t, func(g *onnxwriter.Graph) { op(g, "Conv", "y", "x", "one") })
-	if _, err := fp16.Convert(model[:len(model)/2]); err == nil {
+	if _, err := rewrite.ToFP16(model[:len(model)/2]); err == nil {
 		t.Error("half a model was converted")
 	}
 }
@@ -125,8 +125,8 @@ func FuzzConvert(f *testing.F) {
 		op(g, "Conv", "y", "c", "one")
 	}))
 	f.Fuzz(func(t *testing.T, model []byte) {
-		converted, err := fp16.Convert(model)
-		if _, again := fp16.Emulate(model); (err == nil) != (again == nil) || (err == nil) != (len(converted) > 0) {
+		converted, err := rewrite.ToFP16(model)
+		if _, again := rewrite.EmulateFP16(model); (err == nil) != (again == nil) || (err == nil) != (len(converted) > 0) {
 			t.Errorf("Convert: %d bytes, %v; Emulate: %v", len(converted), err, again)
 		}
 	})

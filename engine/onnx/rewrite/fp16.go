@@ -1,11 +1,4 @@
-// Package fp16 converts an ONNX model to half precision, for GPUs that compute faster in it.
-//
-// Convolutions, matrix products and the simple operators between them run in FP16. Everything else stays in FP32:
-// inputs and outputs, normalisations, softmax, exponentials, reductions, unknown operators, and all that follows the
-// last convolution or matrix product. Weights get a Cast node, which the runtime evaluates when it loads the model.
-//
-// A conversion never proves that a model tolerates FP16. The caller must compare the results.
-package fp16
+package rewrite
 
 import (
 	"errors"
@@ -15,34 +8,27 @@ import (
 // ErrUnsuitable means that a model has no FP16 variant.
 var ErrUnsuitable = errors.New("the model has control flow, or no FP32 convolution or matrix product")
 
-// Convert returns the FP16 variant of a model. Its inputs and outputs keep their names and types.
-func Convert(model []byte) ([]byte, error) { return convert(model, false) }
+// ToFP16 returns the FP16 variant of a model. Its inputs and outputs keep their names and types.
+//
+// Convolutions, matrix products and the simple operators between them run in FP16. Everything else stays in FP32:
+// normalisations, softmax, exponentials, reductions, unknown operators, and all that follows the last convolution or
+// matrix product. Weights get a Cast node, which the runtime evaluates when it loads the model.
+func ToFP16(model []byte) ([]byte, error) { return convert(model, false) }
 
-// Emulate returns a model for measuring Convert's accuracy on a CPU. The CPU provider runs FP16 nodes in FP32 and
-// drops the casts between them, so Convert's own result shows little more than the rounding of the weights. This
+// EmulateFP16 returns a model for measuring ToFP16's accuracy on a CPU. The CPU provider runs FP16 nodes in FP32 and
+// drops the casts between them, so ToFP16's own result shows little more than the rounding of the weights. This
 // model rounds the inputs, weights and result of every converted node to FP16. Sums within a node remain FP32.
-func Emulate(model []byte) ([]byte, error) { return convert(model, true) }
+func EmulateFP16(model []byte) ([]byte, error) { return convert(model, true) }
 
 func convert(model []byte, emulate bool) ([]byte, error) {
-	m, err := parse(model)
-	if err != nil {
-		return nil, err
-	}
-	graph, err := parse(m.get(modelGraph).bytes)
+	g, err := parseGraph(model, "")
 	if err != nil {
 		return nil, err
 	}
 	c := converter{emulate: emulate, tensors: map[string]tensor{}}
-	var nodes []node
 	var outputs []string
-	for _, f := range graph {
+	for _, f := range g.rest {
 		switch v := f.message(); f.number {
-		case graphNode:
-			n, err := parseNode(f.bytes)
-			if err != nil {
-				return nil, err
-			}
-			nodes = append(nodes, n)
 		case graphInitializer:
 			c.tensors[v.get(tensorName).text()] = tensor{float: v.get(tensorType).scalar == typeFloat32, constant: true}
 		case graphInput:
@@ -53,25 +39,11 @@ func convert(model []byte, emulate bool) ([]byte, error) {
 			outputs = append(outputs, v.get(valueName).text())
 		}
 	}
-	if slices.ContainsFunc(nodes, node.hasSubgraph) || !c.rewrite(foldBatchNorms(nodes, outputs), outputs) {
+	if slices.ContainsFunc(g.nodes, node.hasSubgraph) || !c.rewrite(foldBatchNorms(g.nodes, outputs), outputs) {
 		return nil, ErrUnsuitable
 	}
-	var converted []byte
-	for _, n := range c.nodes {
-		converted = appendBytes(converted, graphNode, n.marshal())
-	}
-	for _, f := range graph {
-		if f.number != graphNode {
-			converted = append(converted, f.raw...)
-		}
-	}
-	var out []byte
-	for _, f := range m {
-		if f.number != modelGraph {
-			out = append(out, f.raw...)
-		}
-	}
-	return appendBytes(out, modelGraph, converted), nil
+	g.nodes = c.nodes
+	return g.marshal(), nil
 }
 
 // role says when an operator runs in FP16.

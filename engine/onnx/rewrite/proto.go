@@ -1,25 +1,28 @@
-package fp16
+package rewrite
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // Field numbers and enumerations of onnx.proto.
 const (
-	modelGraph                                                   = 7
+	modelGraph, modelOpset, opsetDomain, opsetVersion            = 7, 8, 1, 2
+	graphValue                                                   = 13
 	graphNode, graphInitializer, graphInput, graphOutput         = 1, 5, 11, 12
 	nodeInput, nodeOutput, nodeOp, nodeAttribute, nodeDomain     = 1, 2, 4, 5, 7
 	attrName, attrFloat, attrInt, attrTensor, attrInts, attrType = 1, 2, 3, 5, 8, 20
-	attrGraph, attrGraphs                                        = 6, 11
+	attrString, attrGraph, attrGraphs                            = 4, 6, 11
 	tensorDims, tensorType, tensorName, tensorRaw                = 1, 2, 8, 9
 	valueName, valueType, typeTensor, typeElement                = 1, 2, 1, 1
 
-	attrTypeInt, attrTypeTensor         = 2, 4
-	typeFloat32, typeInt64, typeFloat16 = 1, 7, 10
+	attrTypeInt, attrTypeTensor, attrTypeInts = 2, 4, 7
+	typeFloat32, typeInt64, typeFloat16       = 1, 7, 10
 )
 
 // field is one field of a protobuf message.
@@ -62,6 +65,21 @@ func (m message) get(number protowire.Number) field {
 		}
 	}
 	return field{}
+}
+
+func (m message) without(number protowire.Number) message {
+	return slices.DeleteFunc(slices.Clone(m), func(f field) bool { return f.number == number })
+}
+
+func (m message) appendTo(b []byte) []byte {
+	for _, f := range m {
+		b = append(b, f.raw...)
+	}
+	return b
+}
+
+func bytesField(number protowire.Number, v []byte) field {
+	return field{number: number, raw: appendBytes(nil, number, v), bytes: v}
 }
 
 func (f field) text() string { return string(f.bytes) }
@@ -113,15 +131,29 @@ func (n node) marshal() []byte {
 	for _, name := range n.outputs {
 		b = appendBytes(b, nodeOutput, []byte(name))
 	}
-	for _, f := range n.rest {
-		b = append(b, f.raw...)
-	}
-	return b
+	return n.rest.appendTo(b)
 }
+
+func op(name string, inputs ...string) node { return node{op: name, inputs: inputs} }
+
+// is reports whether the node is one of these standard operators, with an input and an output.
+func (n node) is(ops ...string) bool {
+	return len(n.inputs) > 0 && len(n.outputs) > 0 && slices.Contains(ops, n.standardOp())
+}
+
+func (n node) rename(tensors map[string]string) {
+	for _, names := range [][]string{n.inputs, n.outputs} {
+		for i, name := range names {
+			names[i] = cmp.Or(tensors[name], name)
+		}
+	}
+}
+
+func isStandard(domain string) bool { return domain == "" || domain == "ai.onnx" }
 
 // standardOp returns the operator's name, or "" if it belongs to another domain than ONNX's own.
 func (n node) standardOp() string {
-	if domain := n.rest.get(nodeDomain).text(); domain != "" && domain != "ai.onnx" {
+	if !isStandard(n.rest.get(nodeDomain).text()) {
 		return ""
 	}
 	return n.op
@@ -137,6 +169,25 @@ func (n node) attribute(name string) message {
 	return nil
 }
 
+// ints returns an attribute that is a list of integers, or otherwise if the node has none.
+func (n node) ints(name string, otherwise ...int64) (values []int64) {
+	for _, f := range n.attribute(name) {
+		if f.number != attrInts {
+			continue
+		}
+		if f.bytes == nil {
+			values = append(values, int64(f.scalar))
+		}
+		for v, size := protowire.ConsumeVarint(f.bytes); size > 0; v, size = protowire.ConsumeVarint(f.bytes) { // packed
+			values, f.bytes = append(values, int64(v)), f.bytes[size:]
+		}
+	}
+	if values == nil {
+		return otherwise
+	}
+	return values
+}
+
 func (n node) hasSubgraph() bool {
 	for _, f := range n.rest {
 		if a := f.message(); f.number == nodeAttribute && (a.get(attrGraph).raw != nil || a.get(attrGraphs).raw != nil) {
@@ -146,19 +197,40 @@ func (n node) hasSubgraph() bool {
 	return false
 }
 
-func nodeWithAttribute(op string, inputs []string, output, name string, kind uint64, value []byte) node {
-	a := appendInt(appendBytes(value, attrName, []byte(name)), attrType, kind)
-	return node{op, inputs, []string{output}, message{{number: nodeAttribute, raw: appendBytes(nil, nodeAttribute, a), bytes: a}}}
+func (n node) without(attribute string) node {
+	n.rest = slices.DeleteFunc(slices.Clone(n.rest), func(f field) bool {
+		return f.number == nodeAttribute && f.message().get(attrName).text() == attribute
+	})
+	return n
+}
+
+// with returns the node with an attribute set. value holds the attribute's encoded fields.
+func (n node) with(attribute string, kind uint64, value []byte) node {
+	a := appendInt(appendBytes(value, attrName, []byte(attribute)), attrType, kind)
+	n.rest = append(n.without(attribute).rest, bytesField(nodeAttribute, a))
+	return n
+}
+
+func (n node) withInt(attribute string, v uint64) node {
+	return n.with(attribute, attrTypeInt, appendInt(nil, attrInt, v))
+}
+
+func (n node) withInts(attribute string, values ...int64) node {
+	var b []byte
+	for _, v := range values {
+		b = appendInt(b, attrInts, uint64(v))
+	}
+	return n.with(attribute, attrTypeInts, b)
 }
 
 func castNode(from, to string, elementType uint64) node {
-	return nodeWithAttribute("Cast", []string{from}, to, "to", attrTypeInt, appendInt(nil, attrInt, elementType))
+	return node{op: "Cast", inputs: []string{from}, outputs: []string{to}}.withInt("to", elementType)
 }
 
 // vectorNode returns a constant of one dimension.
 func vectorNode(name string, elementType uint64, length int, raw []byte) node {
 	t := appendBytes(appendInt(appendInt(nil, tensorDims, uint64(length)), tensorType, elementType), tensorRaw, raw)
-	return nodeWithAttribute("Constant", nil, name, "value", attrTypeTensor, appendBytes(nil, attrTensor, t))
+	return node{op: "Constant", outputs: []string{name}}.with("value", attrTypeTensor, appendBytes(nil, attrTensor, t))
 }
 
 func floatNode(name string, v float32) node {
