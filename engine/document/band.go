@@ -1,9 +1,6 @@
 package document
 
 import (
-	"context"
-	"math"
-
 	"gatehouse/engine/picture"
 )
 
@@ -18,63 +15,25 @@ const (
 	bandGrowShort = 6
 )
 
-// detections caches the text found in a picture. The MRZ search and the search for additional MRZs share it.
-type detections struct {
-	p        *picture.Picture
-	small    *greyImage
-	banded   [2][]box
-	done     [2]bool
-	lines    []box
-	detected bool
-	outlines []scoredQuad
-	outlined bool
-}
-
-// quads returns the possible outlines in the picture, best first, searching for them on first use.
-func (o *detections) quads() []scoredQuad {
-	if !o.outlined && !isTooSmall(o.p) {
-		o.outlines, o.outlined = newEdgeMap(o.p).quads(), true
-	}
-	return o.outlines
-}
-
-// textLines returns the lines of text in the whole picture, detecting them on first use.
-func (o *detections) textLines(ctx context.Context, r *Reader) (_ []box, err error) {
-	if !o.detected {
-		o.lines, err = r.detectText(ctx, o.p, textSide)
-		o.detected = err == nil
-	}
-	return o.lines, err
-}
-
-// bands finds dark, dense lines of text, such as an MRZ, after rotating the picture clockwise by the given
-// number of quarter turns. Boxes are in the unrotated picture's coordinates.
-func (o *detections) bands(quarters int) []box {
-	if !o.done[quarters] {
-		o.banded[quarters], o.done[quarters] = o.findBands(quarters), true
-	}
-	return o.banded[quarters]
-}
-
-func (o *detections) findBands(quarters int) []box {
-	p := o.p
+// findBands finds dark, dense lines of text, such as an MRZ: those that run across, and if sideways is set, those that run down.
+func findBands(p *picture.Picture, sideways bool) [][]box {
 	scale := float64(bandSide) / float64(max(p.Width, p.Height))
-	w, h := max(1, int(float64(p.Width)*scale)), max(1, int(float64(p.Height)*scale))
-	if o.small == nil {
-		g := newGreyImage(w, h)
-		for i, v := range p.Luma(w, h) {
-			g.px[i] = byte(v + 0.5)
-		}
-		o.small = &g
+	g := newGreyImage(max(1, int(float64(p.Width)*scale)), max(1, int(float64(p.Height)*scale)))
+	for i, v := range p.Luma(g.w, g.h) {
+		g.px[i] = byte(v + 0.5)
 	}
-	g := *o.small
-	if quarters == 1 {
-		g = g.rotate90()
+	sx, sy := float64(p.Width)/float64(g.w), float64(p.Height)/float64(g.h)
+	toPicture := func(q vec) vec { return vec{(q.x+0.5)*sx - 0.5, (q.y+0.5)*sy - 0.5} }
+	found := [][]box{levelBands(g, toPicture)}
+	if sideways {
+		found = append(found, levelBands(g.rotate90(), func(q vec) vec { return toPicture(vec{q.y, float64(g.h-1) - q.x}) }))
 	}
+	return found
+}
+
+func levelBands(g greyImage, toPicture func(vec) vec) (found []box) {
 	marks := g.blur().blackHat(17, 7).edgeMagnitude().morphClose(21, 3)
 	marks = marks.binarise(marks.otsuThreshold()).morphOpen(5, 3)
-	sx, sy := float64(p.Width)/float64(w), float64(p.Height)/float64(h)
-	var found []box
 	for _, c := range connectedComponents(marks.mask(), marks.w, marks.h) {
 		b := minimumBox(c.ends)
 		if b.short < bandMinShort || b.long < bandMinLong || b.ratio() < bandMinRatio {
@@ -83,32 +42,7 @@ func (o *detections) findBands(quarters int) []box {
 		b.long += bandGrowLong
 		b.short += bandGrowShort
 		b.score = 1
-		found = append(found, b.transform(func(q vec) vec {
-			if quarters == 1 {
-				q = vec{q.y, float64(h-1) - q.x}
-			}
-			return vec{(q.x+0.5)*sx - 0.5, (q.y+0.5)*sy - 0.5}
-		}))
+		found = append(found, b.transform(toPicture))
 	}
 	return found
-}
-
-// rotate90 returns the image rotated 90° clockwise.
-func (g greyImage) rotate90() greyImage {
-	out := newGreyImage(g.h, g.w)
-	for y := range g.h {
-		for x := range g.w {
-			out.px[x*g.h+g.h-1-y] = g.px[y*g.w+x]
-		}
-	}
-	return out
-}
-
-// bounds returns the pixel range that the box covers in a w × h picture.
-func (b box) bounds(w, h int) (x0, y0, x1, y1 int) {
-	minX, minY, maxX, maxY := math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)
-	for _, c := range b.corners() {
-		minX, minY, maxX, maxY = min(minX, c.x), min(minY, c.y), max(maxX, c.x), max(maxY, c.y)
-	}
-	return max(0, int(math.Floor(minX))), max(0, int(math.Floor(minY))), min(w-1, int(math.Ceil(maxX))), min(h-1, int(math.Ceil(maxY)))
 }

@@ -57,27 +57,44 @@ func (b *barcodeData) isFinal() bool {
 
 // readBarcodes merges the best barcode of all sides into d, which holds their printed fields. It begins with the last side,
 // where most cards have theirs.
-func (d *Document) readBarcodes(ctx context.Context, sides []*side, uidai []*x509.Certificate) error {
+func (d *Document) readBarcodes(ctx context.Context, sides []*side, uidai []*x509.Certificate) {
 	var best *barcodeData
-	keep := func(b *barcodeData) bool {
-		if b.rank() > best.rank() {
-			best = b
-		}
-		return best.isFinal()
-	}
 	for _, s := range slices.Backward(sides) {
-		_, err := barcode.Scan(ctx, s.whole.p, func(symbol barcode.Symbol) bool { return keep(parseBarcode(symbol, uidai)) })
-		if errors.Is(err, barcode.ErrDamaged) {
-			keep(&barcodeData{Barcode: Barcode{Problem: err.Error()}})
+		for _, b := range s.scanBarcodes(ctx, uidai) {
+			if b.rank() > best.rank() {
+				best = b
+			}
 		}
-		if ctx.Err() != nil || best.isFinal() {
+		if best.isFinal() {
 			break
 		}
 	}
 	if best != nil {
 		d.mergeBarcode(best)
 	}
-	return ctx.Err()
+}
+
+// scannedBarcodes is the result of barcode.Scan.
+type scannedBarcodes struct {
+	symbols []barcode.Symbol
+	err     error
+}
+
+func (s *side) scanBarcodes(ctx context.Context, uidai []*x509.Certificate) (all []*barcodeData) {
+	if s.barcodes == nil {
+		symbols, err := barcode.Scan(ctx, s.whole.p, func(symbol barcode.Symbol) bool { return parseBarcode(symbol, nil).isFinal() })
+		if ctx.Err() != nil {
+			return nil
+		}
+		s.barcodes = &scannedBarcodes{symbols, err}
+	}
+	for _, symbol := range s.barcodes.symbols {
+		all = append(all, parseBarcode(symbol, uidai))
+	}
+	if errors.Is(s.barcodes.err, barcode.ErrDamaged) {
+		all = append(all, &barcodeData{Barcode: Barcode{Problem: s.barcodes.err.Error()}})
+	}
+	return all
 }
 
 // parseBarcode returns nil if the symbol holds something else than the holder's data, such as a link.

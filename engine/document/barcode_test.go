@@ -30,11 +30,12 @@ func TestBarcodeOnTheBackFillsTheFields(t *testing.T) {
 		r, _, _, _ := symbol.At(i/3%back.Width, i/3/back.Width).RGBA()
 		back.Pix[i] = byte(r)
 	}
-	sides := []*side{newSide(nil, picture.New(50, 50)), newSide(nil, back.Resize(3*back.Width, 3*back.Height).Rotate(1))}
-	d := withPrintedValues(map[string]string{FieldSurname: "HOLLOWAY"})
-	if err := d.readBarcodes(t.Context(), sides, nil); err != nil {
-		t.Fatal(err)
+	var sides []*side
+	for _, p := range []*picture.Picture{picture.New(50, 50), back.Resize(3*back.Width, 3*back.Height).Rotate(1)} {
+		sides = append(sides, new(Reader).newSide(NewScan(p), Options{}))
 	}
+	d := withPrintedValues(map[string]string{FieldSurname: "HOLLOWAY"})
+	d.readBarcodes(t.Context(), sides, nil)
 	if d.Type != DrivingLicence || d.Country != "USA" || d.Fields[FieldBirth].Value != "1986-01-02" || d.Trusted || len(d.Signed) > 0 ||
 		!slices.Equal(d.Fields[FieldSurname].Sources, []Source{FromBarcode, FromPrint}) {
 		t.Errorf("got %+v", d)
@@ -101,7 +102,7 @@ func TestOnlyAadhaarNumbersAreMasked(t *testing.T) {
 
 func TestLettersReadIntoABarcodeAreNoSpecimenMark(t *testing.T) {
 	d := &Document{Barcode: &Barcode{Format: barcode.QR}}
-	if part, whole := d.overprintWord("ALLI", 25, true), d.overprintWord("SAMPLE", 25, true); part != "" || whole != "SAMPLE" {
+	if part, whole := d.overprint().wordIn("ALLI", 25, true), d.overprint().wordIn("SAMPLE", 25, true); part != "" || whole != "SAMPLE" {
 		t.Errorf("got %q and %q", part, whole)
 	}
 }

@@ -16,8 +16,9 @@ type printedLine struct {
 	// text and score are those of the best reading.
 	text  string
 	score float64
-	// year is the end of text if it was joined from the next line.
-	year string
+	// year is the end of text if it was joined from yearLine.
+	year     string
+	yearLine *line
 	// caption is the field named by this line or by the caption next to it, or empty.
 	caption string
 	// isCaption is true if the line itself contains a caption.
@@ -25,14 +26,7 @@ type printedLine struct {
 }
 
 func newPrintedLine(s *sheet, l *line) printedLine {
-	p := printedLine{sheet: s, line: l, text: l.readings[0].text, score: l.readings[0].score}
-	for _, r := range l.readings {
-		if p.caption = r.caption; p.caption != "" {
-			p.isCaption = true
-			break
-		}
-	}
-	return p
+	return printedLine{sheet: s, line: l, text: l.readings[0].text, score: l.readings[0].score, caption: l.names, isCaption: l.names != ""}
 }
 
 // agreement returns how well the line matches a value. If only a less likely reading matches, it assumes an
@@ -177,7 +171,7 @@ func (l *printedLine) joinDate(lines []printedLine) {
 		if gap < -h || gap > 3*h || math.Abs(next.frame.top-l.frame.top) > h/2 || year != digitsOf(year) || len(datesIn(l.text+" "+year, true)) == 0 {
 			continue
 		}
-		l.year = " " + year
+		l.year, l.yearLine = " "+year, next.line
 		l.text += l.year
 		return
 	}

@@ -1,24 +1,130 @@
 package document
 
 import (
+	"cmp"
 	"context"
-	"math"
 	"slices"
 	"strings"
 
 	"gatehouse/engine/document/layout"
+	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/picture"
 )
 
-// readCard reads the print of a side without an MRZ, and merges the fields that a layout finds.
-func (r *Reader) readCard(ctx context.Context, s *side, own []*layout.Layout) error {
-	read, err := r.readLayout(ctx, s, own)
-	if err != nil {
-		return err
+// interpretCard reads each side of a document that shows no MRZ. It returns the side with the most printed fields, which then
+// holds the fields of all sides.
+func interpretCard(ctx context.Context, sides []*side) *side {
+	for _, s := range sides {
+		s.readCard(ctx)
+		s.readLicenceLine(ctx)
+	}
+	main := slices.MaxFunc(sides, func(a, b *side) int { return a.printRank() - b.printRank() })
+	for _, s := range sides {
+		if s != main {
+			main.absorb(s.Document)
+		}
+	}
+	return main
+}
+
+// checkCard compares the print with the barcodes, and looks for a specimen mark. Print is only set if there is one.
+func checkCard(ctx context.Context, sides []*side, main *side) {
+	main.readBarcodes(ctx, sides, main.options.UIDAI)
+	main.dropDoubtfulName()
+	if main.Identity() == nil || len(main.sheets[0].lines) == 0 {
+		return
+	}
+	if word := main.overprint().find(ctx, main.work, main.sheets[0].cardArea(), sheetsOf(sides)); word != "" {
+		main.Print = &PrintCheckResult{Legible: true, Overprint: word}
+	}
+}
+
+// readCard takes the fields from the first page that a layout understands, or else from the likeliest.
+func (s *side) readCard(ctx context.Context) {
+	var best page
+	var read layout.Reading
+	for p := range s.cardPages(ctx) {
+		found, fragment := s.readLayout(ctx, p.sheet)
+		understood := found.Outcome == layout.Found || (&Document{Type: found.Type, fragment: fragment}).ShouldHaveMRZ()
+		if understood || best.sheet == nil {
+			best, read, s.fragment = p, found, fragment
+		}
+		if understood {
+			break
+		}
+	}
+	s.choose(best)
+	if s.Quality.IsBlurred() && (read.Outcome == layout.NoDocument || read.Outcome == layout.UnsupportedScript && read.Script == "") {
+		read.Outcome = layout.Illegible
 	}
 	s.Outcome, s.Layout, s.Script, s.OneSided = read.Outcome, read.Layout, read.Script, read.OneSided
-	s.fragment = slices.ContainsFunc(s.Text, func(t Text) bool { return strings.Contains(t.Text, "<<<") })
+	s.Text = s.textsOf(best.sheet)
+	for i, t := range s.Text {
+		s.Text[i].Text = read.Mask(t.Text)
+	}
+	s.Obstructed = s.isCut() && slices.ContainsFunc(s.Text, func(t Text) bool { return t.touchesEdge(s.whole.original) })
 	s.Merge(printReading(read))
-	return nil
+}
+
+// readLayout returns what a sheet says, and whether it has a fragment of an MRZ.
+func (s *side) readLayout(ctx context.Context, sh *sheet) (read layout.Reading, fragment bool) {
+	if s.options.Text == TextAlways {
+		sh.readAll(ctx)
+	}
+	read = sh.readByLayout(ctx, s.applyLayouts)
+	var texts []string
+	for _, t := range s.textsOf(sh) {
+		texts, fragment = append(texts, t.Text), fragment || strings.Contains(t.Text, "<<<")
+	}
+	kind := typeByWords(texts...)
+	if (kind == Passport || kind == Visa) && read.Type == "" && !slices.ContainsFunc(texts, namesCard) {
+		// Except for a passport card, these have their MRZ on the same page, and a better picture will show it.
+		read = layout.Reading{Outcome: layout.UnknownLayout}
+	}
+	read.Type = cmp.Or(read.Type, kind)
+	return read, fragment
+}
+
+func (s *side) applyLayouts(lines []layout.Line) layout.Reading {
+	return s.layouts.Read(lines, s.options.Layouts, s.today)
+}
+
+func namesCard(text string) bool {
+	return slices.ContainsFunc(strings.Fields(mrz.Transliterate(strings.ReplaceAll(text, "/", " "))), func(w string) bool {
+		return strings.HasSuffix(w, "CARD") || w == "CARTE"
+	})
+}
+
+// touchesEdge reports whether a line reaches the edge of its picture, beyond which it may go on.
+func (t Text) touchesEdge(p *picture.Picture) bool {
+	x, y, w, h := t.Box[0], t.Box[1], t.Box[2], t.Box[3]
+	return min(x, y) <= 0 || x+w >= float64(p.Width)*p.Reduction() || y+h >= float64(p.Height)*p.Reduction()
+}
+
+// readLicenceLine adds the values of a driving licence's one-line MRZ to a side whose print has been read. The
+// line does not name the holder, so it does not become the document's MRZ.
+func (s *side) readLicenceLine(ctx context.Context) {
+	const minLicenceNumber = 6 // A shorter printed number may be found in the line by chance.
+	found := findLicenceLine(ctx, s.work, s.whole.p, s.sheets[0].boxes(s.sheets[0].toWhole))
+	if found == nil {
+		return
+	}
+	f, err := mrz.Parse(mrz.IDL, found.Lines, s.today)
+	if err != nil { // Then it is no such line.
+		return
+	}
+	if printed := alphanumeric(s.Fields[FieldNumber].Value); f.Number == "" && len(printed) >= minLicenceNumber && strings.Contains(f.Optional, printed) {
+		f.Number = printed
+	}
+	values := map[string]string{FieldNumber: f.Number, FieldIssuer: f.Issuer, FieldExpiry: f.Expiry.ISO}
+	if !found.Trusted { // It may fill a gap or confirm the print, but not overrule it.
+		for name, value := range values {
+			if printed, ok := s.Fields[name]; ok && !s.compareValues(name, value, printed.Value, FromPrint).Agrees() {
+				delete(values, name)
+			}
+		}
+	}
+	s.Merge(Reading{Source: FromMRZ, Type: DrivingLicence, Values: values})
 }
 
 // printReading returns the values that a layout has found.
@@ -59,34 +165,4 @@ func (d *Document) absorb(other *Document) {
 		d.Type = other.Type
 	}
 	d.fragment = d.fragment || other.fragment
-}
-
-// findCardOverprint looks for a specimen mark on a document without an MRZ. Print is only set if there is one.
-func (r *Reader) findCardOverprint(ctx context.Context, sides []*side, main *side) error {
-	if main.Identity() == nil || len(main.sheets) == 0 || len(main.sheets[0].lines) == 0 {
-		return nil
-	}
-	c := &printCheck{r: r, d: main.Document, main: main, sides: sides, viz: main.sheets[0].cardArea()}
-	main.Print = &PrintCheckResult{Legible: true}
-	err := c.findOverprint(ctx)
-	if main.Print.Overprint == "" {
-		main.Print = nil
-	}
-	return err
-}
-
-// cardArea returns the area of a card, assuming that its lines of text span nearly the width of an ID-1 card.
-func (s *sheet) cardArea() visualZone {
-	const textWidth, maxHeight = 78, 160 // millimetres
-	left, top, right, bottom := math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)
-	down := s.right.normal()
-	for _, l := range s.lines {
-		for _, c := range l.corners() {
-			x, y := c.dot(s.right), c.dot(down)
-			left, top, right, bottom = min(left, x), min(top, y), max(right, x), max(bottom, y)
-		}
-	}
-	mm := max(right-left, 1) / textWidth
-	return visualZone{origin: s.right.times(left - pageMargin*mm).add(down.times(top - pageMargin*mm)), mm: s.right.times(mm),
-		width: textWidth + 2*pageMargin, height: min((bottom-top)/mm, maxHeight) + 2*pageMargin}
 }

@@ -9,28 +9,23 @@ import (
 )
 
 // resolveDates uses the printed text to resolve dates that are ambiguous with a two-digit year.
-func (d *Document) resolveDates(lines []printedLine) {
-	f := &d.MRZ.Fields
+func (m claim) resolveDates(lines []printedLine) {
+	f := &m.MRZ.Fields
 	if f.Birth.Uncertain {
-		f.Birth = d.resolveBirth(lines)
-		if d.MRZ.Format == mrz.FRID { // The validity depends on the holder's age.
-			f.DeriveFrenchExpiry(d.today)
+		f.Birth = m.resolveBirth(lines)
+		if m.MRZ.Format == mrz.FRID { // The validity depends on the holder's age.
+			f.DeriveFrenchExpiry(m.today)
 		}
 	}
 	if f.Expiry.Uncertain || f.Expiry.Absent {
-		f.Expiry = d.resolveExpiry(f.Expiry, lines)
-	}
-	for name, value := range map[string]string{fieldBirth: f.Birth.ISO, fieldExpiry: f.Expiry.ISO} {
-		if field := d.Fields[name]; value != "" && field.Value != value {
-			d.Fields[name] = newField(FromMRZ, value)
-		}
+		f.Expiry = m.resolveExpiry(f.Expiry, lines)
 	}
 }
 
 // resolveBirth looks for the birth date with a four-digit year. A date a hundred years ago can only be the
 // holder's birth, but one in this century may also be the issue date.
-func (d *Document) resolveBirth(lines []printedLine) mrz.Date {
-	b := d.MRZ.Fields.Birth
+func (m claim) resolveBirth(lines []printedLine) mrz.Date {
+	b := m.MRZ.Fields.Birth
 	later, ok := parseDate(b.ISO)
 	if !ok {
 		return b
@@ -38,13 +33,13 @@ func (d *Document) resolveBirth(lines []printedLine) mrz.Date {
 	earlier := date{later.year - 100, later.month, later.day}
 	young := false
 	for _, l := range lines {
-		for _, p := range d.datesIn(l.text) {
+		for _, p := range m.datesIn(l.text) {
 			switch {
 			case p == earlier:
 				b.ISO, b.Uncertain = strconv.Itoa(earlier.year)+b.ISO[4:], false
 				return b
 			case p == later:
-				young = young || l.caption == fieldBirth || l.caption == "" && !d.mayBeIssueDate(later)
+				young = young || l.caption == fieldBirth || l.caption == "" && !m.mayBeIssueDate(later)
 			}
 		}
 	}
@@ -59,12 +54,12 @@ var noExpiryWords = []string{"PERMANENTE", "VITALICIO", "TRAJNO", "BEZ OMEZENI",
 func meansNoExpiry(text string) bool { return slices.Contains(noExpiryWords, mrz.Transliterate(text)) }
 
 // resolveExpiry looks for the year 9999, a word meaning no expiry, or the year 1999.
-func (d *Document) resolveExpiry(e mrz.Date, lines []printedLine) mrz.Date {
+func (m claim) resolveExpiry(e mrz.Date, lines []printedLine) mrz.Date {
 	for _, l := range lines {
 		if meansNoExpiry(l.text) {
 			return mrz.Date{Raw: e.Raw, Possible: true, Unlimited: true}
 		}
-		for _, p := range d.datesIn(l.text) {
+		for _, p := range m.datesIn(l.text) {
 			iso := p.iso()
 			switch {
 			case p.year == noExpiryYear:

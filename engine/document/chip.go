@@ -58,7 +58,7 @@ func (d *Document) correctMRZ(signed []string) {
 	d.MRZ, d.Country, d.Type, d.Fields = &r, fields.Issuer, typeOf(r.Format, fields.DocumentCode), map[string]Field{}
 	d.fillFields()
 	d.Trusted = d.isTrusted()
-	for _, name := range printedFields {
+	for _, name := range PrintedFields() {
 		if before[name].Value != d.Fields[name].Value {
 			d.corrected = append(d.corrected, name)
 		}

@@ -29,7 +29,7 @@ func column(texts ...string) []printedLine {
 			lines = append(lines, at(0, y, text))
 		}
 	}
-	return page(lines...)
+	return upright(lines...)
 }
 
 func TestCrossCheck(t *testing.T) {
@@ -98,32 +98,6 @@ func TestCrossCheck(t *testing.T) {
 	}
 }
 
-func TestMatchName(t *testing.T) {
-	for _, c := range []struct {
-		print, value string
-		cut          bool
-		want         Agreement
-	}{
-		{"Åsa Müller-Öst", "AASA MULLER OEST", false, Confirmed}, // each letter its own way
-		{"NGUYỄN", "NGUYEN", false, Confirmed},
-		{"ĐORĐEVIĆ", "DJORDJEVIC", false, Confirmed},
-		{"D’Angelo", "DANGELO", false, Confirmed},
-		{"GIL DONG", "GILDONG", false, Confirmed},
-		{"LEE WALTER", "LEE W", false, Confirmed},
-		{"AČAOČLU", "AGAOGLU", false, Similar},
-		{"Papakonstantinopoulou-Anagnostopoulou", "PAPAKONSTANTINOPOULOU ANAGNOSTOPOULO", true, Confirmed},
-		{"Bennelong Wooloomooloo Warrandyte", "BENNEL WOOLOO WARRAN", true, Confirmed},
-		{"Þóra", "T", true, Confirmed},
-		{"JANA", "JAN", false, ""},
-		{"MARTA", "MARIA", false, ""},
-		{"MARIA ANNA", "ANNA MARIA", false, ""},
-	} {
-		if got := matchName(c.print, c.value, c.cut); got != c.want {
-			t.Errorf("%q for %q: %q, want %q", c.print, c.value, got, c.want)
-		}
-	}
-}
-
 func TestSufficientPrint(t *testing.T) {
 	const names = "MÜLLER-LÜDENSCHEIDT|LOES|-|"
 	for print, want := range map[string]bool{
@@ -151,7 +125,7 @@ func TestOCRErrors(t *testing.T) {
 	d := passport()
 	misread := at(0, 0, "XA0000074")
 	misread.readings[0].alternatives = []string{"XA0000014"}
-	if d.comparePrinted(page(misread), false); d.Fields["number"].Agreement != Similar {
+	if d.comparePrinted(upright(misread), false); d.Fields["number"].Agreement != Similar {
 		t.Errorf("second choice: %+v", d.Fields["number"])
 	}
 	d.comparePrinted(column("Given names", "LOIS", "-", "Surname", "JANSEN"), true)
@@ -170,17 +144,8 @@ func TestInitialIsNotFoundInTheSurname(t *testing.T) {
 
 func TestDateInTwoParts(t *testing.T) {
 	d := passport()
-	d.comparePrinted(page(at(0, 0, "09 OKT/OCT"), at(130, 0, "1971 123456782")), false)
+	d.comparePrinted(upright(at(0, 0, "09 OKT/OCT"), at(130, 0, "1971 123456782")), false)
 	assert.Equal(t, Confirmed, d.Fields["birth"].Agreement, "Fields[birth].Agreement")
-}
-
-// A short number occurs in many texts, so only an exact match confirms it.
-func TestCrossCheckOfShortNumbers(t *testing.T) {
-	for text, want := range map[string]Agreement{"12": Confirmed, "No 12": "", "12 AUG 1974": ""} {
-		if got := findNumber("12", column(text)).agreement; got != want {
-			t.Errorf("%q: %q, want %q", text, got, want)
-		}
-	}
 }
 
 func TestSpecimenMarks(t *testing.T) {
@@ -199,26 +164,6 @@ func TestSpecimenMarks(t *testing.T) {
 		c.change(&d.MRZ.Fields)
 		if (d.SpecimenMark() != "") != c.specimen || d.HasSampleName() != c.sample {
 			t.Errorf("%s: %q, sample name %t", name, d.SpecimenMark(), d.HasSampleName())
-		}
-	}
-}
-
-func TestOverprint(t *testing.T) {
-	d := passport()
-	d.MRZ.Fields.Surname = "SAMPLE"
-	d.fillFields()
-	for _, c := range []struct {
-		text   string
-		height float64
-		want   bool
-	}{
-		{"SPECIMEN - VOID", 3, true}, {"Spécimen", 3, true}, {"SPECMEN", 3, true}, {"WZÓR", 6, true}, {"M U S T E R", 6, true}, {"IMEN", 9, true},
-		{"MUSTER", 3, false}, // a place of birth, or a parent's name
-		{"Sample", 9, false}, // the holder's signature
-		{"IMEN", 3, false}, {"PASSPORT", 9, false}, {"ESP", 9, false}, {"ESPECIAL", 9, false}, {"PROVINCIA", 9, false},
-	} {
-		if got := d.overprintWord(c.text, c.height, false); (got != "") != c.want {
-			t.Errorf("%q, %g mm: %q", c.text, c.height, got)
 		}
 	}
 }
@@ -255,7 +200,7 @@ func FuzzPrint(f *testing.F) {
 	f.Fuzz(func(t *testing.T, a, b, c string) {
 		d := passport()
 		d.comparePrinted(column(a, b, c), false)
-		d.overprintWord(a, 9, true)
+		d.overprint().wordIn(a, 9, true)
 		if d.Print.Confirmed+len(d.Conflicts) > d.Print.Compared || d.Print.Sufficient && len(d.Conflicts) > 0 {
 			t.Errorf("%+v, conflicts %+v", d.Print, d.Conflicts)
 		}

@@ -165,7 +165,7 @@ func (e emission) withSpareFillers(n int) emission {
 	}
 	out, count, last := slices.Clone(e), 0, 0
 	for t := range e {
-		best := argmaxExcept(e[t][:], -1)
+		best := slices.Index(e[t][:], slices.Max(e[t][:]))
 		if best != 0 && best != last {
 			count++
 		}

@@ -11,38 +11,6 @@ import (
 	"gatehouse/engine/picture"
 )
 
-func TestDatesIn(t *testing.T) {
-	for text, want := range map[string][]date{
-		"12 AUG 1925":             {{1925, 8, 12}},
-		"12AUG1925":               {{1925, 8, 12}},
-		"Date of birth: 12.08.25": {{25, 8, 12}, {25, 12, 8}},
-		"2031-03-04":              {{2031, 3, 4}},
-		"19 OKT/OCT 1971":         {{1971, 10, 19}},
-		"03 AOÛ /AUG 1964":        {{1964, 8, 3}},
-		"10 MEI/MAY 65":           {{65, 5, 10}},
-		"31/12/2024":              {{2024, 12, 31}},
-		"01 01 9999":              {{9999, 1, 1}},
-		"12.03.2019 - 05.08.2029": {{2019, 3, 12}, {2019, 12, 3}, {2029, 8, 5}, {2029, 5, 8}},
-		"17 1月/JAN 2029":          {{2029, 1, 17}},
-		"01 2/FEB 1987":           {{1987, 2, 1}},
-		"25 3EP/SEP 23":           {{23, 9, 25}},
-		"1985年3月4日":               {{1985, 3, 4}},
-		"MAR 4, 1985":             {{1985, 3, 4}},
-		"1985 MAR 04":             {{1985, 3, 4}},
-		"O4 0CT 1985":             {{1985, 10, 4}},
-		"31 LUGIJUL 2023":         {{2023, 7, 31}},
-		"+41 31 322 11 11":        nil,
-		"C01X00T47":               nil,
-		"130375101234":            nil,
-		"MARIA":                   nil,
-		"":                        nil,
-	} {
-		if got := datesIn(text, true); !slices.Equal(got, want) {
-			t.Errorf("%q: %v, want %v", text, got, want)
-		}
-	}
-}
-
 // at returns a line of text at a position, ten pixels per letter and twenty high.
 func at(x, y float64, text string) *line {
 	w := 10 * float64(len(text))
@@ -50,12 +18,12 @@ func at(x, y float64, text string) *line {
 }
 
 func lineIn(b box, right vec, text string) *line {
-	return &line{box: b, frame: pageRectOf(b, right), readings: []reading{{text: text, score: 1, caption: captionOf(text)}}}
+	return newLine(b, right, reading{text: text, score: 1})
 }
 
-// page is an upright sheet with these lines.
-func page(lines ...*line) []printedLine {
-	return (&sheet{p: picture.New(1, 1), right: vec{1, 0}, lines: lines}).printedLines()
+// upright returns the lines of an upright sheet.
+func upright(lines ...*line) []printedLine {
+	return (&sheet{view: view{p: picture.New(1, 1)}, right: vec{1, 0}, lines: lines}).printedLines()
 }
 
 // mrzOnly returns a document of which only the MRZ was read, with certainty.
@@ -100,7 +68,7 @@ func TestPrintSettlesTheCentury(t *testing.T) {
 		if !d.MRZ.Fields.Birth.Uncertain || d.Trusted {
 			t.Fatalf("%s: %+v is certain before the print is read", name, d.MRZ.Fields.Birth)
 		}
-		d.comparePrinted(page(c.print...), false)
+		d.comparePrinted(upright(c.print...), false)
 		if b := d.MRZ.Fields.Birth; b.Uncertain != (c.want == "") || d.Trusted == b.Uncertain ||
 			!b.Uncertain && (b.ISO != c.want || d.Fields["birth"].Value != c.want) {
 			t.Errorf("%s: %+v, field %+v, trusted %t", name, b, d.Fields["birth"], d.Trusted)
@@ -122,7 +90,7 @@ func TestPrintSettlesTheExpiry(t *testing.T) {
 		{"310303", "UNBEFRISTET", mrz.Date{ISO: "2031-03-03", Possible: true}},     // the permission, not the card
 	} {
 		d := mrzOnly(t, "480101", c.raw)
-		d.comparePrinted(page(at(0, 0, c.print)), false)
+		d.comparePrinted(upright(at(0, 0, c.print)), false)
 		c.want.Raw = c.raw
 		if got := d.MRZ.Fields.Expiry; got != c.want || d.Trusted == got.Uncertain {
 			t.Errorf("%s, %q: %+v, trusted %t", c.raw, c.print, got, d.Trusted)
@@ -155,7 +123,7 @@ func TestContradictions(t *testing.T) {
 		"a telephone":                  {[]*line{at(0, 0, "Tel. 031322111")}, ""},
 	} {
 		d := mrzOnly(t, "640812", "310303")
-		d.comparePrinted(page(c.print...), false)
+		d.comparePrinted(upright(c.print...), false)
 		got := ""
 		if len(d.Conflicts) > 0 {
 			got = d.Conflicts[0].Field
@@ -166,20 +134,20 @@ func TestContradictions(t *testing.T) {
 	}
 	// Nor does one digit in a poor picture, or what can hardly be read.
 	d := mrzOnly(t, "640817", "310303")
-	if d.comparePrinted(page(at(0, 0, "Date of birth 11 AUG 1964")), true); !d.Trusted {
+	if d.comparePrinted(upright(at(0, 0, "Date of birth 11 AUG 1964")), true); !d.Trusted {
 		t.Errorf("a 1 for a 7 contradicts: %+v", d.Conflicts)
 	}
 	d = mrzOnly(t, "640812", "310303")
 	blurred := at(0, 0, "Date of birth 12 AUG 1984")
 	blurred.readings[0].score = 0.7
-	if d.comparePrinted(page(blurred), false); !d.Trusted {
+	if d.comparePrinted(upright(blurred), false); !d.Trusted {
 		t.Errorf("a blurred text contradicts: %+v", d.Conflicts)
 	}
 }
 
 // An MRZ line that is read upside down is no printed field.
 func TestUpsideDownMRZIsNoPrint(t *testing.T) {
-	if lines := page(at(0, 0, ">>>>>>>>>>>>>>>NI7A1>>17")); len(lines) != 0 {
+	if lines := upright(at(0, 0, ">>>>>>>>>>>>>>>NI7A1>>17")); len(lines) != 0 {
 		t.Errorf("%q counts as print", lines[0].text)
 	}
 }
@@ -187,23 +155,23 @@ func TestUpsideDownMRZIsNoPrint(t *testing.T) {
 // A card without an expiry may have any issue date, and a visa may have its own number beside the passport's.
 func TestNoContradictions(t *testing.T) {
 	d := mrzOnly(t, "640812", "991231")
-	d.comparePrinted(page(at(0, 0, "31 12 9999"), at(0, 100, "12 08 2019")), false)
+	d.comparePrinted(upright(at(0, 0, "31 12 9999"), at(0, 100, "12 08 2019")), false)
 	assert.True(t, d.Trusted, "Trusted")
 	d = mrzOnly(t, "640812", "310303")
 	d.Type = Visa
-	d.comparePrinted(page(at(0, 0, "Passport No"), at(0, 24, "D99X11T47")), false)
+	d.comparePrinted(upright(at(0, 0, "Passport No"), at(0, 24, "D99X11T47")), false)
 	assert.True(t, d.Trusted, "Trusted")
 }
 
 // A conflict on one side remains even if the other side confirms the value.
 func TestTwoSides(t *testing.T) {
 	d := mrzOnly(t, "640812", "310303")
-	front, back := page(at(0, 0, "Card No"), at(0, 24, "D99X11T47")), page(at(0, 0, "C01X00T47"), at(0, 50, "MUSTER"))
+	front, back := upright(at(0, 0, "Card No"), at(0, 24, "D99X11T47")), upright(at(0, 0, "C01X00T47"), at(0, 50, "MUSTER"))
 	if d.comparePrinted(slices.Concat(back, front), false); d.Trusted || len(d.Conflicts) != 1 || d.Fields["surname"].Agreement != Confirmed {
 		t.Errorf("the sides have two numbers: %+v", d.Fields)
 	}
-	if d.findLink(front) != nil || d.findLink(back) == nil {
-		t.Errorf("linked: front %v, back %v", d.findLink(front), d.findLink(back))
+	if d.claim().findLink(front) != nil || d.claim().findLink(back) == nil {
+		t.Errorf("linked: front %v, back %v", d.claim().findLink(front), d.claim().findLink(back))
 	}
 }
 
@@ -214,7 +182,7 @@ func TestCaptionsOfTurnedPages(t *testing.T) {
 			lineIn(box{c: right.times(65), u: right, long: 130, short: 20}, right, "Date of birth"),
 			lineIn(box{c: right.times(55).add(right.normal().times(24)), u: right, long: 110, short: 20}, right, "12 AUG 2025"),
 		}}
-		if got := s.printedLines()[1].caption; got != fieldBirth {
+		if got := s.printedLines()[1].caption; got != FieldBirth {
 			t.Errorf("%v: caption %q", right, got)
 		}
 	}

@@ -25,38 +25,22 @@ type linePlace struct {
 	height       float64
 }
 
-// findLink returns the printed fields that show that one side belongs to the same document as the MRZ, or nil. It prefers the
-// names, because many cards repeat the number on the back.
-func (d *Document) findLink(lines []printedLine) []fieldMatch {
-	for _, fields := range [][]string{{fieldSurname, fieldGiven}, {fieldNumber}} {
-		var found []fieldMatch
-		for i, name := range fields {
-			if i == 0 || d.Fields[name].Value != "" { // Some holders have no given name.
-				found = append(found, d.findField(name, lines))
-			}
-		}
-		if !slices.ContainsFunc(found, func(m fieldMatch) bool { return !m.agreement.Agrees() }) {
-			return found
-		}
-	}
-	return nil
-}
-
-// link records whether, and where, the lines of this side repeat the MRZ of main.
-func (s *side) link(main *Document, lines []printedLine) {
+// link records whether, and where, the lines of this side repeat the MRZ.
+func (s *side) link(main claim) {
+	lines := linesOf(s.sheets...)
 	for _, m := range main.findLink(lines) {
 		var places []linePlace
 		for _, l := range m.lines {
-			places = append(places, l.place(s.sheetToWhole(l.sheet).Then(s.wholeToOriginal())))
+			places = append(places, placeOf(l, l.sheet.toWhole.Then(s.whole.toOriginal())))
 		}
 		s.links, s.named = append(s.links, places), main.findField(fieldSurname, lines).agreement.Agrees()
 	}
 }
 
-// place locates the line in the original picture, into which toOriginal maps its sheet.
-func (l *printedLine) place(toOriginal picture.Transform) linePlace {
+// placeOf locates a line in the original picture, into which toOriginal maps its sheet.
+func placeOf(l *printedLine, toOriginal picture.Transform) linePlace {
 	down := l.v().times(l.short)
-	if l.sheet.isFlipped(l.line) {
+	if l.sheet.isFlipped(l.box) {
 		down = down.times(-1)
 	}
 	centre := l.c.through(toOriginal)

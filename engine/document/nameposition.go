@@ -22,11 +22,11 @@ func otherName(field string) string {
 type namePart func(text string) string
 
 // nameParts returns the ways to separate a name from the rest of its line, the most reliable first.
-func (d *Document) nameParts(l *printedLine, field string) []namePart {
-	f := &d.MRZ.Fields
+func (m claim) nameParts(l *printedLine, field string) []namePart {
+	f := &m.MRZ.Fields
 	switch {
-	case d.isCutShort(field) && !l.isCaption && d.mayHoldName(l, fieldSurname):
-		return []namePart{func(text string) string { return d.withoutName(text, fieldSurname) }}
+	case m.isCutShort(field) && !l.isCaption && m.mayHoldName(l, fieldSurname):
+		return []namePart{func(text string) string { return m.withoutName(text, fieldSurname) }}
 	case !l.isCaption, l.caption == captionOf(f.GivenNames+" "+f.Surname), l.caption == captionOf(f.Surname+" "+f.GivenNames):
 		return []namePart{afterColon, strings.TrimSpace} // A name such as Motherwell only looks like a caption.
 	case l.caption != fieldSurname && l.caption != fieldGiven, f.NameTruncated:
@@ -67,32 +67,32 @@ func afterCaption(text string) string {
 }
 
 // isTitle reports whether a line names the type of the document.
-func (l *printedLine) isTitle() bool { return typeByWords([]Text{{Text: l.text}}) != Unknown }
+func (l *printedLine) isTitle() bool { return typeByWords(l.text) != Unknown }
 
 // mayHoldName reports whether a line matches a name, wherever the line is.
-func (d *Document) mayHoldName(l *printedLine, field string) bool {
-	return d.Fields[field].Value != "" && l.agreement(func(text string) Agreement { return d.matchNameField(field, text) }) != ""
+func (m claim) mayHoldName(l *printedLine, field string) bool {
+	return m.value(field) != "" && l.agreement(func(text string) Agreement { return m.matchNameField(field, text) }) != ""
 }
 
 // isDistinctive reports whether text has enough of a name to rule out a match by chance.
-func (d *Document) isDistinctive(field, text string) bool {
-	value := d.Fields[field].Value
+func (m claim) isDistinctive(field, text string) bool {
+	value := m.value(field)
 	return len(value) >= minPrefixLen || len(value) >= minSubstringLen && matchName(text, value, false) != ""
 }
 
 // confirmsAnywhere reports whether a line that matches a name confirms it outside the name's position. A short
 // name does so only if it is complete and stands alone, so that the line adds nothing to it.
-func (d *Document) confirmsAnywhere(l *printedLine, field string, part namePart) bool {
-	f, value := &d.MRZ.Fields, d.Fields[field].Value
+func (m claim) confirmsAnywhere(l *printedLine, field string, part namePart) bool {
+	f, value := &m.MRZ.Fields, m.value(field)
 	if len(value) >= minSubstringLen {
 		distinctive := func(text string) Agreement {
-			if d.isDistinctive(field, part(text)) {
+			if m.isDistinctive(field, part(text)) {
 				return Confirmed
 			}
 			return ""
 		}
 		// A holder may be called Visa, but no title has both names.
-		return l.agreement(distinctive) != "" && (!l.isTitle() || len(value) >= minPrefixLen || d.hasBothNames(l))
+		return l.agreement(distinctive) != "" && (!l.isTitle() || len(value) >= minPrefixLen || m.hasBothNames(l))
 	}
 	text := part(l.text)
 	return len(value) > 1 && !(f.NameTruncated && field == fieldGiven) && l.caption == "" && value != f.Issuer && value != f.Nationality &&
@@ -100,24 +100,24 @@ func (d *Document) confirmsAnywhere(l *printedLine, field string, part namePart)
 }
 
 // hasBothNames reports whether a line has the surname and the given names as whole words.
-func (d *Document) hasBothNames(l *printedLine) bool {
+func (m claim) hasBothNames(l *printedLine) bool {
 	has := func(name string) bool {
 		return name != "" && l.agreement(func(text string) Agreement { return matchName(text, name, false) }) != ""
 	}
-	return has(d.MRZ.Fields.Surname) && has(d.MRZ.Fields.GivenNames)
+	return has(m.MRZ.Fields.Surname) && has(m.MRZ.Fields.GivenNames)
 }
 
 // isInNamePosition reports whether a line is where a name is printed: under its caption, on one line with
 // the other name, or on the line next to it. The surname is above the given names.
-func (d *Document) isInNamePosition(l *printedLine, field string, lines []printedLine) bool {
-	other, cut := otherName(field), d.MRZ.Fields.NameTruncated
+func (m claim) isInNamePosition(l *printedLine, field string, lines []printedLine) bool {
+	other, cut := otherName(field), m.MRZ.Fields.NameTruncated
 	if l.caption == field {
 		return true
 	}
-	if cut && d.isPartOfName(l, other) { // An initial would match the other name itself.
-		return d.mayHoldName(l, other) && d.matchNameField(field, d.withoutName(l.text, other)) != ""
+	if cut && m.isPartOfName(l, other) { // An initial would match the other name itself.
+		return m.mayHoldName(l, other) && m.matchNameField(field, m.withoutName(l.text, other)) != ""
 	}
-	if d.hasBothNames(l) {
+	if m.hasBothNames(l) {
 		return true
 	}
 	if l.isCaption || l.caption != "" && l.caption != other || len(digitsOf(l.text)) > 1 || cut && l.isTitle() {
@@ -128,7 +128,7 @@ func (d *Document) isInNamePosition(l *printedLine, field string, lines []printe
 		if field == fieldGiven {
 			upper, lower = lower, upper
 		}
-		if o := &lines[i]; o.sheet == l.sheet && upper.frame.isAbove(lower.frame, nameGap) && d.isPartOfName(o, other) &&
+		if o := &lines[i]; o.sheet == l.sheet && upper.frame.isAbove(lower.frame, nameGap) && m.isPartOfName(o, other) &&
 			!slices.ContainsFunc(lines, func(between printedLine) bool { return between.separates(upper, lower) }) {
 			return true
 		}
@@ -149,32 +149,32 @@ func (l *printedLine) separates(upper, lower *printedLine) bool {
 }
 
 // isPartOfName reports whether a line has a name, or only words of it, as each line of a wrapped name does.
-func (d *Document) isPartOfName(l *printedLine, field string) bool {
-	if d.isCutShort(field) {
+func (m claim) isPartOfName(l *printedLine, field string) bool {
+	if m.isCutShort(field) {
 		return false // An initial identifies no line.
 	}
-	return d.mayHoldName(l, field) || l.looksLikeName() && d.withoutName(l.text, field) == ""
+	return m.mayHoldName(l, field) || l.looksLikeName() && m.withoutName(l.text, field) == ""
 }
 
 // withoutName returns text without the words of a name.
-func (d *Document) withoutName(text, field string) string {
+func (m claim) withoutName(text, field string) string {
 	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,-", r) })
 	return strings.Join(slices.DeleteFunc(words, func(word string) bool {
-		return slices.ContainsFunc(strings.Fields(d.Fields[field].Value), func(w string) bool {
-			return matchName(word, w, d.MRZ.Fields.NameTruncated && len(w) >= minSubstringLen) != ""
+		return slices.ContainsFunc(strings.Fields(m.value(field)), func(w string) bool {
+			return matchName(word, w, m.MRZ.Fields.NameTruncated && len(w) >= minSubstringLen) != ""
 		})
 	}), " ")
 }
 
 // isCutShort reports whether a field holds given names that are truncated to a few letters.
-func (d *Document) isCutShort(field string) bool {
-	return field == fieldGiven && d.MRZ.Fields.NameTruncated && len(d.Fields[field].Value) < minSubstringLen
+func (m claim) isCutShort(field string) bool {
+	return field == fieldGiven && m.MRZ.Fields.NameTruncated && len(m.value(field)) < minSubstringLen
 }
 
 // hasOmittedGivenNames reports whether given names are printed although the surname fills the MRZ's name
 // field. Nothing confirms them, so they are not screened and a person must read them.
-func (d *Document) hasOmittedGivenNames(lines []printedLine) bool {
-	return d.MRZ.Fields.NameTruncated && d.MRZ.Fields.GivenNames == "" && slices.ContainsFunc(lines, func(l printedLine) bool {
-		return l.caption == fieldGiven && !l.isCaption && l.looksLikeName() && !d.isPartOfName(&l, fieldSurname)
+func (m claim) hasOmittedGivenNames(lines []printedLine) bool {
+	return m.MRZ.Fields.NameTruncated && m.MRZ.Fields.GivenNames == "" && slices.ContainsFunc(lines, func(l printedLine) bool {
+		return l.caption == fieldGiven && !l.isCaption && l.looksLikeName() && !m.isPartOfName(&l, fieldSurname)
 	})
 }

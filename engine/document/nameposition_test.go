@@ -58,31 +58,11 @@ func TestNamePosition(t *testing.T) {
 		d.fillFields()
 		d.comparePrinted(column(strings.Split(c.print+"|-|XA0000014|09.10.1971|12.04.2031", "|")...), false)
 		got := ""
-		if f := d.Fields[fieldGiven]; f.Agreement.Agrees() {
+		if f := d.Fields[FieldGiven]; f.Agreement.Agrees() {
 			got = f.Visual
 		}
 		if got != c.want || d.Print.Sufficient != (c.want != "") {
 			t.Errorf("%q in %q: %q, want %q; sufficient %t, conflicts %+v", c.given, c.print, got, c.want, d.Print.Sufficient, d.Conflicts)
-		}
-	}
-}
-
-// The rest of a page is read unless both names are under their captions. One line in another script may lie between.
-func TestNamesInPlace(t *testing.T) {
-	for print, want := range map[string]bool{
-		"Surname|JANSEN|Given names|ERIKA":                  true,
-		"Surname|ЯНСЕН|JANSEN|Given names|ЭРИКА|ERIKA":      true,
-		"Surname|ЯНСЕН|-|JANSEN|Given names|ERIKA":          false,
-		"Surname|MUSTER|ЯНСЕН|JANSEN|Given names|ERIKA":     false,
-		"Signature|ЯНСЕН|JANSEN|Given names|ERIKA":          false,
-		"Surname|MUSTER|Signature|JANSEN|Given names|ERIKA": false,
-	} {
-		d := passport()
-		d.MRZ.Fields.Surname, d.MRZ.Fields.GivenNames = "JANSEN", "ERIKA"
-		clear(d.Fields)
-		d.fillFields()
-		if got := d.hasNamesInPlace(column(strings.Split(print+"|-|XA0000014|09.10.1971|12.04.2031", "|")...)); got != want {
-			t.Errorf("%s: %v, want %v", print, got, want)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (l *printedLine) obstruction() (on, beside bool) {
 // paper returns the grey level of the paper under a sheet's lines.
 func (s *sheet) paper() float32 {
 	var all []patch
-	for _, l := range s.lines[:min(len(s.lines), maxSheetLines)] {
+	for _, l := range s.lines {
 		du, dv := l.u.times(l.short), l.v().times(l.short)
 		all = append(all, samplePatches(s.p, l.c.sub(du.add(dv).times(0.5)), du, dv, 1, 1)...)
 	}
@@ -194,26 +194,7 @@ func IsObstructed(p *picture.Picture, centre [2]float64, height float64) bool {
 }
 
 // isObstructed reports whether glare or a cover lies on the data of a visual zone. The portrait is on the left, and may look like either.
-func (z visualZone) isObstructed(p *picture.Picture) bool {
+func (z visualZone) isObstructed() bool {
 	left := 0.37 * z.width
-	return obstructionIn(p, z.pixelAt(left, pageMargin), z.mm, vec{z.width - pageMargin - left, z.height - pageMargin})
-}
-
-// isCardObstructed reports whether glare or a cover lies on the middle of a card. The portrait may be at either end.
-func (s *side) isCardObstructed() bool {
-	if len(s.candidates) == 0 {
-		return false
-	}
-	const mm = 5 // pixels
-	card, _ := s.view(s.candidates[0].quad, int(math.Round(85.6*mm)))
-	return obstructionIn(card.p, vec{34 * mm, 8 * mm}, vec{mm, 0}, vec{28, 45})
-}
-
-// IsOverprinted reports whether a line of print touches a face, given its centre and its height in original pixels. Many issuers
-// print a date across the ghost portrait.
-func (d *Document) IsOverprinted(centre [2]float64, height float64) bool {
-	return slices.ContainsFunc(d.lines, func(l box) bool {
-		off := vec{centre[0], centre[1]}.sub(l.c)
-		return l.short < 0.8*height && math.Abs(off.dot(l.v())) < height/2 && math.Abs(off.dot(l.u)) < l.long/2+0.55*height
-	})
+	return obstructionIn(z.p, z.pixelAt(left, pageMargin), z.mm, vec{z.width - pageMargin - left, z.height - pageMargin})
 }

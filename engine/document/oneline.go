@@ -14,30 +14,21 @@ type Line struct {
 	Line    int // index in the format, from 0
 	Text    string
 	Greedy  string // text decoded without grammar or repair
-	Quick   string // like Greedy, but from the MRZ model; empty if the pack has none
+	Quick   string // like Greedy, but from the MRZ model
 	Repairs []mrz.Repair
 }
 
-// ReadLine reads a picture of a single MRZ line, using the format that fits best. ok is false if none fits.
-func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (line Line, ok bool, err error) {
+// readLine reads a picture of a single MRZ line, using the format that fits best. ok is false if none fits.
+func readLine(ctx context.Context, w *work, p *picture.Picture) (line Line, ok bool) {
 	whole := box{c: vec{float64(p.Width) / 2, float64(p.Height) / 2}, u: vec{1, 0}, long: float64(p.Width), short: float64(p.Height)}
-	e, err := r.text.emissions(ctx, p, whole, crop{stretch: 1})
-	if err != nil {
-		return line, false, err
-	}
-	greedy, _ := e.decodeGreedy()
-	line.Greedy = greedy
-	if r.mrzModel != nil {
-		quick, err := r.mrzModel.emissions(ctx, p, whole, crop{stretch: 1})
-		if err != nil {
-			return line, false, err
-		}
-		line.Quick, _ = quick.decodeGreedy()
-	}
+	s := newStackReader(w, p)
+	e := s.emissions(ctx, w.general, crop{stretch: 1}, whole)[0]
+	line.Greedy, _ = e.decodeGreedy()
+	line.Quick, _ = s.emissions(ctx, w.zone, crop{stretch: 1}, whole)[0].decodeGreedy()
 	best, read := math.Inf(-1), decodedLine{}
 	for _, f := range mrz.Formats() {
 		n := f.Length()
-		if !isNearLength(greedy, n) {
+		if !isNearLength(line.Greedy, n) {
 			continue
 		}
 		for i := range f.Lines() {
@@ -52,12 +43,12 @@ func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (line Line, o
 		}
 	}
 	if !ok {
-		return line, false, nil
+		return line, false
 	}
 	grammar := line.Format.Grammar(line.Line)
 	if seen, clear := matchLines(p, []box{whole}, whole.u, []decodedLine{read}, [][]mrz.Set{grammar}); clear {
 		read = seen[0].mergeReading(read, line.Format, line.Line)
 	}
 	line.Text, line.Repairs = mrz.CorrectLine(line.Format, line.Line, read.text, read.alternatives)
-	return line, true, nil
+	return line, true
 }

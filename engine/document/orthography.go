@@ -195,26 +195,3 @@ func baseOf(r rune) rune {
 	}
 	return r
 }
-
-// checkAccents corrects the printed names that agree with the other sources or are the only source, and marks those
-// with an uncertain letter. It leaves Agreement alone: an accent never decides whether a document is trusted.
-func (d *Document) checkAccents() {
-	issuer := d.Fields[FieldIssuer].Value
-	if issuer == "" {
-		return
-	}
-	o := OrthographyOf(issuer, d.Fields[FieldNationality].Value)
-	for _, name := range []string{FieldSurname, FieldGiven} {
-		f, certain := d.Fields[name], true
-		switch {
-		case f.Agreement.Agrees():
-			f.Visual, certain = o.Check(f.Visual, f.ValueIn(FromMRZ), d.MRZ != nil && d.MRZ.Fields.NameTruncated)
-		case slices.Equal(f.Sources, []Source{FromPrint}):
-			f.Value, certain = o.Check(f.Value, "", false)
-		default:
-			continue
-		}
-		f.AccentsUnconfirmed = !certain
-		d.Fields[name] = f
-	}
-}

@@ -58,32 +58,23 @@ func (d *Document) keepUnmergedPrint() {
 
 // readOtherHolder finds out whom the print names if it does not confirm the MRZ's names, as when the front is
 // somebody else's. It can add conflicts, but never confirms a field.
-func (c *printCheck) readOtherHolder(ctx context.Context, own []*layout.Layout) error {
-	isUnconfirmed := func(name string) bool { return c.d.isComparable(name) && !c.d.Fields[name].Agreement.Agrees() }
-	if c.d.MRZ.Format == mrz.RUIP || !isUnconfirmed(FieldSurname) && !isUnconfirmed(FieldGiven) { // RUIP prints only Cyrillic.
-		return nil
+func readOtherHolder(ctx context.Context, sides []*side, main *side) {
+	isUnconfirmed := func(name string) bool {
+		return main.claim().isComparable(name) && !main.Fields[name].Agreement.Agrees()
 	}
-	var found []layout.Reading
-	for _, sh := range c.main.sheets {
-		found = append(found, c.r.layouts.Read(sh.uprightLines(), own, c.d.today))
+	if main.MRZ.Format == mrz.RUIP || !isUnconfirmed(FieldSurname) && !isUnconfirmed(FieldGiven) { // RUIP prints only Cyrillic.
+		return
 	}
-	for _, s := range c.sides {
-		if s == c.main {
-			continue
-		}
-		// A copy keeps the side's type and text as they are.
-		read, err := c.r.readLayout(ctx, &side{Document: &Document{Quality: s.Quality, today: s.today}, detections: s.detections, rectified: s.rectified}, own)
-		if err != nil {
-			return err
-		}
-		found = append(found, read)
-	}
-	for _, read := range found {
-		if read.Outcome == layout.Found {
-			c.d.contradictWith(printReading(read))
+	for _, s := range sides {
+		for i, sh := range s.sheets {
+			if i > 0 && s != main {
+				break
+			}
+			if read := sh.readByLayout(ctx, s.applyLayouts); read.Outcome == layout.Found {
+				main.contradictWith(printReading(read))
+			}
 		}
 	}
-	return nil
 }
 
 // contradictWith records the printed values that differ from the MRZ's, if they are of another person. They replace
@@ -93,7 +84,7 @@ func (d *Document) contradictWith(r Reading) {
 	d.readings = append(d.readings, r)
 	differs := func(name string) bool {
 		f, value := d.Fields[name], r.Values[name]
-		return value != "" && d.isComparable(name) && !f.Agreement.Agrees() && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
+		return value != "" && d.claim().isComparable(name) && !f.Agreement.Agrees() && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
 	}
 	if !slices.ContainsFunc([]string{FieldSurname, FieldGiven}, func(name string) bool {
 		printed, value := mrz.Transliterate(r.Values[name]), d.Fields[name].Value
@@ -113,7 +104,7 @@ func (d *Document) contradictWith(r Reading) {
 
 // notePrintedBirth adds a reading for the date in a printed line that contradicts the MRZ's date of birth.
 func (d *Document) notePrintedBirth() {
-	for _, day := range d.datesIn(d.Fields[FieldBirth].Differing[FromPrint]) {
-		d.readings = append(d.readings, Reading{Source: FromPrint, Values: map[string]string{FieldBirth: day.withCentury(d.today.Year()).iso()}})
+	for _, day := range d.claim().pastDates(d.Fields[FieldBirth].Differing[FromPrint]) {
+		d.readings = append(d.readings, Reading{Source: FromPrint, Values: map[string]string{FieldBirth: day}})
 	}
 }

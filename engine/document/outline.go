@@ -2,7 +2,6 @@ package document
 
 import (
 	"math"
-	"slices"
 
 	"gatehouse/engine/picture"
 )
@@ -63,33 +62,4 @@ func (o *Outline) aspect(p *picture.Picture) float64 {
 		return cardAspect
 	}
 	return passportAspect
-}
-
-// IsCutOff reports whether the picture lacks a part of the document that may bear print.
-func (d *Document) IsCutOff() bool { return d.cutOff }
-
-// Holds reports whether a point of this side's picture, in original pixels, lies on the document whose print was read. known is
-// false if no outline was found, as in a tight crop. If the edges allow several outlines, one of them is enough.
-func (d *Document) Holds(point [2]float64) (holds, known bool) {
-	return slices.ContainsFunc(d.outlines, func(o Outline) bool { return o.Contains(point) }), len(d.outlines) > 0
-}
-
-// PortraitOutline returns the outline of the side that should have the portrait, or nil. It differs from Outline if the picture
-// shows both sides of a card.
-func (d *Document) PortraitOutline() *Outline {
-	if len(d.outlines) == 0 {
-		return nil
-	}
-	return &d.outlines[0]
-}
-
-// OtherOutlines returns what else in the picture has the shape of a document. Either long side may be its upper one.
-func (d *Document) OtherOutlines() []Outline { return d.others }
-
-// IsBackground reports whether a face of the given height, both in original pixels, is known to lie neither on the document nor on
-// anything else that may be a document or a photograph. It is then a bystander, or a part of what the document lies on.
-func (d *Document) IsBackground(centre [2]float64, height float64) bool {
-	const widest = 9 // faces across a passport's page, with room to spare
-	holds, known := d.Holds(centre)
-	return known && !holds && !slices.ContainsFunc(d.frames, func(o Outline) bool { return o.Contains(centre) && o.Width() < widest*height })
 }

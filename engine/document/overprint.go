@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -22,41 +23,65 @@ const (
 // most two pixels wide, and the strokes of an overprint are wider.
 const strokeScale = 3.5
 
-// findOverprint looks for a word that marks the document as a specimen. It first checks the lines already
-// found. It then runs the detector at very small scales, where a large word is detected as one line even if
-// other text crosses it.
-func (c *printCheck) findOverprint(ctx context.Context) error {
-	for _, side := range c.sides {
-		for _, s := range side.sheets {
-			if err := c.findOverprintOnSheet(ctx, s, c.pixelsPerMM(s)); err != nil || c.d.Print.Overprint != "" {
-				return err
-			}
+var (
+	// specimenWords mark a specimen wherever they are printed: nobody has them as a name.
+	specimenWords = strings.Fields(`SPECIMEN ESPECIMEN ESPECIME SPECIMINE SPESIMEN PAVYZDYS PARAUGS NAEIDIS FACSIMILE ESEMPLARE SYNISHORN`)
+	// ambiguousWords are also names or ordinary words, so they mark a specimen only in large print. The
+	// entries with digits are the recogniser's readings of the Russian and Ukrainian words.
+	ambiguousWords = strings.Fields(`SAMPLE MUSTER VOID MUESTRA AMOSTRA MODELO MODELE EXEMPLE EXAMPLE EXEMPLAR CAMPIONE VOORBEELD
+		WZOR VZOR VZOREC UZORAK MINTA MALLI PROEVE PROV OERNEK MOSTRA O6PA3EU OBPA3EL 3PA3OK 样本 樣本 見本`)
+)
+
+// overprintSearch looks for a word that marks a document as a specimen.
+type overprintSearch struct {
+	holder     string // whose name is no mark
+	hasBarcode bool
+}
+
+// find returns the word, or "". It first checks the lines already found. It then runs the detector at very small scales, where a
+// large word is detected as one line even if other text crosses it.
+func (o overprintSearch) find(ctx context.Context, w *work, z visualZone, sheets []*sheet) string {
+	const usualLine = 3 // millimetres, for a sheet without an MRZ to measure
+	for _, s := range sheets {
+		mm := z.mm.length()
+		if s.p != z.p && len(s.lines) > 0 {
+			mm = s.lines[len(s.lines)/2].short / usualLine
+		}
+		if word := o.findOnSheet(ctx, s, mm); word != "" {
+			return word
 		}
 	}
-	page := c.viz.extract(c.main.detections.p, strokeScale)
-	for _, view := range []struct {
+	page := z.extract(strokeScale)
+	for _, small := range []struct {
 		p     *picture.Picture
 		scale float64 // pixels per millimetre
 	}{{removeThinStrokes(page, 3), 1.4}, {page, 1.8}, {removeThinStrokes(page, 5), 1}} {
-		boxes, err := c.r.detectText(ctx, view.p, view.scale*c.viz.width)
-		if err != nil {
-			return err
-		}
+		boxes := w.detect(ctx, small.p, regionOf(small.p, small.scale*z.width))
 		boxes = slices.DeleteFunc(boxes, func(b box) bool { return b.short < hugePrint*strokeScale })
-		if err := c.findOverprintOnSheet(ctx, c.r.newSheet(view.p, boxes, vec{1, 0}), strokeScale); err != nil || c.d.Print.Overprint != "" {
-			return err
+		if word := o.findOnSheet(ctx, newSheet(ctx, w, view{p: small.p}, boxes, vec{1, 0}), strokeScale); word != "" {
+			return word
 		}
 	}
-	return nil
+	return ""
 }
 
-// pixelsPerMM returns the resolution of a sheet. Without an MRZ to measure, it assumes a typical line height.
-func (c *printCheck) pixelsPerMM(s *sheet) float64 {
-	const usualLine = 3
-	if s.p == c.main.detections.p || len(s.lines) == 0 {
-		return c.viz.mm.length()
+// findOnSheet reads the lines of a sheet that are large and doubtful, or resemble a specimen mark.
+func (o overprintSearch) findOnSheet(ctx context.Context, s *sheet, mm float64) (word string) {
+	wordIn := func(l *line) string {
+		return o.wordIn(l.readings[0].text, l.short/mm, math.Abs(l.u.cross(s.right)) > 0.2)
 	}
-	return s.lines[len(s.lines)/2].short / usualLine
+	wanted := map[*line]bool{}
+	for _, k := range s.rankLines(slices.Concat(specimenWords, ambiguousWords)...) {
+		large := k.line.short >= largePrint*mm && k.line.ratio() > 1.5
+		wanted[k.line] = large && (k.line.isDoubtful() || k.line.short >= hugePrint*mm) || k.similarity >= closeResemblance || wordIn(k.line) != ""
+	}
+	s.read(ctx, narrowStretch, func(l *line) bool { return wanted[l] })
+	for _, l := range s.printedLines() {
+		if !l.rough {
+			word = cmp.Or(wordIn(l.line), word)
+		}
+	}
+	return word
 }
 
 // removeThinStrokes removes the strokes that are thinner than width pixels, and darkens what remains. That
@@ -76,28 +101,10 @@ func removeThinStrokes(p *picture.Picture, width int) *picture.Picture {
 	return out
 }
 
-// findOverprintOnSheet reads the lines of a sheet that are large or resemble a specimen mark, and records any
-// overprint.
-func (c *printCheck) findOverprintOnSheet(ctx context.Context, s *sheet, mm float64) error {
-	for _, k := range s.rankLines(slices.Concat(specimenWords, ambiguousWords)...) {
-		if k.line.short >= largePrint*mm && k.line.ratio() > 1.5 || k.similarity >= closeResemblance {
-			if err := s.read(ctx, k.line, narrowStretch); err != nil {
-				return err
-			}
-		}
-	}
-	for _, l := range s.printedLines() {
-		if word := c.d.overprintWord(l.text, l.short/mm, math.Abs(l.u.cross(s.right)) > 0.2); word != "" {
-			c.d.Print.Overprint = word
-		}
-	}
-	return nil
-}
-
-// overprintWord returns the specimen mark found in a line of the given height in millimetres, or "". The
+// wordIn returns the specimen mark found in a line of the given height in millimetres, or "". The
 // holder's own name, as in a signature, is ignored.
-func (d *Document) overprintWord(text string, height float64, slanted bool) string {
-	name := strings.Fields(mrz.Transliterate(d.Fields[FieldSurname].Value + " " + d.Fields[FieldGiven].Value))
+func (o overprintSearch) wordIn(text string, height float64, slanted bool) string {
+	name := strings.Fields(mrz.Transliterate(o.holder))
 	words := append(strings.Fields(strings.ToUpper(text)), alphanumeric(text))
 	for _, folded := range mrz.TransliterateAll(text) {
 		words = append(append(words, strings.Fields(folded)...), strings.ReplaceAll(folded, " ", ""))
@@ -106,7 +113,7 @@ func (d *Document) overprintWord(text string, height float64, slanted bool) stri
 	// unlikely to be anything else.
 	least := math.MaxInt
 	switch capitals := text == strings.ToUpper(text); {
-	case d.Barcode != nil: // The recogniser reads a few huge letters into a barcode.
+	case o.hasBarcode: // The recogniser reads a few huge letters into a barcode.
 	case capitals && height >= hugePrint && slanted:
 		least = 3
 	case capitals && height >= hugePrint:

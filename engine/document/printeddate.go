@@ -17,18 +17,18 @@ const longestValidity = 15
 // monthFirst lists the issuers that print the month before the day in numeric dates.
 var monthFirst = []string{"USA", "CAN", "PHL", "FSM", "MHL", "PLW", "BLZ"}
 
-func (d *Document) datesIn(text string) []date {
-	return datesIn(text, slices.Contains(monthFirst, d.MRZ.Fields.Issuer))
+func (m claim) datesIn(text string) []date {
+	return datesIn(text, slices.Contains(monthFirst, m.MRZ.Fields.Issuer))
 }
 
 // findDate looks for the date of birth or of expiry.
-func (d *Document) findDate(field string, lines []printedLine) (f fieldMatch) {
-	value := d.Fields[field].Value
+func (m claim) findDate(field string, lines []printedLine) (f fieldMatch) {
+	value := m.value(field)
 	want, whole := parseDate(value)
 	for i := range lines {
 		l := &lines[i]
 		f.addMatch(l, l.text, l.agreement(func(text string) Agreement {
-			dates := d.datesIn(text)
+			dates := m.datesIn(text)
 			switch {
 			case !whole:
 				return matchPartialDate(text, value, dates)
@@ -38,7 +38,7 @@ func (d *Document) findDate(field string, lines []printedLine) (f fieldMatch) {
 			}
 			return ""
 		}))
-		if whole && isGarbledDate(l.text, want) && !slices.ContainsFunc(l.readings, func(r reading) bool { return len(d.datesIn(r.text)) > 0 }) {
+		if whole && isGarbledDate(l.text, want) && !slices.ContainsFunc(l.readings, func(r reading) bool { return len(m.datesIn(r.text)) > 0 }) {
 			f.addMatch(l, l.text, Similar)
 		}
 	}
@@ -80,8 +80,8 @@ func isGarbledDate(text string, want date) bool {
 
 // findDateMismatch looks for a different date under the field's caption or, if the MRZ's date was not found,
 // for a date that can only be this field.
-func (d *Document) findDateMismatch(f *fieldMatch, field string, lines []printedLine) {
-	want, whole := parseDate(d.Fields[field].Value)
+func (m claim) findDateMismatch(f *fieldMatch, field string, lines []printedLine) {
+	want, whole := parseDate(m.value(field))
 	found := f.agreement.Agrees()
 	if found && (!whole || f.isCaptioned(field)) {
 		return
@@ -89,11 +89,11 @@ func (d *Document) findDateMismatch(f *fieldMatch, field string, lines []printed
 	for i := range lines {
 		l := &lines[i]
 		// A visa has several dates, and often none of birth.
-		if (l.caption != "" || d.Type == Visa && field == fieldBirth) && l.caption != field ||
-			d.findField(fieldBirth, lines[i:i+1]).agreement != "" || d.findField(fieldExpiry, lines[i:i+1]).agreement != "" {
+		if (l.caption != "" || m.visa && field == fieldBirth) && l.caption != field ||
+			m.findField(fieldBirth, lines[i:i+1]).agreement != "" || m.findField(fieldExpiry, lines[i:i+1]).agreement != "" {
 			continue
 		}
-		dates := d.datesIn(l.text)
+		dates := m.datesIn(l.text)
 		if len(dates) == 0 {
 			if !found && !l.isCaption && (l.caption == field || dateLike.MatchString(l.text)) {
 				f.addMismatch(l, false, false)
@@ -104,8 +104,8 @@ func (d *Document) findDateMismatch(f *fieldMatch, field string, lines []printed
 		slight := whole && levenshtein.ComputeDistance(p.iso()[2:], want.iso()[2:]) <= 1
 		switch {
 		case !found:
-			f.addMismatch(l, l.caption == field || d.mustBelongToField(field, p) || field == fieldExpiry && d.isAfterIssueDate(p, lines), slight)
-		case (l.caption == field || slight && f.agreement == Similar) && !d.isTypicalIssueDate(p):
+			f.addMismatch(l, l.caption == field || m.mustBelongToField(field, p) || field == fieldExpiry && m.isAfterIssueDate(p, lines), slight)
+		case (l.caption == field || slight && f.agreement == Similar) && !m.isTypicalIssueDate(p):
 			f.addMismatch(l, true, slight)
 		}
 	}
@@ -116,22 +116,22 @@ var dateLike = regexp.MustCompile(`\d[-./ ].*\d[-./ ]+\d\d|\d.*\pL{3}.*\d\d|\pL{
 
 // mustBelongToField reports whether an uncaptioned date must belong to field. A date too early to be the
 // issue date is a birth date, and a date after the MRZ's expiry is another expiry date.
-func (d *Document) mustBelongToField(field string, p date) bool {
-	p = p.withCentury(d.today.Year() + longestValidity)
+func (m claim) mustBelongToField(field string, p date) bool {
+	p = p.withCentury(m.today.Year() + longestValidity)
 	if field == fieldBirth {
-		return !d.mayBeIssueDate(p)
+		return !m.mayBeIssueDate(p)
 	}
-	expiry, ok := parseDate(d.MRZ.Fields.Expiry.ISO)
-	return ok && (expiry.before(p) || dateOf(d.today).before(p))
+	expiry, ok := parseDate(m.MRZ.Fields.Expiry.ISO)
+	return ok && (expiry.before(p) || dateOf(m.today).before(p))
 }
 
 // isAfterIssueDate reports whether a date earlier than p is printed that is not the birth date, and so must
 // be the issue date.
-func (d *Document) isAfterIssueDate(p date, lines []printedLine) bool {
-	latest := d.today.Year() + longestValidity
-	return !d.isTypicalIssueDate(p) && slices.ContainsFunc(lines, func(l printedLine) bool {
-		dates := d.datesIn(l.text)
-		return len(dates) > 0 && dates[0].withCentury(latest).before(p.withCentury(latest)) && l.caption != fieldBirth && !d.matchesField(l)
+func (m claim) isAfterIssueDate(p date, lines []printedLine) bool {
+	latest := m.today.Year() + longestValidity
+	return !m.isTypicalIssueDate(p) && slices.ContainsFunc(lines, func(l printedLine) bool {
+		dates := m.datesIn(l.text)
+		return len(dates) > 0 && dates[0].withCentury(latest).before(p.withCentury(latest)) && l.caption != fieldBirth && !m.matchesField(l)
 	})
 }
 
@@ -144,15 +144,15 @@ func (d date) withCentury(year int) date {
 }
 
 // mayBeIssueDate reports whether day can be the document's issue or expiry date.
-func (d *Document) mayBeIssueDate(day date) bool {
-	expiry, ok := parseDate(d.MRZ.Fields.Expiry.ISO)
+func (m claim) mayBeIssueDate(day date) bool {
+	expiry, ok := parseDate(m.MRZ.Fields.Expiry.ISO)
 	return !ok || expiry.year == noExpiryYear || !day.before(date{expiry.year - longestValidity, expiry.month, expiry.day})
 }
 
 // isTypicalIssueDate reports whether day lies a whole number of years before the expiry, give or take a day,
 // as most issue dates do.
-func (d *Document) isTypicalIssueDate(day date) bool {
-	expiry, ok := parseDate(d.MRZ.Fields.Expiry.ISO)
+func (m claim) isTypicalIssueDate(day date) bool {
+	expiry, ok := parseDate(m.MRZ.Fields.Expiry.ISO)
 	if !ok {
 		return false
 	}
@@ -167,9 +167,9 @@ func (d *Document) isTypicalIssueDate(day date) bool {
 }
 
 // findIssueDate returns the date under the issue date caption, or "".
-func (d *Document) findIssueDate(lines []printedLine) string {
+func (m claim) findIssueDate(lines []printedLine) string {
 	for _, l := range lines {
-		if dates := d.datesIn(l.text); l.caption == fieldIssue && l.score >= minConflictScore && len(dates) == 1 && dates[0].year > 100 && !d.matchesField(l) {
+		if dates := m.datesIn(l.text); l.caption == fieldIssue && l.score >= minConflictScore && len(dates) == 1 && dates[0].year > 100 && !m.matchesField(l) {
 			return dates[0].iso()
 		}
 	}
@@ -185,6 +185,14 @@ func (d date) iso() string { return fmt.Sprintf("%04d-%02d-%02d", d.year, d.mont
 func (d date) printedForms() (all []string) {
 	for _, layout := range []string{"02012006", "20060102", "02Jan2006", "02JanJan2006", "02JanJan06", "02Jan06"} {
 		all = append(all, strings.ToUpper(d.time().Format(layout)))
+	}
+	return all
+}
+
+// pastDates returns the dates in a text in ISO form, with two-digit years taken to be in the past.
+func (m claim) pastDates(text string) (all []string) {
+	for _, day := range m.datesIn(text) {
+		all = append(all, day.withCentury(m.today.Year()).iso())
 	}
 	return all
 }

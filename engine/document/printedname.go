@@ -14,20 +14,20 @@ import (
 
 // findName looks for the surname or the given names, on one line or two. The printed name may have more than
 // the MRZ: a title, a birth name, a second script or further given names.
-func (d *Document) findName(field string, lines []printedLine) (f fieldMatch) {
-	value, cut := d.Fields[field].Value, d.MRZ.Fields.NameTruncated
+func (m claim) findName(field string, lines []printedLine) (f fieldMatch) {
+	value, cut := m.value(field), m.MRZ.Fields.NameTruncated
 	var placed fieldMatch
 	for i := range lines {
 		l := &lines[i]
-		for _, part := range d.nameParts(l, field) {
-			match := func(text string) Agreement { return d.matchNameField(field, part(text)) }
+		for _, part := range m.nameParts(l, field) {
+			match := func(text string) Agreement { return m.matchNameField(field, part(text)) }
 			a, text := l.agreement(match), part(l.text)
 			if a == "" {
 				continue
 			}
-			if d.isInNamePosition(l, field, lines) {
+			if m.isInNamePosition(l, field, lines) {
 				placed.addMatch(l, text, a)
-			} else if !d.confirmsAnywhere(l, field, part) {
+			} else if !m.confirmsAnywhere(l, field, part) {
 				continue
 			}
 			f.addMatch(l, text, a)
@@ -38,14 +38,14 @@ func (d *Document) findName(field string, lines []printedLine) (f fieldMatch) {
 		f.visual = placed.visual
 	}
 	if f.agreement == "" && len(value) >= 2*minSubstringLen {
-		f = d.findWrappedName(field, lines)
+		f = m.findWrappedName(field, lines)
 	}
 	return f
 }
 
 // findWrappedName looks for a name that continues on a second line.
-func (d *Document) findWrappedName(field string, lines []printedLine) (f fieldMatch) {
-	value, cut := d.Fields[field].Value, d.MRZ.Fields.NameTruncated
+func (m claim) findWrappedName(field string, lines []printedLine) (f fieldMatch) {
+	value, cut := m.value(field), m.MRZ.Fields.NameTruncated
 	for i := range lines {
 		for k := range lines {
 			upper, lower := &lines[i], &lines[k]
@@ -57,7 +57,7 @@ func (d *Document) findWrappedName(field string, lines []printedLine) (f fieldMa
 			if a == "" || matchName(upper.text, value, cut) != "" || matchName(lower.text, value, cut) != "" {
 				continue
 			}
-			if d.isDistinctive(field, both) || d.isInNamePosition(upper, field, lines) {
+			if m.isDistinctive(field, both) || m.isInNamePosition(upper, field, lines) {
 				f.addMatch(upper, both, a)
 				f.addMatch(lower, both, a)
 			}
@@ -72,17 +72,17 @@ var honorifics = regexp.MustCompile(`(?i)^\PL*((mr|mrs|ms|miss|master|dr|prof|si
 // matchNameField returns how well text matches a name of the MRZ. Given names that are truncated to a few
 // letters must begin the text, or its part in Latin letters, because some later word could begin with them
 // by chance.
-func (d *Document) matchNameField(field, text string) Agreement {
-	value, cut := d.Fields[field].Value, d.MRZ.Fields.NameTruncated
-	if !d.isCutShort(field) {
+func (m claim) matchNameField(field, text string) Agreement {
+	value, cut := m.value(field), m.MRZ.Fields.NameTruncated
+	if !m.isCutShort(field) {
 		return matchName(text, value, cut)
 	}
 	for _, a := range []Agreement{Confirmed, Similar} {
 		for part := range strings.SplitSeq(text, "/") {
 			printed := []rune(honorifics.ReplaceAllString(part, ""))
-			m := nameMatch{printed: printed, value: value, cut: true, lenient: a == Similar, failed: map[[2]int]bool{}}
+			name := nameMatch{printed: printed, value: value, cut: true, lenient: a == Similar, failed: map[[2]int]bool{}}
 			latin := slices.IndexFunc(printed, func(r rune) bool { return unicode.Is(unicode.Latin, r) })
-			if latin >= 0 && m.matchFrom(latin, 0) {
+			if latin >= 0 && name.matchFrom(latin, 0) {
 				return a
 			}
 		}
@@ -194,14 +194,14 @@ func (m *nameMatch) spellings(r rune) []string {
 
 // hasNamesInPlace reports whether the names are under their captions, in type as large as the dates. If not,
 // the match may be a signature, a parent's name or a forger's note, and the rest of the page must be read.
-func (d *Document) hasNamesInPlace(lines []printedLine) bool {
+func (m claim) hasNamesInPlace(lines []printedLine) bool {
 	const leastSize = 0.7 // fraction of a date's height
-	dates := slices.Concat(d.findField(fieldBirth, lines).lines, d.findField(fieldExpiry, lines).lines)
+	dates := slices.Concat(m.findField(fieldBirth, lines).lines, m.findField(fieldExpiry, lines).lines)
 	inPlace := func(field string) bool {
-		if d.Fields[field].Value == "" {
-			return !d.MRZ.Fields.NameTruncated // The MRZ may have had no room for it.
+		if m.value(field) == "" {
+			return !m.MRZ.Fields.NameTruncated // The MRZ may have had no room for it.
 		}
-		return slices.ContainsFunc(d.findField(field, lines).lines, func(l *printedLine) bool {
+		return slices.ContainsFunc(m.findField(field, lines).lines, func(l *printedLine) bool {
 			return (l.caption == field || l.isCaptionedAcross(field, lines)) && slices.ContainsFunc(dates, func(date *printedLine) bool {
 				return date.sheet == l.sheet && l.short >= leastSize*date.short
 			})
@@ -216,7 +216,7 @@ func (l *line) isOtherScriptOf(name *line) bool { return l.frame.isAbove(name.fr
 // isCaptionedAcross reports whether a name is under its caption, with its form in another script between them.
 func (l *printedLine) isCaptionedAcross(field string, lines []printedLine) bool {
 	return l.caption == "" && slices.ContainsFunc(l.sheet.lines, func(between *line) bool {
-		return len(between.readings) > 0 && between.isOtherScriptOf(l.line) && slices.ContainsFunc(lines, func(c printedLine) bool {
+		return between.isOtherScriptOf(l.line) && slices.ContainsFunc(lines, func(c printedLine) bool {
 			return c.sheet == l.sheet && c.isCaption && c.caption == field && !math.IsInf(c.frame.captionDistance(between.frame), 1)
 		})
 	})
@@ -228,16 +228,16 @@ const nameGap = 4.5
 
 // findNameMismatch looks for a different name under the field's caption or, if the MRZ's name was not found,
 // for one that is next to the other name or almost the same.
-func (d *Document) findNameMismatch(f *fieldMatch, field string, lines []printedLine) {
-	if d.MRZ.Format == mrz.RUIP { // The names are printed only in Cyrillic, which is misread as Latin letters.
+func (m claim) findNameMismatch(f *fieldMatch, field string, lines []printedLine) {
+	if m.MRZ.Format == mrz.RUIP { // The names are printed only in Cyrillic, which is misread as Latin letters.
 		return
 	}
-	value := strings.ReplaceAll(d.Fields[field].Value, " ", "")
+	value := strings.ReplaceAll(m.value(field), " ", "")
 	found := f.agreement.Agrees()
-	names := slices.Concat(d.findField(fieldSurname, lines).lines, d.findField(fieldGiven, lines).lines)
+	names := slices.Concat(m.findField(fieldSurname, lines).lines, m.findField(fieldGiven, lines).lines)
 	var rivals []*printedLine
 	for i := range lines {
-		if l := &lines[i]; !l.isCaption && l.looksLikeName() && !d.matchesField(*l) && !slices.Contains(names, l) {
+		if l := &lines[i]; !l.isCaption && l.looksLikeName() && !m.matchesField(*l) && !slices.Contains(names, l) {
 			rivals = append(rivals, l)
 		}
 	}
@@ -262,16 +262,16 @@ func (d *Document) findNameMismatch(f *fieldMatch, field string, lines []printed
 			oppose(l)
 		}
 	}
-	if l := d.findBesideOtherName(field, rivals, lines); l != nil && !found {
+	if l := m.findBesideOtherName(field, rivals, lines); l != nil && !found {
 		oppose(l)
 	}
 }
 
 // findBesideOtherName returns the line among rivals that is in the field's expected position relative to the
 // other name.
-func (d *Document) findBesideOtherName(field string, rivals []*printedLine, lines []printedLine) (nearest *printedLine) {
+func (m claim) findBesideOtherName(field string, rivals []*printedLine, lines []printedLine) (nearest *printedLine) {
 	least := math.Inf(1)
-	for _, o := range d.findField(otherName(field), lines).lines {
+	for _, o := range m.findField(otherName(field), lines).lines {
 		for _, l := range rivals {
 			upper, lower := l, o
 			if field == fieldGiven {

@@ -61,42 +61,42 @@ func isNumberSign(s string) bool {
 
 // findNumberCandidate returns the part of a line that is shaped like the document number and is not another
 // MRZ value, or "".
-func (d *Document) findNumberCandidate(l printedLine) string {
-	value := alphanumeric(d.Fields[fieldNumber].Value)
-	if len(value) < 6 || len(d.datesIn(l.text)) > 0 {
+func (m claim) findNumberCandidate(l printedLine) string {
+	value := alphanumeric(m.value(fieldNumber))
+	if len(value) < 6 || len(m.datesIn(l.text)) > 0 {
 		return ""
 	}
 	for _, t := range append(strings.Fields(l.text), l.text) {
 		t = alphanumeric(t)
-		if n := len(t) - len(value); n >= -1 && n <= 1 && digitsOf(t) != "" && !d.inOptionalData(t) {
+		if n := len(t) - len(value); n >= -1 && n <= 1 && digitsOf(t) != "" && !m.inOptionalData(t) {
 			return t
 		}
 	}
 	return ""
 }
 
-func (d *Document) inOptionalData(text string) bool {
-	return strings.Contains(alphanumeric(d.MRZ.Fields.Optional+d.MRZ.Fields.Optional2), text)
+func (m claim) inOptionalData(text string) bool {
+	return strings.Contains(alphanumeric(m.MRZ.Fields.Optional+m.MRZ.Fields.Optional2), text)
 }
 
 // findNumberMismatch looks for a different document number under the field's caption or, if the MRZ's number
 // was not found, for one that is almost the same.
-func (d *Document) findNumberMismatch(f *fieldMatch, lines []printedLine) {
-	value := alphanumeric(d.Fields[fieldNumber].Value)
+func (m claim) findNumberMismatch(f *fieldMatch, lines []printedLine) {
+	value := alphanumeric(m.value(fieldNumber))
 	found := f.agreement.Agrees()
 	for i := range lines {
 		l := &lines[i]
 		// A visa has a number of its own beside the passport's.
-		captioned := l.caption == fieldNumber && d.Type != Visa
-		if d.matchesField(*l) {
+		captioned := l.caption == fieldNumber && !m.visa
+		if m.matchesField(*l) {
 			continue
 		}
-		other := d.findNumberCandidate(*l)
+		other := m.findNumberCandidate(*l)
 		if other == "" {
 			text := alphanumeric(l.text)
 			// A card access number has six digits and nothing else.
-			anyNumber := digitsOf(text) != "" && len(text) > 6 && len(text) <= 20 && len(d.datesIn(l.text)) == 0
-			if !found && !l.isCaption && !d.inOptionalData(text) &&
+			anyNumber := digitsOf(text) != "" && len(text) > 6 && len(text) <= 20 && len(m.datesIn(l.text)) == 0
+			if !found && !l.isCaption && !m.inOptionalData(text) &&
 				(captioned || l.caption == "" && anyNumber && !strings.ContainsFunc(l.text, unicode.IsLower)) {
 				f.addMismatch(l, captioned && anyNumber, false)
 			}

@@ -29,8 +29,8 @@ const (
 // blurred.
 func (q Quality) IsBlurred() bool { return !q[Sharpness].Passed && q[Brightness].Passed }
 
-// measureQuality measures a picture. pitch is the distance between the characters of its MRZ in original pixels, or 0.
-func measureQuality(p *picture.Picture, pitch float64) Quality {
+// measureQuality measures a picture.
+func measureQuality(p *picture.Picture) Quality {
 	k := min(1, float64(qualitySide)/float64(max(p.Width, p.Height)))
 	w, h := max(1, int(float64(p.Width)*k)), max(1, int(float64(p.Height)*k))
 	luma := p.Luma(w, h)
@@ -43,9 +43,6 @@ func measureQuality(p *picture.Picture, pitch float64) Quality {
 	q[Brightness] = Measurement{mean, "grey", mean >= minBrightness && mean <= maxBrightness}
 	sharp := picture.Sharpness(luma, w, h)
 	q[Sharpness] = Measurement{sharp, "variance", sharp >= minSharpness}
-	if pitch > 0 {
-		q[Resolution] = Measurement{pitch, "px/char", pitch >= minResolution}
-	}
 	return q
 }
 
@@ -54,8 +51,8 @@ func (s *side) measureOutlined() {
 	if len(s.candidates) == 0 || s.Quality[Sharpness].Passed && s.Quality[Brightness].Passed {
 		return
 	}
-	page, _ := s.view(s.candidates[0].quad, qualitySide)
-	for name, m := range measureQuality(page.p, 0) {
+	page := s.rectify(s.candidates[0].quad, qualitySide)
+	for name, m := range measureQuality(page.p) {
 		if m.Passed {
 			s.Quality[name] = m
 		}

@@ -1,74 +1,38 @@
-// Package document reads identity documents. It locates, reads and corrects the machine-readable zone (MRZ),
-// reads the printed text, and compares the two.
-//
-// It must never trust a reading on check digits alone, and never guess the document type.
 package document
 
 import (
 	"context"
 	"crypto/x509"
-	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"gatehouse/engine/document/layout"
-	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
 )
 
-// Reader holds the text models of a pack. It is safe for concurrent use.
+// Reader reads documents with the text models of a pack. It is safe for concurrent use.
 type Reader struct {
-	detector *onnx.Network
-	text     *recogniser // general text model
-	mrzModel *recogniser // MRZ only, forty times as fast; nil if the pack has none
-	layouts  *layout.Catalogue
+	models  *textModels
+	layouts *layout.Catalogue
 }
 
 // New returns a Reader for the text models of a pack. Models are loaded on first use.
 func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
-	load := func(task pack.Task, gpuSizes ...onnx.Size) (*onnx.Network, error) {
-		m, err := p.FindOne(task)
-		if err != nil {
-			return nil, err
-		}
-		if len(m.Outputs) != 1 || m.Input.Batch > 1 || m.Input.Width != 0 || m.Input.Layout != pack.NCHW {
-			return nil, fmt.Errorf("%s: %w: a %s model must take NCHW input of any width with batch size 1 or dynamic, and have one output",
-				m.File.Name, ErrUnsuitable, task)
-		}
-		return rt.NewNetwork(p, m, gpuSizes...), nil
-	}
-	detector, err := load(pack.TextDetect, detectorGPUSizes()...)
+	layouts, err := layout.NewCatalogue()
 	if err != nil {
 		return nil, err
 	}
-	text, err := load(pack.TextRecognise)
+	models, err := newTextModels(rt, p)
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{detector: detector, text: &recogniser{Network: text}}
-	if r.layouts, err = layout.NewCatalogue(); err != nil {
-		return nil, err
-	}
-	if len(p.Find(pack.MRZRecognise)) > 0 {
-		model, err := load(pack.MRZRecognise)
-		if err != nil {
-			return nil, err
-		}
-		r.mrzModel = &recogniser{Network: model}
-	}
-	return r, nil
+	return &Reader{models, layouts}, nil
 }
 
 // Networks returns the reader's models.
-func (r *Reader) Networks() []*onnx.Network {
-	all := []*onnx.Network{r.detector, r.text.Network}
-	if r.mrzModel != nil {
-		all = append(all, r.mrzModel.Network)
-	}
-	return all
-}
+func (r *Reader) Networks() []*onnx.Network { return r.models.networks() }
 
 // Options control what is read.
 type Options struct {
@@ -93,82 +57,12 @@ const (
 	TextAlways            // all text; takes one to three CPU seconds
 )
 
-// Document is the data read from one picture.
-type Document struct {
-	// Type is passport, visa, identity_card, crew_card, driving_licence,
-	// residence_permit or unknown.
-	Type    string       `json:"type"`
-	Country string       `json:"country"`
-	MRZ     *mrz.Reading `json:"mrz"`
-	// Trusted is true if the MRZ is trusted on its own, or is valid and the printed text confirms its names
-	// and number. It is false if a date's century is ambiguous or the printed text contradicts the MRZ.
-	Trusted bool `json:"trusted"`
-	// Text holds the printed lines that were read.
-	Text []Text `json:"text"`
-	// Fields holds the values of all sources.
-	Fields    map[string]Field `json:"fields"`
-	Conflicts []Conflict       `json:"conflicts"`
-	Quality   Quality          `json:"quality"`
-	// AlsoPrinted holds printed names and dates of birth that differ from Fields and are not among its sources: they
-	// may be misread, or are on a second side.
-	AlsoPrinted []Holder `json:"also_printed,omitempty"`
-	// Signed lists the sources whose signature by the issuer was verified.
-	Signed []Source `json:"signed,omitempty"`
-	// Barcode is nil if the document has an MRZ, or no barcode with the holder's data was found.
-	Barcode *Barcode `json:"barcode,omitempty"`
-	// Layout names the layout by which the printed text of a document without an MRZ was read.
-	Layout string `json:"layout,omitempty"`
-	// OneSided is true if the layout says that the back has neither an MRZ nor data of the holder.
-	OneSided bool `json:"one_sided,omitempty"`
-	// Outcome says how much of the print of a document without an MRZ could be read.
-	Outcome layout.Outcome `json:"outcome,omitempty"`
-	// Script names the script if it is not supported, and known.
-	Script string `json:"script,omitempty"`
-	// Place is the location of the MRZ, or nil if there is none.
-	Place *MRZLocation `json:"-"`
-	// Outline is the document's edge in the picture, or nil if none was found, as in a tight crop.
-	Outline *Outline `json:"outline,omitempty"`
-	// Mirrored is true if the picture is a mirror image. Place then refers to the flipped picture.
-	Mirrored bool `json:"mirrored,omitempty"`
-	// OtherZones counts additional MRZs in the picture that differ from MRZ.
-	OtherZones int `json:"other_zones,omitempty"`
-	// Print summarises the comparison of the printed text with the MRZ. It is nil if there was none.
-	Print *PrintCheckResult `json:"print,omitempty"`
-	// Obstructed is true if glare, a cover or the picture's edge may hide a field that the print has not confirmed.
-	Obstructed bool `json:"-"`
-	// Sides is the number of pictures that the document was read from.
-	Sides int `json:"-"`
-
-	// links holds, for each field that ties this side to the MRZ, the printed lines that show it.
-	links [][]linePlace
-	named bool // the surname is among them
-	// outlines are the possible outlines of the side with the portrait, best first, and others those of other documents.
-	outlines, others []Outline
-	frames           []Outline // whatever else may be the edge of a document or a photograph
-	lines            []box     // all lines of print that were detected, in original pixels
-	cutOff           bool
-	// corrected names the printed fields whose reading a chip has corrected.
-	corrected []string
-
-	today    time.Time
-	readings []Reading // what was merged
-	fragment bool      // the print has a part of an MRZ
-}
-
-// MRZLocation is the rectangle of an MRZ in original pixels. Its corners run clockwise from the upper left in
-// reading orientation.
-type MRZLocation [4][2]float64
-
-// Text is one printed line, with its box in original pixels.
-type Text struct {
-	Text  string     `json:"text"`
-	Score float64    `json:"score"` // mean probability of its characters
-	Box   [4]float64 `json:"box"`   // x, y, w, h
-}
-
-// minSide is the minimum long side of a picture that can contain an MRZ: 30 characters of 5 pixels, already
-// too small to read reliably.
-const minSide = 150
+// Budgets of one picture, in the units of package ocr.
+const (
+	pictureBudget = 2000
+	// allTextBudget is added for TextAlways. It reads a page of 60 full lines.
+	allTextBudget = 10000
+)
 
 // Read reads one picture. If the picture shows no document, it returns an empty Document, not an error.
 func (r *Reader) Read(ctx context.Context, p *picture.Picture, o Options) (*Document, error) {
@@ -179,53 +73,80 @@ func (r *Reader) Read(ctx context.Context, p *picture.Picture, o Options) (*Docu
 	return read[0], nil
 }
 
-// readMRZ finds and reads the MRZ of one picture.
-func (r *Reader) readMRZ(ctx context.Context, p *picture.Picture, today time.Time) (*side, error) {
-	d := &Document{Type: Unknown, Text: []Text{}, Fields: map[string]Field{}, Conflicts: []Conflict{}, today: today}
-	s := newSide(d, p)
-	if isTooSmall(p) {
-		d.Quality = measureQuality(p, 0)
-		return s, ctx.Err()
+// ReadSides is like ReadScans, for pictures that are read only once.
+func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o Options) (read []*Document, best int, err error) {
+	var scans []*Scan
+	for _, p := range pictures {
+		scans = append(scans, NewScan(p))
 	}
-	found, err := r.locateMRZ(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	pitch := 0.0
-	if found != nil {
-		place := s.mrzPlace.through(picture.Affine(p.Reduction(), 0, 0, 0, p.Reduction(), 0))
-		d.MRZ, d.Place = &found.Reading, &MRZLocation{}
-		for i, corner := range place {
-			d.Place[i] = [2]float64{corner.x, corner.y}
-		}
-		pitch = place.right().length() / float64(found.Format.Length())
-		if d.OtherZones, err = r.countOtherMRZs(ctx, s, found); err != nil {
-			return nil, err
-		}
-		if d.MRZ.Fields, err = mrz.Parse(found.Format, found.Lines, today); err != nil {
-			return nil, err
-		}
-		d.Country = d.MRZ.Fields.Issuer
-		d.Type = typeOf(found.Format, d.MRZ.Fields.DocumentCode)
-		d.fillFields()
-		d.Trusted = d.isTrusted()
-	}
-	d.Quality = measureQuality(p, pitch)
-	s.measureOutlined()
-	return s, nil
+	return r.ReadScans(ctx, scans, o)
 }
 
-// isPlausible reports whether c is a real MRZ, rather than ordinary text forced into a grammar or an MRZ with
-// a whole line hidden.
-func (c *candidate) isPlausible() bool {
-	if !c.hasMarksOfMRZ() {
-		return false
+// ReadScans reads the pictures of one document. It returns a reading for each picture, and the index of the one that speaks for
+// the document: it has the most reliable MRZ or else the most fields, and holds what the print of all sides says.
+func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read []*Document, best int, err error) {
+	var sides []*side
+	for _, scan := range scans {
+		s := r.newSide(scan, o)
+		defer scan.putBack(s.memo)
+		if err := s.locate(ctx); err != nil {
+			return nil, 0, err
+		}
+		s.Sides = len(scans)
+		sides, read = append(sides, s), append(read, s.Document)
 	}
-	if len(c.Hidden) > 0 {
-		return 2*c.misfits() < c.Format.Lines()*c.Format.Length() && (c.Plausible > 0 || c.ValidFraction() >= 0.5)
+	main := slices.MaxFunc(sides, func(a, b *side) int { return a.reliabilityRank() - b.reliabilityRank() })
+	main.correctMRZ(o.Chip)
+
+	switch {
+	case o.Text == TextNever:
+	case main.MRZ == nil:
+		main = interpretCard(ctx, sides)
+		checkCard(ctx, sides, main)
+	case len(main.MRZ.Hidden) == 0 || o.Text == TextAlways: // Printed text cannot replace hidden characters.
+		interpretPrint(ctx, sides, main)
+		checkPrint(ctx, sides, main)
 	}
-	return c.Valid || c.ValidFraction() >= 0.5 && c.Score > -0.5 || c.Score > agreeScore && c.ValidFraction() > 0
+
+	for _, s := range sides {
+		s.recordOutlines(s.locateFront(ctx, main))
+		if err := s.work.failure(ctx); err != nil {
+			return nil, 0, err
+		}
+		if s.work.isExhausted() {
+			main.leaveUnfinished()
+		}
+	}
+	main.keepUnmergedPrint()
+	maskAadhaar(read)
+	return read, slices.Index(sides, main), nil
 }
 
-// ErrUnsuitable is returned for a model that the document reader cannot use.
-var ErrUnsuitable = errors.New("model is incompatible with the document pipeline")
+// leaveUnfinished withdraws all that speaks for a document, because a check may not have run. What speaks against it stays.
+func (d *Document) leaveUnfinished() {
+	d.Unfinished, d.Trusted = true, false
+	if d.Print != nil {
+		d.Print.Sufficient, d.Print.Legible = false, false
+	}
+}
+
+// reliabilityRank orders readings by how reliable their MRZ is.
+func (d *Document) reliabilityRank() int {
+	switch {
+	case d.MRZ == nil:
+		return 0
+	case d.Trusted:
+		return 3
+	case d.MRZ.Valid:
+		return 2
+	}
+	return 1
+}
+
+// ReadLine reads a picture of a single MRZ line, using the format that fits best. ok is false if none fits.
+func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (_ Line, ok bool, err error) {
+	w := r.models.newWork()
+	w.begin(pictureBudget, bill{})
+	line, ok := readLine(ctx, w, p)
+	return line, ok, w.failure(ctx)
+}

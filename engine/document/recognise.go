@@ -5,41 +5,48 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"sync"
+	"weak"
 
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/onnx"
+	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
 )
 
 const (
-	lineHeight = 48   // pixels, if the model accepts any height
-	minWidth   = 16   // minimum input width
-	widthStep  = 8    // pixels per output step; rounding to it reuses widths and stretches by at most 1 %
-	maxWidth   = 4096 // bounds one inference: 85 heights, twice the longest line
+	minWidth  = 16   // minimum input width
+	widthStep = 8    // pixels per output step; rounding to it reuses widths and stretches by at most 1 %
+	maxWidth  = 4096 // bounds one inference: 85 heights, twice the longest line
+
+	// firstStretch is the stretch for which the first reader is trained.
+	firstStretch = 1.4
 )
 
 // recogniser is a model that reads lines of text.
 type recogniser struct {
-	*onnx.Network
-
-	once sync.Once
-	abc  *alphabet
-	err  error
+	*onnx.LineNetwork
+	cost     float64 // of a column
+	alphabet func() (*alphabet, error)
 }
 
-// dictionaryKey is where PaddleOCR's exports keep the alphabet.
-const dictionaryKey = "character"
-
-func (e *recogniser) alphabet() (*alphabet, error) {
-	e.once.Do(func() {
-		var dictionary string
-		if dictionary, e.err = e.Metadata(dictionaryKey); e.err == nil {
-			e.abc, e.err = newAlphabet(dictionary)
+func newRecogniser(rt *onnx.Runtime, m *pack.Model, file []byte, cost float64) *recogniser {
+	n := rt.NewLineNetwork(m, file, func(dictionary string) ([]int, error) {
+		a, err := newAlphabet(dictionary)
+		if err != nil {
+			return nil, err
 		}
+		return slices.Concat(a.columns[:]...), nil
 	})
-	return e.abc, e.err
+	return &recogniser{n, cost, sync.OnceValues(func() (*alphabet, error) {
+		dictionary, err := n.Metadata(onnx.DictionaryKey)
+		if err != nil {
+			return nil, err
+		}
+		return newAlphabet(dictionary)
+	})}
 }
 
 // lookAlikes are the characters that the recogniser outputs for the filler, which it was not trained on.
@@ -80,10 +87,6 @@ func newAlphabet(metadata string) (*alphabet, error) {
 	return a, nil
 }
 
-// emission is the recogniser's output over time, reduced to blank and the 37
-// characters of an MRZ.
-type emission [][1 + mrz.Symbols]float32
-
 // crop describes how a box is cropped: rotated by 180°, grown in height and widened by fractions of its height, and
 // stretched in width.
 type crop struct {
@@ -93,163 +96,70 @@ type crop struct {
 	stretch float64
 }
 
-// cropTransform returns the input tensor format and the transform for a box.
-func (e *recogniser) cropTransform(b box, c crop) (picture.Target, picture.Transform) {
-	u := b.u
-	if c.flipped {
+// cut is a line of a picture, as a recogniser gets it.
+type cut struct {
+	box  box
+	crop crop
+}
+
+// transform returns the line's width at a height in pixels, and the transform from those pixels to the picture.
+func (c cut) transform(height int) (width int, _ picture.Transform) {
+	b, u := c.box, c.box.u
+	if c.crop.flipped {
 		u = u.times(-1)
 	}
 	v := u.normal()
-	long, short := max(b.long+b.short*c.widen, 1), max(b.short*(1+c.grow), 1)
-	t := e.Target
-	t.Height = cmp.Or(t.Height, lineHeight)
-	t.Width = max(minWidth, min(maxWidth, widthStep*int(math.Ceil(float64(t.Height)*long/short*c.stretch/widthStep))))
-	du, dv := u.times(long/float64(t.Width)), v.times(short/float64(t.Height))
+	long, short := max(b.long+b.short*c.crop.widen, 1), max(b.short*(1+c.crop.grow), 1)
+	width = max(minWidth, min(maxWidth, widthStep*int(math.Ceil(float64(height)*long/short*c.crop.stretch/widthStep))))
+	du, dv := u.times(long/float64(width)), v.times(short/float64(height))
 	origin := b.c.sub(u.times(long / 2)).sub(v.times(short / 2)).add(du.add(dv).times(0.5)).sub(vec{0.5, 0.5})
-	return t, picture.Affine(du.x, dv.x, origin.x, du.y, dv.y, origin.y)
+	return width, picture.Affine(du.x, dv.x, origin.x, du.y, dv.y, origin.y)
 }
 
-// recognise runs the model on a box and calls use with the class probabilities (steps × classes), which are
-// valid only until use returns.
-func (e *recogniser) recognise(ctx context.Context, p *picture.Picture, b box, c crop, use func(a *alphabet, steps int, probability []float32) error) error {
-	a, err := e.alphabet()
-	if err != nil {
-		return err
-	}
-	t, m := e.cropTransform(b, c)
-	return e.Feed(ctx, t, 1, func(_ int, dst []float32) { p.Warp(dst, &t, m, picture.Replicate) }, func(out []onnx.Output) error {
-		n := len(a.classes)
-		s := out[0].Shape
-		if len(s) != 3 || s[2] != int64(n) || len(out[0].Data) != int(s[1])*n {
-			return fmt.Errorf("%s: %w: output shape %v does not match a dictionary of %d classes", e.Model.Name, ErrUnsuitable, s, n)
+// recognise returns the steps of each line, and runs those that are new as one batch. A line has no steps if the work is over.
+func (w *work) recognise(ctx context.Context, model *recogniser, p *picture.Picture, cuts []cut) (*alphabet, [][]onnx.Step) {
+	a, err := model.alphabet()
+	w.err = cmp.Or(w.err, err)
+	keyOf := func(i int) lineKey { return lineKey{model, weak.Make(p), cuts[i]} }
+	lines := make([][]onnx.Step, len(cuts))
+	var fresh, widths []int
+	for i, c := range cuts {
+		width, _ := c.transform(model.Target.Height)
+		if !w.charge(ctx, keyOf(i), model.cost*float64(width)) {
+			continue
 		}
-		return use(a, int(s[1]), out[0].Data)
+		if lines[i] = w.recognised[keyOf(i)]; lines[i] == nil {
+			fresh, widths = append(fresh, i), append(widths, width)
+		}
+	}
+	read, err := model.Read(ctx, widths, func(k int, t *picture.Target, dst []float32) {
+		_, toPicture := cuts[fresh[k]].transform(t.Height)
+		p.Warp(dst, t, toPicture, picture.Replicate)
 	})
+	w.err = cmp.Or(w.err, err)
+	for k, steps := range read {
+		lines[fresh[k]], w.recognised[keyOf(fresh[k])] = steps, steps
+	}
+	return a, lines
 }
 
-// emissions recognises a box, keeping only the MRZ's characters.
-func (e *recogniser) emissions(ctx context.Context, p *picture.Picture, b box, c crop) (emission, error) {
-	var out emission
-	err := e.recognise(ctx, p, b, c, func(a *alphabet, steps int, probability []float32) error {
-		out = make(emission, steps)
-		for t := range out {
-			row := probability[t*len(a.classes):][:len(a.classes)]
+// symbols is a recogniser's output over time, reduced to blank and the 37 characters of an MRZ.
+type symbols [][1 + mrz.Symbols]float32
+
+// readSymbols reads lines with the MRZ's characters alone.
+func (w *work) readSymbols(ctx context.Context, model *recogniser, p *picture.Picture, cuts []cut) (all []symbols) {
+	a, lines := w.recognise(ctx, model, p, cuts)
+	for _, steps := range lines {
+		out := make(symbols, len(steps))
+		for t, step := range steps {
+			kept := step.Kept
 			for i, classes := range a.columns {
-				for _, class := range classes {
-					out[t][i] += row[class]
+				for range classes {
+					out[t][i], kept = out[t][i]+kept[0], kept[1:]
 				}
 			}
 		}
-		return nil
-	})
-	return out, err
-}
-
-// decodeGreedy takes the best class at each step, and returns the text and the mean probability of its
-// characters.
-func (e emission) decodeGreedy() (string, float64) {
-	var text []byte
-	sum, last := 0.0, 0
-	for t := range e {
-		best := 0
-		for i, p := range e[t] {
-			if p > e[t][best] {
-				best = i
-			}
-		}
-		if best != last && best != 0 {
-			text = append(text, mrz.Alphabet[best-1])
-			sum += float64(e[t][best])
-		}
-		last = best
+		all = append(all, out)
 	}
-	if len(text) == 0 {
-		return "", 0
-	}
-	return string(text), sum / float64(len(text))
-}
-
-// reading is one line as the general recogniser read it.
-type reading struct {
-	text  string
-	score float64 // mean character probability
-	// alternatives holds variants of text, each with one uncertain character replaced by the recogniser's
-	// second choice.
-	alternatives []string
-	// caption is the field that text names, if any.
-	caption string
-}
-
-const (
-	// secondChoice is the minimum probability of an alternative character or blank.
-	secondChoice = 0.1
-	// maxAlternatives limits the alternatives. A line with more uncertain characters is not worth comparing.
-	maxAlternatives = 6
-)
-
-// read reads a box with the whole alphabet.
-func (e *recogniser) read(ctx context.Context, p *picture.Picture, b box, c crop) (out reading, err error) {
-	err = e.recognise(ctx, p, b, c, func(a *alphabet, steps int, probability []float32) error {
-		row := func(t int) []float32 { return probability[t*len(a.classes):][:len(a.classes)] }
-		path, n := make([]int, steps), 0
-		for t := range path {
-			path[t] = argmaxExcept(row(t), -1)
-			if path[t] != 0 && (t == 0 || path[t] != path[t-1]) {
-				out.score += float64(row(t)[path[t]])
-				n++
-			}
-		}
-		out.text, out.score = a.collapsePath(path), out.score/float64(max(n, 1))
-		for t, best := range path {
-			if row(t)[best] > 1-secondChoice || len(out.alternatives) == maxAlternatives {
-				continue
-			}
-			path[t] = argmaxExcept(row(t), best)
-			if other := a.collapsePath(path); row(t)[path[t]] >= secondChoice && alphanumeric(other) != alphanumeric(out.text) {
-				out.alternatives = append(out.alternatives, other)
-			}
-			path[t] = best
-		}
-		return nil
-	})
-	return out, err
-}
-
-// majority is a probability that no other class can exceed, even after rounding. Most steps have such a class among
-// the first few of nearly 19,000.
-const majority = 0.51
-
-// argmaxExcept returns the class with the highest probability, ignoring the class except.
-func argmaxExcept(probability []float32, except int) (best int) {
-	most := float32(-1)
-	for class, p := range probability {
-		if p > most && class != except {
-			if best, most = class, p; p > majority {
-				break
-			}
-		}
-	}
-	return best
-}
-
-// collapsePath collapses a CTC path into its text.
-func (a *alphabet) collapsePath(path []int) string {
-	var text strings.Builder
-	for t, class := range path {
-		if t == 0 || class != path[t-1] {
-			text.WriteString(a.classes[class])
-		}
-	}
-	return strings.TrimSpace(text.String())
-}
-
-// detectorGPUSizes returns the input sizes of the text detector that recur, and so are worth a network on a GPU. The
-// line recognisers have no such sizes, because each line has its own width.
-func detectorGPUSizes() []onnx.Size {
-	return []onnx.Size{
-		{Width: 512, Height: 256}, {Width: 576, Height: 352}, {Width: 704, Height: 416}, // the visual zones of TD1, TD2 and TD3
-		{Width: textSide, Height: 736}, {Width: 736, Height: textSide}, // whole pictures of 4:3
-		{Width: textSide, Height: 544}, {Width: 544, Height: textSide}, // and of 16:9
-		{Width: textSide, Height: 640}, {Width: textSide * 2 / 3, Height: 416}, // a rectified ID-1 document
-	}
+	return all
 }

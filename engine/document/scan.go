@@ -1,37 +1,68 @@
 package document
 
 import (
-	"context"
+	"sync/atomic"
 
 	"gatehouse/engine/picture"
 )
 
-// Scan is a picture of one side, with all that has been measured in it.
-type Scan struct{ whole *detections }
+// Scan is a picture of one side, with all that has been measured in it, so that reading it again costs little. The result does not
+// depend on earlier readings. It is safe for concurrent use.
+type Scan struct {
+	scene *scene
+	kept  atomic.Pointer[memo] // nil while a reading has it
+	bytes atomic.Int64
+}
+
+// memo holds the measurements of a picture that depend neither on the options nor on the other side.
+type memo struct {
+	work     *work
+	mirror   *scene
+	views    map[viewKey]view
+	location *location
+	barcodes *scannedBarcodes
+}
+
+type viewKey struct {
+	in      *scene
+	outline quad
+	width   int
+}
 
 // NewScan returns the scan of a picture, in which nothing is measured yet.
-func NewScan(p *picture.Picture) *Scan { return &Scan{&detections{p: p}} }
+func NewScan(p *picture.Picture) *Scan { return &Scan{scene: newScene(p, false)} }
 
 // Picture returns the picture as it was taken.
-func (s *Scan) Picture() *picture.Picture { return s.whole.p }
+func (s *Scan) Picture() *picture.Picture { return s.scene.p }
 
 // Bytes returns about how much memory the scan holds.
-func (s *Scan) Bytes() int { return len(s.whole.p.Pix) }
+func (s *Scan) Bytes() int { return 3*len(s.scene.p.Pix)/2 + int(s.bytes.Load()) } // A picture keeps its grey levels.
 
 // Outline returns the clearest outline, or nil. It uses edges alone, and so cannot tell which way is up.
 func (s *Scan) Outline() *Outline {
-	all := s.whole.alone(minAroundText)
-	if len(all) == 0 {
+	rivals := s.scene.clearest()
+	if len(rivals) == 0 {
 		return nil
 	}
-	return new(newSide(nil, s.whole.p).outlineOf(all[0].facing(vec{1, 0})))
+	return new(s.scene.outlineOf(rivals[0].quad))
 }
 
-// ReadScans is like ReadSides, for pictures that may be read more than once.
-func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read []*Document, best int, err error) {
-	var pictures []*picture.Picture
-	for _, s := range scans {
-		pictures = append(pictures, s.Picture())
+// take returns the measurements for one reading's own use. They are new if another reading has them, or had other models.
+func (s *Scan) take(models *textModels) *memo {
+	if m := s.kept.Swap(nil); m != nil && m.work.textModels == models {
+		return m
 	}
-	return r.ReadSides(ctx, pictures, o)
+	return &memo{work: models.newWork(), views: map[viewKey]view{}}
+}
+
+func (s *Scan) putBack(m *memo) {
+	n := 0
+	for _, v := range m.views {
+		n += len(v.p.Pix)
+	}
+	if m.mirror != nil {
+		n += len(m.mirror.p.Pix)
+	}
+	s.bytes.Store(int64(3 * n / 2))
+	s.kept.Store(m)
 }

@@ -1,158 +1,116 @@
 package document
 
 import (
-	"slices"
+	"context"
+	"maps"
+	"math"
 
-	"gatehouse/engine/picture"
+	"gatehouse/engine/document/layout"
+	"gatehouse/engine/document/mrz"
 )
 
-// side is one picture of a document.
+// side is one picture of a document while it is read.
 type side struct {
 	*Document
-	// original is the picture as it was taken, and whole the same or its mirror image.
-	original *picture.Picture
-	whole    *detections
-	// detections is what is being read: whole, or else the document alone.
-	detections *detections
-	rectified  bool              // the picture of detections is the upright document, with a narrow margin
-	toWhole    picture.Transform // from the rectified picture
-	sheets     []*sheet
-	// mrzPlace is the MRZ's rectangle in whole, and candidates are the document's possible outlines there, best first.
-	mrzPlace   quad
+	*memo
+	options Options
+	layouts *layout.Catalogue
+	whole   *scene
+	// candidates are the document's possible outlines in whole, best first, and sheets hold the print that counts.
 	candidates []scoredQuad
+	sheets     []*sheet
 }
 
-func newSide(d *Document, p *picture.Picture) *side {
-	whole := &detections{p: p}
-	return &side{Document: d, original: p, whole: whole, detections: whole}
+// location is what locate has found.
+type location struct {
+	zone    *candidate // nil if there is no MRZ
+	others  int
+	quality Quality
+	bill    bill // for the search
 }
 
-// mirror makes the side read the picture's mirror image.
-func (s *side) mirror() {
-	s.whole = &detections{p: s.original.Mirror()}
-	s.detections, s.rectified, s.candidates = s.whole, false, nil
+func (r *Reader) newSide(scan *Scan, o Options) *side {
+	d := &Document{Type: Unknown, Text: []Text{}, Fields: map[string]Field{}, Conflicts: []Conflict{}, today: o.Today}
+	return &side{Document: d, memo: scan.take(r.models), options: o, layouts: r.layouts, whole: scan.scene}
 }
 
-// wholeToOriginal maps the pixels of whole to the original's.
-func (s *side) wholeToOriginal() picture.Transform {
-	k := s.original.Reduction()
-	if s.whole.p != s.original {
-		return picture.Affine(-k, 0, k*float64(s.original.Width), 0, k, 0)
+// locate finds the MRZ, if there is one, and the outline around it.
+func (s *side) locate(ctx context.Context) (err error) {
+	if s.location == nil {
+		s.work.begin(pictureBudget, bill{})
+		found := s.search(ctx)
+		if err := s.work.failure(ctx); err != nil {
+			return err
+		}
+		s.location, found.bill = found, s.work.bill
 	}
-	return picture.Affine(k, 0, 0, 0, k, 0)
-}
-
-// sheetToWhole maps the pixels of one of the side's sheets to those of whole.
-func (s *side) sheetToWhole(sh *sheet) picture.Transform {
-	switch {
-	case sh.p == s.whole.p:
-		return picture.Identity()
-	case sh.toWhole != nil:
-		return *sh.toWhole
+	budget := float64(pictureBudget)
+	if s.options.Text == TextAlways && s.location.bill.total <= budget {
+		budget += allTextBudget
 	}
-	return s.toWhole
-}
-
-// outlineOf returns a quadrilateral of whole in original pixels.
-func (s *side) outlineOf(q quad) Outline {
-	q = q.through(s.wholeToOriginal())
-	return Outline{{q[0].x, q[0].y}, {q[1].x, q[1].y}, {q[2].x, q[2].y}, {q[3].x, q[3].y}}
-}
-
-// view returns what lies in an outline of whole, and the transform back to whole.
-func (s *side) view(q quad, width int) (*detections, picture.Transform) {
-	o := s.outlineOf(q)
-	page := o.Rectify(s.original, width)
-	back, _ := s.wholeToOriginal().Invert()
-	return &detections{p: page.Picture}, page.ToOriginal.Then(back)
-}
-
-// rectify makes the side read the document in its best outline.
-func (s *side) rectify(width int) {
-	s.detections, s.toWhole = s.view(s.candidates[0].quad, width)
-	s.rectified = true
-}
-
-// isOutside reports whether a line of the picture that is being read lies outside all of the document's possible outlines.
-func (s *side) isOutside(line box) bool {
-	at := line.c
-	if s.rectified {
-		at = at.through(s.toWhole)
+	s.work.begin(budget, s.location.bill)
+	s.Quality, s.OtherZones = maps.Clone(s.location.quality), s.location.others
+	found := s.location.zone
+	if found == nil {
+		return nil
 	}
-	return len(s.candidates) > 0 && !slices.ContainsFunc(s.candidates, func(q scoredQuad) bool { return q.contains(at) })
-}
-
-// pageWidth returns the width at which a page keeps its detail when it is rectified. More than 35 pixels for each character of an
-// MRZ would add nothing.
-func pageWidth(q quad) int {
-	const sharpen, most = 1.2, 1700 // Interpolating at the same size would blur.
-	return int(min(sharpen*max(q.side(0).length(), q.side(2).length()), most))
-}
-
-// toOriginalTexts moves the boxes of a rectified sheet's lines into the picture.
-func (s *side) toOriginalTexts(sh *sheet, texts []Text) []Text {
-	if sh.p == s.whole.p {
-		return texts
+	if s.Mirrored = found.mirrored; s.Mirrored {
+		s.readMirrorImage()
 	}
-	for i, t := range texts {
-		x, y, w, h := t.Box[0], t.Box[1], t.Box[2], t.Box[3]
-		texts[i].Box = boxOf(quad{{x, y}, {x + w, y}, {x + w, y + h}, {x, y + h}}.through(s.sheetToWhole(sh))).boundingBox(s.original.Reduction())
+	s.MRZ, s.Place = new(found.Reading), &MRZLocation{}
+	if s.MRZ.Fields, err = mrz.Parse(found.Format, found.Lines, s.today); err != nil {
+		return err
 	}
-	return texts
+	s.Country, s.Type = s.MRZ.Fields.Issuer, typeOf(found.Format, s.MRZ.Fields.DocumentCode)
+	s.fillFields()
+	s.Trusted = s.isTrusted()
+	k := s.whole.original.Reduction()
+	for i, corner := range found.place {
+		s.Place[i] = [2]float64{k * corner.x, k * corner.y}
+	}
+	pitch := k * found.place.right().length() / float64(found.Format.Length())
+	s.Quality[Resolution] = Measurement{pitch, "px/char", pitch >= minResolution}
+	s.candidates = s.whole.aroundMRZ(found.place, found.Format)
+	s.measureOutlined()
+	return nil
 }
 
-// recordOutlines writes what is known about the document's place into its reading. both says that the picture shows both sides of
-// a card, and candidates are then those of the front.
-func (s *side) recordOutlines(both bool) {
-	for _, sh := range s.sheets {
-		toOriginal := s.sheetToWhole(sh).Then(s.wholeToOriginal())
-		for _, l := range sh.lines {
-			s.lines = append(s.lines, l.transform(func(v vec) vec { return v.through(toOriginal) }))
+// search looks for the MRZ. Most are found as dark bands, and most other pictures are plainly the front of a card. Only the rest is
+// searched everywhere.
+func (s *side) search(ctx context.Context) *location {
+	l := &location{quality: measureQuality(s.whole.p)}
+	if s.whole.isTooSmall() {
+		return l
+	}
+	search := searchZone(ctx, s.work, s.whole)
+	if !search.isLocated() && (search.hasTrace() || !s.clearestPage(ctx).isFront()) {
+		search.tryVariants(ctx)
+		if !search.isLocated() {
+			search.tryLines(ctx, s.whole.view, s.wholeLines(ctx))
 		}
 	}
-	var own []quad
-	for _, q := range s.candidates {
-		own, s.outlines = append(own, q.quad), append(s.outlines, s.outlineOf(q.quad))
-	}
-	if s.MRZ != nil {
-		own = append(own, s.leastPage())
-	}
-	if len(own) == 0 {
-		return
-	}
-	for _, q := range s.whole.alone(minAlone, own...) {
-		s.others = append(s.others, s.outlineOf(q))
-	}
-	if len(s.candidates) == 0 {
-		return
-	}
-	for _, q := range s.whole.quads() {
-		if q.score >= minToSearch && !q.contains(own[0].centre()) { // It may lie partly under the document.
-			s.frames = append(s.frames, s.outlineOf(q.quad))
+	if l.zone = search.result(); l.zone != nil {
+		if l.zone.mirrored {
+			s.readMirrorImage()
 		}
+		l.others = search.countOthers(ctx, s.whole)
 	}
-	if !both {
-		s.Outline = &s.outlines[0]
-	}
-	s.cutOff = s.isCut()
+	return l
 }
 
-// leastPage returns what an MRZ's page covers at the least, even if it has no outline. The frames of its portraits lie there, and are
-// no other documents.
-func (s *side) leastPage() quad {
-	m := s.mrzPlace
-	up := m.right().normal().times(-1 / cardAspect)
-	return quad{m[3].add(up), m[2].add(up), m[2], m[3]}
+func (s *side) readMirrorImage() {
+	if s.mirror == nil {
+		s.mirror = newScene(s.whole.original, true)
+	}
+	s.whole, s.candidates = s.mirror, nil
 }
 
-// isCut reports whether the best outline leaves the picture by more than the document's unprinted border.
-func (s *side) isCut() bool {
-	const x, y = 0.04, 0.06 // fractions of the width and of the height
-	if len(s.candidates) == 0 {
-		return false
+// textsOf returns the legible lines of a sheet, for the caller.
+func (s *side) textsOf(sh *sheet) []Text {
+	out := []Text{}
+	for _, l := range sh.legibleLines() {
+		best := l.readings[0]
+		out = append(out, Text{best.text, math.Round(1000*best.score) / 1000, l.through(sh.toWhole).boundingBox(s.whole.original.Reduction())})
 	}
-	printed := quad{{x, y}, {1 - x, y}, {1 - x, 1 - y}, {x, 1 - y}}.through(s.candidates[0].transform())
-	return slices.ContainsFunc(printed[:], func(c vec) bool {
-		return min(c.x, c.y) < 0 || c.x > float64(s.whole.p.Width) || c.y > float64(s.whole.p.Height)
-	})
+	return out
 }

@@ -8,12 +8,6 @@ import (
 )
 
 var (
-	// specimenWords mark a specimen wherever they are printed: nobody has them as a name.
-	specimenWords = strings.Fields(`SPECIMEN ESPECIMEN ESPECIME SPECIMINE SPESIMEN PAVYZDYS PARAUGS NAEIDIS FACSIMILE ESEMPLARE SYNISHORN`)
-	// ambiguousWords are also names or ordinary words, so they mark a specimen only in large print. The
-	// entries with digits are the recogniser's readings of the Russian and Ukrainian words.
-	ambiguousWords = strings.Fields(`SAMPLE MUSTER VOID MUESTRA AMOSTRA MODELO MODELE EXEMPLE EXAMPLE EXEMPLAR CAMPIONE VOORBEELD
-		WZOR VZOR VZOREC UZORAK MINTA MALLI PROEVE PROV OERNEK MOSTRA O6PA3EU OBPA3EL 3PA3OK 样本 樣本 見本`)
 	// sampleSurnames are surnames that issuers use on specimens. Real people have some of them.
 	sampleSurnames = strings.Fields(`MUSTER MUSTERMANN MUSTERFRAU SAMPLE EXAMPLE EXEMPLE MUESTRA VOORBEELD VZOR VZOREC UZORAK MINTA
 		TEST TESTPERSON SURNAME`)
@@ -47,4 +41,8 @@ func (d *Document) HasSampleName() bool {
 
 func (d *Document) hasName(name string, among []string) bool {
 	return slices.ContainsFunc(strings.Fields(mrz.Transliterate(name)), func(word string) bool { return slices.Contains(among, word) })
+}
+
+func (d *Document) overprint() overprintSearch {
+	return overprintSearch{d.Fields[FieldSurname].Value + " " + d.Fields[FieldGiven].Value, d.Barcode != nil}
 }

@@ -1,9 +1,12 @@
 package document
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
+	"slices"
+	"weak"
 
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
@@ -20,37 +23,71 @@ const (
 	maxTextBoxes = 1000 // bounds the cost of a picture of noise
 )
 
-// detectText finds the lines of text in a whole picture, with its long side scaled to side pixels.
-func (r *Reader) detectText(ctx context.Context, p *picture.Picture, side float64) ([]box, error) {
-	k := side / float64(max(p.Width, p.Height))
-	w, h := roundToStride(float64(p.Width)*k), roundToStride(float64(p.Height)*k)
-	return r.detectTextInRegion(ctx, p, w, h, vec{}, vec{float64(p.Width) / float64(w), 0}, vec{0, float64(p.Height) / float64(h)})
+// detectorSizes returns the only sizes in which the detector runs, smallest first. A GPU holds a network for each.
+func detectorSizes() []onnx.Size {
+	return []onnx.Size{
+		{Width: 128, Height: 64}, {Width: 192, Height: 96}, {Width: 224, Height: 128}, // overprints
+		{Width: 512, Height: 256}, {Width: 704, Height: 416}, // visual zones
+		{Width: 800, Height: 512},                            // a card
+		{Width: 960, Height: 544}, {Width: 544, Height: 960}, // whole pictures
+		{Width: 960, Height: 736}, {Width: 736, Height: 960},
+	}
 }
 
-// detectTextInRegion finds the lines of text in a region that is resampled to w × h pixels. The region
-// starts at origin, and du and dv are its pixel steps across and down.
-func (r *Reader) detectTextInRegion(ctx context.Context, p *picture.Picture, w, h int, origin, du, dv vec) ([]box, error) {
-	t := r.detector.Target
-	t.Width, t.Height = w, h
-	first := origin.add(du.add(dv).times(0.5)).sub(vec{0.5, 0.5})
-	var found []box
-	err := r.detector.Feed(ctx, t, 1, func(_ int, dst []float32) {
+// region is a rectangle of a picture, as the detector should see it.
+type region struct {
+	origin vec // the upper left corner
+	pixel  vec // one of the detector's pixels, along the reading direction
+	size   vec // in the detector's pixels
+}
+
+// regionOf returns a whole picture, with its long side scaled to side pixels.
+func regionOf(p *picture.Picture, side float64) region {
+	k := side / float64(max(p.Width, p.Height))
+	return region{pixel: vec{1 / k, 0}, size: vec{float64(p.Width), float64(p.Height)}.times(k)}
+}
+
+// fit returns the detector's size for the region, and its pixel's steps across and down. The region is stretched a little to fill
+// that size, and beyond that the detector also sees what lies below it or to its right.
+func (r region) fit() (size onnx.Size, du, dv vec) {
+	const least, most = 0.85, 1.2
+	scale := func(s onnx.Size) float64 { return min(float64(s.Width)/r.size.x, float64(s.Height)/r.size.y, least) }
+	size = slices.MaxFunc(detectorSizes(), func(a, b onnx.Size) int { return cmp.Compare(scale(a), scale(b)) })
+	across, down := float64(size.Width)/r.size.x, float64(size.Height)/r.size.y
+	limit := most * min(across, down, 1)
+	return size, r.pixel.times(1 / min(across, limit)), r.pixel.normal().times(1 / min(down, limit))
+}
+
+// detect finds the lines of text in a region.
+func (w *work) detect(ctx context.Context, p *picture.Picture, r region) []box {
+	size, du, dv := r.fit()
+	key := detectionKey{weak.Make(p), r}
+	if !w.charge(ctx, key, detectorCost*float64(size.Width*size.Height)) {
+		return nil
+	}
+	if found, ok := w.detected[key]; ok {
+		return slices.Clone(found)
+	}
+	t := w.detector.Target
+	t.Width, t.Height = size.Width, size.Height
+	first := r.origin.add(du.add(dv).times(0.5)).sub(vec{0.5, 0.5})
+	w.err = w.detector.Feed(ctx, t, 1, func(_ int, dst []float32) {
 		p.Warp(dst, &t, picture.Affine(du.x, dv.x, first.x, du.y, dv.y, first.y), picture.Replicate)
 	}, func(out []onnx.Output) error {
 		if len(out[0].Data) != t.Width*t.Height {
-			return fmt.Errorf("%s: %w: output has %d values for %d×%d pixels", r.detector.Model.Name, ErrUnsuitable, len(out[0].Data), t.Width, t.Height)
+			return fmt.Errorf("%s: %w: output has %d values for %d×%d pixels", w.detector.Model.Name, ErrUnsuitable, len(out[0].Data), t.Width, t.Height)
 		}
-		found = textBoxes(out[0].Data, t.Width, t.Height)
+		var found []box
+		for _, b := range textBoxes(out[0].Data, t.Width, t.Height) {
+			if b.c.x*du.length() < r.size.x*r.pixel.length() && b.c.y*dv.length() < r.size.y*r.pixel.length() {
+				found = append(found, b.transform(func(q vec) vec { return r.origin.add(du.times(q.x)).add(dv.times(q.y)) }))
+			}
+		}
+		w.detected[key] = found
 		return nil
 	})
-	for i, b := range found {
-		found[i] = b.transform(func(q vec) vec { return origin.add(du.times(q.x)).add(dv.times(q.y)) })
-	}
-	return found, err
+	return slices.Clone(w.detected[key])
 }
-
-// roundToStride rounds to a multiple of 32, as the model requires.
-func roundToStride(v float64) int { return max(32, int(math.Round(v/32))*32) }
 
 func textBoxes(probability []float32, w, h int) []box {
 	mask := make([]bool, len(probability))

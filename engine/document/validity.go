@@ -19,17 +19,17 @@ func (d *Document) MayShowMinor(today time.Time) bool {
 	if f == nil {
 		return false
 	}
-	birth, known := parseDate(f.Birth.ISO)
-	if expiry, ok := parseDate(f.Expiry.ISO); ok {
-		today = expiry.time()
+	birth, known := parseDay(f.Birth.ISO)
+	if expiry, ok := parseDay(f.Expiry.ISO); ok {
+		today = expiry
 	}
 	issued := today.AddDate(-usualValidity, 0, 0)
 	if d.Print != nil {
-		if printed, ok := parseDate(d.Print.Issued); ok {
-			issued = printed.time()
+		if day, ok := parseDay(d.Print.Issued); ok {
+			issued = day
 		}
 	}
-	return known && issued.Before(birth.time().AddDate(18, oldestPortraitMonths, 0))
+	return known && issued.Before(birth.AddDate(18, oldestPortraitMonths, 0))
 }
 
 // PlausibleValidity reports whether the validity period is plausible for the document type and the holder's
@@ -39,28 +39,33 @@ func (d *Document) PlausibleValidity(today time.Time) (plausible, known bool) {
 		return false, false
 	}
 	f := &d.MRZ.Fields
-	birth, ok := parseDate(f.Birth.ISO)
-	expiry, ends := parseDate(f.Expiry.ISO)
+	birth, ok := parseDay(f.Birth.ISO)
+	expiry, ends := parseDay(f.Expiry.ISO)
 	if !ok || !ends || f.Birth.Uncertain {
 		return false, false
 	}
 	// The period began today at the latest.
-	from := dateOf(today)
+	from := today.UTC().Truncate(24 * time.Hour)
 	if d.Print != nil {
-		if issued, ok := parseDate(d.Print.Issued); ok && issued.before(from) {
+		if issued, ok := parseDay(d.Print.Issued); ok && issued.Before(from) {
 			from = issued
 		}
 	}
 	longest := longestCard
-	switch senior := !today.Before(birth.time().AddDate(seniorAge, 0, 0)); {
-	case !birth.before(expiry):
+	switch senior := !today.Before(birth.AddDate(seniorAge, 0, 0)); {
+	case !birth.Before(expiry):
 		return false, true
 	case d.Type == Passport && !(senior && f.Issuer == "BLR"), d.Type == Visa: // Belarus: until the holder is 100.
 		longest = longestPassport
 	case senior:
 		return true, true
-	case today.Before(birth.time().AddDate(18, 0, 0)):
+	case today.Before(birth.AddDate(18, 0, 0)):
 		longest = longestPassport
 	}
-	return !expiry.time().After(from.time().AddDate(longest, 0, 0)), true
+	return !expiry.After(from.AddDate(longest, 0, 0)), true
+}
+
+func parseDay(iso string) (time.Time, bool) {
+	day, err := time.Parse(time.DateOnly, iso)
+	return day, err == nil
 }

@@ -1,7 +1,7 @@
 package document
 
 import (
-	"context"
+	"math"
 	"slices"
 
 	"gatehouse/engine/document/mrz"
@@ -22,21 +22,19 @@ const (
 // visualZone is the part of a page above its MRZ. Doc 9303 fixes its size and place, so only
 // this part is searched for text, upright and always at the same scale.
 type visualZone struct {
+	view
 	origin        vec     // upper left corner, in pixels
 	mm            vec     // one millimetre in the reading direction, in pixels
 	width, height float64 // in millimetres, with margins
 }
 
-// visualZone locates the visual zone of a side with an MRZ, in the picture that is being read.
-func (s *side) visualZone() visualZone {
-	place := s.mrzPlace
-	if s.rectified {
-		toPage, _ := s.toWhole.Invert()
-		place = place.through(toPage)
-	}
-	length := pitch * float64(s.MRZ.Format.Length())
-	z := visualZone{mm: place.side(0).times(1 / length), width: length + 2*pageMargin}
-	switch s.MRZ.Format { // The page's height less that of the MRZ (Doc 9303-4 to -7).
+// newVisualZone locates the visual zone in a view, given the MRZ's rectangle in the whole picture.
+func newVisualZone(v view, place quad, f mrz.Format) visualZone {
+	toView, _ := v.toWhole.Invert()
+	place = place.through(toView)
+	length := pitch * float64(f.Length())
+	z := visualZone{view: v, mm: place.side(0).times(1 / length), width: length + 2*pageMargin}
+	switch f { // The page's height less that of the MRZ (Doc 9303-4 to -7).
 	case mrz.TD1:
 		z.height = 38
 	case mrz.TD2, mrz.MRVB, mrz.FRID:
@@ -67,15 +65,30 @@ func (z visualZone) contains(b box) bool {
 	})
 }
 
-// detectText finds the lines of text in the visual zone.
-func (z visualZone) detectText(ctx context.Context, r *Reader, p *picture.Picture) ([]box, error) {
-	w, h := roundToStride(z.width*detectorScale), roundToStride(z.height*detectorScale)
-	return r.detectTextInRegion(ctx, p, w, h, z.origin, z.mm.times(z.width/float64(w)), z.mm.normal().times(z.height/float64(h)))
-}
-
 // extract returns the visual zone as an upright picture with scale pixels per millimetre.
-func (z visualZone) extract(p *picture.Picture, scale float64) *picture.Picture {
+func (z visualZone) extract(scale float64) *picture.Picture {
 	du := z.mm.times(1 / scale)
 	dv := du.normal()
-	return p.Extract(int(z.width*scale), int(z.height*scale), picture.Affine(du.x, dv.x, z.origin.x, du.y, dv.y, z.origin.y), picture.Replicate)
+	return z.p.Extract(int(z.width*scale), int(z.height*scale), picture.Affine(du.x, dv.x, z.origin.x, du.y, dv.y, z.origin.y), picture.Replicate)
+}
+
+// region returns the visual zone as the detector sees it.
+func (z visualZone) region() region {
+	return region{z.origin, z.mm.times(1 / detectorScale), vec{z.width, z.height}.times(detectorScale)}
+}
+
+// cardArea returns the area of a card, assuming that its lines of text span nearly the width of an ID-1 card.
+func (s *sheet) cardArea() visualZone {
+	const textWidth, maxHeight = 78, 160 // millimetres
+	left, top, right, bottom := math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)
+	down := s.right.normal()
+	for _, l := range s.lines {
+		for _, c := range l.corners() {
+			x, y := c.dot(s.right), c.dot(down)
+			left, top, right, bottom = min(left, x), min(top, y), max(right, x), max(bottom, y)
+		}
+	}
+	mm := max(right-left, 1) / textWidth
+	return visualZone{view: s.view, origin: s.right.times(left - pageMargin*mm).add(down.times(top - pageMargin*mm)), mm: s.right.times(mm),
+		width: textWidth + 2*pageMargin, height: min((bottom-top)/mm, maxHeight) + 2*pageMargin}
 }
