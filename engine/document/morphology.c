@@ -22,6 +22,13 @@ void gh_subtract(uint8_t *restrict dst, const uint8_t *px, size_t n) {
     dst[i] -= px[i];
 }
 
+void gh_divide(uint8_t *restrict dst, const uint8_t *a, const uint8_t *b, size_t n, float level) {
+  for (size_t i = 0; i < n; i++) {
+    const int32_t v = level * a[i] / (uint8_t)(b[i] + !b[i]);
+    dst[i] = v < 255 ? v : 255;
+  }
+}
+
 void gh_binarise(uint8_t *restrict dst, const uint8_t *px, size_t n, uint8_t threshold, uint8_t on) {
   for (size_t i = 0; i < n; i++)
     dst[i] = px[i] > threshold ? on : 0;

@@ -98,6 +98,13 @@ func (g greyImage) blackHat(w, h int) greyImage {
 	return out
 }
 
+// divide returns the image relative to a background, which gets the given level.
+func (g greyImage) divide(background greyImage, level byte) greyImage {
+	out := newGreyImage(g.w, g.h)
+	C.gh_divide(cBytes(out.px), cBytes(g.px), cBytes(background.px[:len(g.px)]), C.size_t(len(g.px)), C.float(level))
+	return out
+}
+
 // edgeMagnitude returns the magnitude of the horizontal Scharr derivative, scaled to 0..255. It is 0 at the
 // left and right borders.
 func (g greyImage) edgeMagnitude() greyImage {

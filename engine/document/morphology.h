@@ -8,6 +8,9 @@ void gh_smaller(uint8_t *a, const uint8_t *b, size_t n);
 // gh_subtract subtracts n pixels from dst.
 void gh_subtract(uint8_t *dst, const uint8_t *px, size_t n);
 
+// gh_divide writes level · a / b, up to 255. A b of 0 counts as 1.
+void gh_divide(uint8_t *dst, const uint8_t *a, const uint8_t *b, size_t n, float level);
+
 // gh_binarise writes on for the pixels above a threshold, and 0 for the others.
 void gh_binarise(uint8_t *dst, const uint8_t *px, size_t n, uint8_t threshold, uint8_t on);
 

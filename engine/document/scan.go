@@ -30,7 +30,7 @@ type viewKey struct {
 }
 
 // NewScan returns the scan of a picture, in which nothing is measured yet.
-func NewScan(p *picture.Picture) *Scan { return &Scan{scene: newScene(p, false)} }
+func NewScan(p *picture.Picture) *Scan { return &Scan{scene: newScene(p.Frozen(), false)} }
 
 // Picture returns the picture as it was taken.
 func (s *Scan) Picture() *picture.Picture { return s.scene.p }

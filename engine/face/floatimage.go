@@ -26,12 +26,11 @@ func lumaImage(p *picture.Picture, width, height int, m picture.Transform) float
 
 // toPicture rounds and clips the image to a grey picture.
 func (f floatImage) toPicture() *picture.Picture {
-	out := picture.New(f.width, f.height)
+	grey := make([]byte, len(f.pix))
 	for i, v := range f.pix {
-		grey := byte(min(max(v, 0), 255) + 0.5)
-		out.Pix[3*i], out.Pix[3*i+1], out.Pix[3*i+2] = grey, grey, grey
+		grey[i] = byte(min(max(int(v+0.5), 0), 255))
 	}
-	return out
+	return picture.FromGrey(f.width, f.height, grey)
 }
 
 // at interpolates bilinearly. Outside the image it returns the nearest pixel.
@@ -79,13 +78,12 @@ func (f floatImage) boxFilterRows(out floatImage, radius int) {
 	for y := range f.height {
 		row, means := f.row(y), out.row(y)
 		var sum float64
-		for x := -radius; x < radius; x++ {
+		for x := -radius - 1; x < radius; x++ {
 			sum += float64(row[min(max(x, 0), last)])
 		}
 		for x := range means {
-			sum += float64(row[min(x+radius, last)])
+			sum += float64(row[min(x+radius, last)]) - float64(row[max(x-radius-1, 0)])
 			means[x] = float32(sum * scale)
-			sum -= float64(row[max(x-radius, 0)])
 		}
 	}
 }
@@ -116,7 +114,7 @@ func (f floatImage) normaliseContrast(background floatImage, radius int, floor f
 		out.pix[i] = (v - background.pix[i]) * (v - background.pix[i])
 	}
 	for i, meanSquare := range out.blur(radius).pix {
-		out.pix[i] = (f.pix[i] - background.pix[i]) / float32(math.Sqrt(max(float64(meanSquare), 0)+floor*floor))
+		out.pix[i] = (f.pix[i] - background.pix[i]) / float32(math.Sqrt(math.Abs(float64(meanSquare))+floor*floor))
 	}
 	return out
 }

@@ -24,7 +24,13 @@ func TestWarpIsIdenticalWithoutAVX2(t *testing.T) {
 		sin, cos := math.Sincos(float64(round%2) * 2 * math.Pi * r.Float64())
 		k, mode := 0.2+4*r.Float64(), Mode(r.IntN(4))
 		m := Affine(k*cos, -k*sin, 60*r.Float64()-10, k*sin, k*cos, 60*r.Float64()-10)
-		target := Target{Width: 1 + r.IntN(50), Height: 1 + r.IntN(20), Mean: []float32{0, 0, 0}, Std: []float32{1, 1, 1}}
+		switch round % 5 {
+		case 0:
+			m[6], m[7] = r.NormFloat64()/100, r.NormFloat64()/100
+		case 1:
+			m = Affine(1, 0, float64(r.IntN(20)-2), 0, 1, float64(r.IntN(20)-2))
+		}
+		target := Target{Width: 1 + r.IntN(150), Height: 1 + r.IntN(20), Mean: []float32{0, 0, 0}, Std: []float32{1, 1, 1}}
 		var got [2][]float32
 		for i := range got {
 			cpu.X86.HasAVX2 = i == 1

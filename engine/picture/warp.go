@@ -81,7 +81,7 @@ func hasAVX2() C.bool              { return C.bool(cpu.X86.HasAVX2) }
 func (p *Picture) Extract(width, height int, m Transform, mode Mode) *Picture {
 	out := New(width, height)
 	p.resampleRows(width, height, m, mode, func(y int, row []float32) {
-		C.gh_pack(cBytes(out.Pix[3*y*width:]), cFloats(row), C.int64_t(width), 3, hasAVX2())
+		C.gh_pack(cBytes(out.Pix[3*y*width:]), cFloats(row), C.int64_t(width), hasAVX2())
 	})
 	return out
 }

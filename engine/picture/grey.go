@@ -33,9 +33,23 @@ func (p *Picture) Bounds() image.Rectangle { return image.Rect(0, 0, p.Width, p.
 func (p *Picture) Grey(part image.Rectangle, width, height int) []byte {
 	out := make([]byte, width*height)
 	p.greyRows(part, width, height, func(y int, row []float32) {
-		C.gh_pack(cBytes(out[y*width:]), cFloats(row), C.int64_t(width), 1, hasAVX2())
+		C.gh_round(cBytes(out[y*width:]), cFloats(row), C.int64_t(width), hasAVX2())
 	})
 	return out
+}
+
+// Brightest returns the brightest channel of each pixel.
+func (p *Picture) Brightest() []byte {
+	out := make([]byte, len(p.Pix)/3)
+	C.gh_brightest(cBytes(out), cBytes(p.Pix), C.int64_t(len(out)), hasAVX2())
+	return out
+}
+
+// FromGrey returns the picture that has the given grey levels.
+func FromGrey(width, height int, grey []byte) *Picture {
+	p := New(width, height)
+	C.gh_from_grey(cBytes(p.Pix), cBytes(grey[:width*height]), C.int64_t(width*height), hasAVX2())
+	return p
 }
 
 // Luma returns the picture in grey, scaled to width × height.
