@@ -56,7 +56,7 @@ func (g *grey) extract(width, height int, source func(point) point) *grey {
 	return out
 }
 
-// blur returns the mean of the pixels within radius, horizontally and vertically.
+// blur returns the mean of the pixels within a radius of at most 7, horizontally and vertically.
 func (g *grey) blur(radius int) *grey {
 	out := &grey{g.width, g.height, make([]byte, len(g.pix))}
 	sums := make([]C.uint16_t, 2*(g.width+radius))

@@ -12,7 +12,7 @@ const (
 	minContrast = 14 // grey levels within a block; sharpening raises that above flatContrast
 	coreBlocks  = 5  // the side of a square that fits into a symbol, but not into a line of text
 	quietBlocks = 7  // the reach of guards, finders and the quiet zone beyond the squares
-	maxParts    = 6  // Each part has its own limits on work, so more are searched as one.
+	maxParts    = 3  // Each part has its own limits on work, so more are searched as one.
 )
 
 // findTextured returns the parts of a picture that may hold a symbol with small modules: those around squares in which every block

@@ -153,6 +153,7 @@ GH_AVX2 static int add_stretch(float *restrict row, int n, int first, int end, c
       continue;
     }
     const places8 *q = &places[g];
+    __builtin_prefetch(p.pix + q->at[0] + 12 * (int64_t)p.width); // for the rows to come
     const pairs8 above = load8(p.pix, q), below = load8(p.pix + 3 * p.width, q);
     const __m256 w11 = q->fx * q->fy * s.weight, w10 = q->fy * s.weight - w11, w01 = q->fx * s.weight - w11, w00 = s.weight - w01 - w10 - w11;
     for (int c = 0; c < 3; c++) {
@@ -187,6 +188,7 @@ GH_AVX2 static int flatten32(float *line, int32_t n, const uint8_t *pix, int64_t
     __m256 sum[4] = {0};
     for (const gh_tap *t = taps; t < taps + each; t++) {
       const uint8_t *from = pix + t->at * stride + i;
+      __builtin_prefetch(from + (each - 1) * stride); // for the next line
       if (t->weight != 0)
         for (int k = 0; k < 4; k++)
           sum[k] += t->weight * _mm256_cvtepi32_ps(_mm256_cvtepu8_epi32(_mm_loadl_epi64((const __m128i *)(from + 8 * k))));

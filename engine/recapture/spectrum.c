@@ -47,3 +47,14 @@ void gh_power_spectrum(float *restrict power, const double *tile, const double *
     for (int x = 0; x < N; x++)
       power[y * N + x] = rows[y].re[x] * rows[y].re[x] + rows[y].im[x] * rows[y].im[x];
 }
+
+void gh_smooth(float *restrict out, const float *restrict power) {
+  for (int y = 0; y < N; y++) {
+    float sum[N + 2];
+    for (int x = 0; x < N; x++)
+      sum[x + 1] = power[(y + N - 1) % N * N + x] + power[y * N + x] + power[(y + 1) % N * N + x];
+    sum[0] = sum[N], sum[N + 1] = sum[1];
+    for (int x = 0; x < N; x++)
+      out[y * N + x] = (sum[x] + sum[x + 1] + sum[x + 2]) * (1.0f / 9);
+  }
+}

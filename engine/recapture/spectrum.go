@@ -1,6 +1,8 @@
 package recapture
 
 // #cgo CFLAGS: -O3
+// #cgo noescape gh_smooth
+// #cgo nocallback gh_smooth
 // #include "spectrum.h"
 import "C"
 
@@ -54,15 +56,6 @@ func highest(a, b, c, d float32) float32 {
 
 // neighbourhoodMean returns the mean of each bin and its eight neighbours.
 func (s *spectrum) neighbourhoodMean() (out spectrum) {
-	for y := range s {
-		var sum [tileSide]float32
-		above, below := &s[wrapIndex(y-1)], &s[wrapIndex(y+1)]
-		for x := range sum {
-			sum[x] = above[x] + s[y][x] + below[x]
-		}
-		for x := range sum {
-			out[y][x] = (sum[wrapIndex(x-1)] + sum[x] + sum[wrapIndex(x+1)]) * (1.0 / 9)
-		}
-	}
+	C.gh_smooth((*C.float)(&out[0][0]), (*C.float)(&s[0][0]))
 	return out
 }
