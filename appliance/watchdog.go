@@ -203,8 +203,8 @@ func (n *Node) trustAlarms(ctx context.Context) (a trust.Alarms, err error) {
 // gpuProblem describes the first GPU that has a problem, or returns "".
 func (n *Node) gpuProblem() string {
 	for _, d := range n.engine.Devices() {
-		if d.Problem != "" {
-			return d.Name + ": " + d.Problem
+		if d.Fault() != "" {
+			return d.Name + ": " + d.Fault()
 		}
 	}
 	return ""

@@ -17,6 +17,8 @@ import (
 const (
 	// CUDA 13, which the CUDA pack holds, needs at least this driver and this compute capability.
 	oldestDriver, oldestCapability = "580.0", "7.5"
+	// ONNX Runtime's CUDA provider has machine code up to the first of these capabilities, and portable code from the second on.
+	lastCompiledCapability, firstPortableCapability = "10.0", "12.0"
 	// goodGPUMemory is that of a T4, the smallest GPU that the built-in model pack is sized for.
 	goodGPUMemory = 16e9
 	// smiTimeout ends nvidia-smi, which hangs if a GPU has failed.
@@ -101,6 +103,10 @@ func checkGPU(index int, found []GPU) []Check {
 	model := passCheck(name, g.Name+", compute capability "+g.Capability)
 	if isOlder(g.Capability, oldestCapability) {
 		model = failCheck(name, model.Found, "use a GPU with compute capability "+oldestCapability+" or later (T4 and newer)")
+	}
+	if isOlder(lastCompiledCapability, g.Capability) && isOlder(g.Capability, firstPortableCapability) {
+		model = failCheck(name, model.Found, fmt.Sprintf("the CUDA pack has no code for this GPU: use one with compute capability %s to %s, or %s or later",
+			oldestCapability, lastCompiledCapability, firstPortableCapability))
 	}
 	memory := passCheck(name+" memory", fmt.Sprintf("%.1f GiB", float64(g.Memory)/(1<<30)))
 	if g.Memory == 0 {

@@ -119,6 +119,8 @@ func TestChecksOfTheGPUs(t *testing.T) {
 		{"rebooted", "echo '" + t4 + "'", false, true, map[string]string{"GPU module": "warn not loaded", "GPU device files": "warn /dev/nvidia-uvm"}},
 		{"old", "echo '0, 535.183.01, 6.1, 8192, Tesla P4'", false, false, map[string]string{"GPU driver": "fail 535", "cuda:0": "fail 6.1",
 			"cuda:0 memory": "warn 8.0 GiB", "GPU module": "fail nvidia-modprobe"}},
+		{"B200", "echo '0, 590.1, 10.0, 183359, B200'", true, true, map[string]string{"cuda:0": "pass 10.0"}},
+		{"B300", "echo '0, 590.1, 10.3, 275040, B300'", true, true, map[string]string{"cuda:0": "fail 10.3"}},
 		{"shared memory", "echo 'WARNING: a, b, c, d, e'; echo '0, 590.1, 12.1, [N/A], GB10'", true, false,
 			map[string]string{"cuda:0": "pass 12.1", "cuda:0 memory": "warn not reported", "GPU module": "warn nvidia-modprobe"}},
 		{"other GPU", "echo '1, 580.82.07, 8.9, 23034, L4'; exit 15", true, true, map[string]string{"cuda:0": "fail does not list"}},

@@ -148,7 +148,8 @@ func (k Kind) Description() string {
 		return "The backup lacks entries that are more than a minute old, or pictures of more than ten minutes ago. If all servers were lost now, " +
 			"these would be lost too."
 	case DeviceFailed:
-		return "A GPU of this node failed or became too hot. Its work goes to the other devices and to the CPU, which take longer; no verification was lost."
+		return "A GPU of this node failed, became too hot or cannot run a model. That work goes to the other devices and to the CPU, which take " +
+			"longer; no verification was lost."
 	case QueueLong:
 		return "More than 1,000 verifications wait for a worker on this node. None is lost, but their results are late."
 	case BackupNotDrilled:

@@ -64,6 +64,7 @@ func commands() []command {
 		{"keys", "replace the keys of 200,000 people", subsystem.Keys},
 		{"tiers", "simulate a year with a storage tier: how many bytes leave the nodes", subsystem.Tiers},
 		{"gpu", "count the CUDA provider's plans and memory over a stand-in; fails on a missed goal", subsystem.GPU},
+		{"gpu-share", "divide a verification's CPU time into what a GPU would take and what stays on the host", subsystem.GPUShare},
 		{"summary", "rewrite the summary, plots and README rows from figures.txt, without measuring",
 			func(context.Context, *figure.Report, rig.Options) error {
 				return figure.WriteSummary(filepath.Dir(page))

@@ -22,7 +22,8 @@ type batchQueue struct {
 	placed bool   // place has decided; guarded by gpu.loading
 	model  []byte // the file that place chose; nil: the model stays on the CPU
 
-	runs atomic.Int64
+	runs    atomic.Int64
+	refusal atomic.Pointer[refusal] // nil unless the GPU has refused the model
 
 	mu      sync.Mutex
 	waiting []*inferenceRequest

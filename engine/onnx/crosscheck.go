@@ -36,7 +36,7 @@ func (s *Session) crossCheck(ctx context.Context, n *gpuNetwork, shape []int64, 
 	return s.runOnCPU(ctx, shape, data, func(ours []Output) error {
 		if cosine := s.agreement(its, ours); cosine < minCosine {
 			l.rejectFP16()
-			l.gpu.recordFailure(fmt.Errorf("%s: %w: agreement is %.4f", s.name, errGPUMismatch, cosine))
+			l.moveToCPU(fmt.Errorf("%w: agreement is %.4f", errGPUMismatch, cosine))
 		} else {
 			n.agreed.Store(failures + 1)
 		}

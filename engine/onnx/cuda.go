@@ -44,7 +44,7 @@ func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 	}
 	p, err := ort.NewCUDAProviderOptions()
 	if err != nil {
-		return nil, explainGPUError(err)
+		return nil, classifyCUDAError(err)
 	}
 	defer p.Destroy()
 	// From Ampere on, TF32 rounds the factors of FP32 to 10 bits. Without it, the provider avoids Tensor Cores for FP16 too.
@@ -65,32 +65,32 @@ func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 		err = o.AppendExecutionProviderCUDA(p)
 	}
 	if err != nil {
-		return nil, explainGPUError(err)
+		return nil, classifyCUDAError(err)
 	}
 	s, err := ort.NewDynamicAdvancedSessionWithONNXData(n.Model, []string{n.Input}, n.Outputs, o)
 	if err != nil {
-		return nil, explainGPUError(err)
+		return nil, classifyCUDAError(err)
 	}
 	return &cudaModel{s, make([]ort.Value, len(n.Outputs))}, nil
 }
 
-// explainGPUError wraps the loader's error with advice on how to fix it.
-func explainGPUError(err error) error {
-	why, next := err.Error(), "check the GPU with 'nvidia-smi'"
+// remedy returns what to do about an error that keeps every model from a GPU, or "" for any other error.
+func remedy(why string) string {
 	switch {
 	case strings.Contains(why, "libcuda.so"):
-		next = "install NVIDIA's driver, 580 or later"
+		return "install NVIDIA's driver, 580 or later"
 	case strings.Contains(why, "driver version is insufficient"):
-		next = "update NVIDIA's driver to 580 or later"
+		return "update NVIDIA's driver to 580 or later"
 	case strings.Contains(why, "cannot open shared object file"):
-		next = "install the missing library"
+		return "install the missing library"
 	case strings.Contains(why, "invalid device ordinal"), strings.Contains(why, "no CUDA-capable device"):
-		next = "run 'nvidia-smi -L' to list the available GPUs"
+		return "run 'nvidia-smi -L' to list the available GPUs"
+	case strings.Contains(why, "no kernel image"):
+		return "check with 'gatehouse doctor' that this release supports the GPU"
+	case strings.Contains(why, "cudaSetDevice"), strings.Contains(why, "cudaGetDeviceCount"):
+		return "check the GPU with 'nvidia-smi'"
 	}
-	if _, loader, ok := strings.Cut(why, " with error: "); ok {
-		err = errors.New(loader)
-	}
-	return fmt.Errorf("the GPU cannot be used: %w; %s", classifyCUDAError(err), next)
+	return ""
 }
 
 // cudaModel is a model loaded on a GPU.
@@ -154,7 +154,7 @@ var stickyErrors = map[int]string{
 	911: "cudaErrorExternalDevice",
 }
 
-// classifyCUDAError adds ErrLost, ErrMemoryLimit or ErrOutOfMemory to an error of the provider, where one applies.
+// classifyCUDAError adds ErrLost, ErrMemoryLimit, ErrOutOfMemory or ErrUnusable to an error of the provider, where one applies.
 func classifyCUDAError(err error) error {
 	text := err.Error()
 	for number, name := range stickyErrors {
@@ -170,5 +170,12 @@ func classifyCUDAError(err error) error {
 			return fmt.Errorf("%w: %w", ErrOutOfMemory, err)
 		}
 	}
-	return err
+	next := remedy(text)
+	if next == "" {
+		return err
+	}
+	if _, loader, ok := strings.Cut(text, " with error: "); ok {
+		text = loader
+	}
+	return fmt.Errorf("%w: %s; %s", ErrUnusable, strings.TrimSpace(text), next)
 }

@@ -1,6 +1,7 @@
 package onnx
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -24,6 +25,9 @@ const (
 // access.
 var ErrLost = errors.New("the device is lost to this process")
 
+// ErrUnusable means that no model can run on a GPU, because its driver is missing or the runtime has no code for it.
+var ErrUnusable = errors.New("the GPU cannot be used")
+
 // ErrMemoryLimit means that a network needs more than its NetworkSpec.MemoryLimit.
 var ErrMemoryLimit = errors.New("the network has reached its memory limit")
 
@@ -44,14 +48,14 @@ type NetworkSpec struct {
 // Device is an accelerator (a GPU) that runs models.
 type Device interface {
 	Name() string
-	// Load loads a model for one shape. Errors: ErrLost, ErrMemoryLimit, ErrOutOfMemory.
+	// Load loads a model for one shape. Errors: ErrLost, ErrMemoryLimit, ErrOutOfMemory, ErrUnusable.
 	Load(NetworkSpec) (LoadedModel, error)
 }
 
 // LoadedModel is a model loaded on a Device.
 type LoadedModel interface {
 	// Run runs one batch. Its outputs are valid until the next call. It is never called concurrently. Errors:
-	// ErrLost, ErrMemoryLimit, ErrOutOfMemory.
+	// ErrLost, ErrMemoryLimit, ErrOutOfMemory, ErrUnusable.
 	Run(shape []int64, data []float32) ([]Output, error)
 	Close() error
 }
@@ -135,13 +139,17 @@ type DeviceStatus struct {
 	Batches, Pictures int64 // completed
 	Failures          int64
 	Busy              time.Duration
-	Problem           string    // the last failure; empty once it works again
+	Problem           string    // why the whole GPU is out of use; empty once it works again
+	Refused           string    // the models that run on the CPU because they failed here, and why
 	SuspendedUntil    time.Time // end of the suspension
 	Health            *Health   // nil: unknown
 	Networks          int       // ready to run
 	MemoryLimit       int64     // bytes that the process may use
 	MemoryReserved    int64     // the part of MemoryLimit that is given to the ready networks and CUDA itself
 }
+
+// Fault says why the CPU does all or some of the GPU's work. It returns "" if nothing has failed.
+func (d DeviceStatus) Fault() string { return cmp.Or(d.Problem, d.Refused) }
 
 // healthOf returns a device's health, or nil if it is unknown.
 func healthOf(d Device) *Health {
@@ -165,26 +173,44 @@ func (g *gpu) checkHealth() *Health {
 // Devices returns the status of all GPUs. It also suspends any that has reached its thermal limit.
 func (r *Runtime) Devices() (all []DeviceStatus) {
 	for _, c := range r.gpus() {
-		health := c.checkHealth()
-		ready, reserved := 0, int64(contextMemory)
-		for _, n := range c.networks() {
-			if n.isReady() {
-				ready, reserved = ready+1, reserved+n.arena.Load()+handleMemory
-			}
-		}
-		c.mu.Lock()
-		all = append(all, DeviceStatus{c.Name(), c.waiting.Load(), c.batches.Load(), c.pictures.Load(), c.failures.Load(),
-			time.Duration(c.busy.Load()), c.problem, c.suspendedUntil, health, ready, c.limit, reserved})
-		c.mu.Unlock()
+		all = append(all, c.status())
 	}
 	return all
+}
+
+func (g *gpu) status() DeviceStatus {
+	d := DeviceStatus{
+		Name:           g.Name(),
+		Waiting:        g.waiting.Load(),
+		Batches:        g.batches.Load(),
+		Pictures:       g.pictures.Load(),
+		Failures:       g.failures.Load(),
+		Busy:           time.Duration(g.busy.Load()),
+		Health:         g.checkHealth(),
+		MemoryLimit:    g.limit,
+		MemoryReserved: contextMemory,
+	}
+	for _, n := range g.networks() {
+		if n.isReady() {
+			d.Networks++
+			d.MemoryReserved += n.arena.Load() + handleMemory
+		}
+	}
+	refused, all := g.refusals()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	d.Problem, d.Refused, d.SuspendedUntil = g.problem, refused, g.suspendedUntil
+	if all {
+		d.Problem = d.Fault()
+	}
+	return d
 }
 
 // AvailableWorkers returns how many workers are usable now. It is less than Workers while a GPU is suspended.
 func (r *Runtime) AvailableWorkers() int {
 	n := r.Cores()
 	for _, c := range r.gpus() {
-		if c.isAvailable() {
+		if _, all := c.refusals(); c.isAvailable() && !all {
 			n += workersPerGPU
 		}
 	}
@@ -225,7 +251,7 @@ func (r *Runtime) newGPU(d Device) *gpu {
 }
 
 // SetDevices replaces Config.Devices and Config.Both while inferences run. Devices are matched by name. A new one
-// takes work once the open networks are warm on it; if it cannot load or run them, or computes wrongly, nothing
+// takes work once the open networks are warm on it; if it can run none of them, or computes wrongly, nothing
 // changes. A removed one finishes its running batches and is freed.
 func (r *Runtime) SetDevices(devices []Device, both bool) error {
 	r.changing.Lock()
@@ -248,7 +274,7 @@ func (r *Runtime) SetDevices(devices []Device, both bool) error {
 	return removeGPUs(old, next)
 }
 
-// warmAllOn loads the open networks on a new GPU. It returns an error if the GPU is then suspended.
+// warmAllOn loads the open networks on a new GPU. It returns an error if the GPU is then out of use.
 func (r *Runtime) warmAllOn(c *gpu) error {
 	r.mu.Lock()
 	sessions := slices.Collect(maps.Values(r.shared))
@@ -261,10 +287,8 @@ func (r *Runtime) warmAllOn(c *gpu) error {
 			return err
 		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.problem != "" {
-		return fmt.Errorf("%s does not work: %s", c.Name(), c.problem)
+	if problem := c.status().Problem; problem != "" {
+		return fmt.Errorf("%s does not work: %s", c.Name(), problem)
 	}
 	return nil
 }

@@ -316,13 +316,6 @@ func TestGPUIsNotToBlame(t *testing.T) {
 	assert.Zero(t, c.Failures, "Failures")
 }
 
-// An unusable GPU is reported at startup, with the loader's message.
-func TestGPUThatCannotBeUsed(t *testing.T) {
-	rt, _ := withGPU(t, func(d *standIn, _ *onnx.Config) { d.loading = errors.New("libcuda.so.1: no such file") })
-	err := onGPU(t, rt).Warm()
-	assert.ErrorContains(t, err, "the model on gpu:0: libcuda.so.1")
-}
-
 // hot is a GPU at its temperature limit.
 type hot struct{ *standIn }
 

@@ -7,12 +7,17 @@ import (
 	"time"
 )
 
-// Rest sets until when a device is not used.
+// Rest sets until when a device is not used, and does not get the models that it has refused.
 func (r *Runtime) Rest(device string, until time.Time) {
 	for _, c := range r.gpus() {
 		if c.Name() == device {
 			c.mu.Lock()
 			c.suspendedUntil = until
+			for _, q := range c.queues {
+				if r := q.refusal.Load(); r != nil {
+					q.refusal.Store(&refusal{r.cause, until})
+				}
+			}
 			c.mu.Unlock()
 		}
 	}

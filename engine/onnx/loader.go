@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // warmUpRuns is the number of runs before a network takes work. The first builds the cuDNN plans; the second
@@ -70,7 +71,7 @@ func (n *gpuNetwork) load() error {
 		n.loaded = loaded
 		n.agreed.Store(0)
 		n.loadedAt.Store(failures + 1)
-	case errors.Is(err, ErrLost), errors.Is(err, ErrOutOfMemory):
+	case errors.Is(err, ErrLost), errors.Is(err, ErrOutOfMemory), errors.Is(err, ErrUnusable):
 		return err
 	case errors.Is(err, ErrMemoryLimit):
 		n.arena.Store(2 * n.arena.Load())
@@ -112,33 +113,33 @@ func (s *Session) takesBatch(shape Shape) bool {
 }
 
 // arrange loads the networks that fit into the GPU's memory and unloads all others. A suspended GPU keeps none.
-// Requests do not wait for it: they run on the CPU until their network is ready.
+// Requests do not wait for it: they run on the CPU until their network is ready. It fails only if it cannot free a network.
 func (g *gpu) arrange() error {
 	g.loading.Lock()
 	defer g.loading.Unlock()
 	g.outdated.Store(false)
+	begun := time.Now() // A model that is refused from now on waits for the next call, however long this one takes.
 	for {
-		done, err := g.arrangeNext()
-		switch {
-		case errors.Is(err, errWarmUp), errors.Is(err, ErrOutOfMemory):
-			g.recordFailure(err) // the next round frees the memory
-		case err != nil:
+		done, err := g.arrangeNext(begun)
+		if err != nil {
 			g.outdated.Store(true)
+		}
+		if done {
 			return err
-		case done:
-			return nil
 		}
 	}
 }
 
 // arrangeNext shares out the memory, frees what has no share, and then places one model or loads one network.
-func (g *gpu) arrangeNext() (done bool, err error) {
+func (g *gpu) arrangeNext(now time.Time) (done bool, err error) {
 	all := g.networks()
 	var fit []*gpuNetwork
 	if g.isAvailable() {
 		fit = shareMemory(slices.DeleteFunc(slices.Clone(all), func(n *gpuNetwork) bool {
 			return n.unusable || n.queue.placed && n.queue.model == nil
 		}), g.limit)
+		// A refused model keeps its share, so that trying it again unloads no other.
+		fit = slices.DeleteFunc(fit, func(n *gpuNetwork) bool { return !n.queue.refusal.Load().isDue(now) })
 	} else {
 		g.outdated.Store(true)
 	}
@@ -149,6 +150,7 @@ func (g *gpu) arrangeNext() (done bool, err error) {
 	}
 	next := slices.IndexFunc(fit, func(n *gpuNetwork) bool { return n.loadedAt.Load() == 0 })
 	if err != nil || next < 0 {
+		g.forgetRefusals(now)
 		return true, err
 	}
 	l := fit[next].queue
@@ -162,7 +164,7 @@ func (g *gpu) arrangeNext() (done bool, err error) {
 		l.placed = err == nil
 	}
 	if err != nil && !errors.Is(err, errPlaceAgain) {
-		return false, fmt.Errorf("%s on %s: %w", l.session.name, g.Name(), err)
+		l.moveToCPU(err) // The next round frees the memory.
 	}
 	return false, nil
 }
@@ -199,7 +201,10 @@ func (s *Session) queueOn(c *gpu) *batchQueue {
 	l := &batchQueue{gpu: c, session: s, workers: s.rt.workers}
 	for _, shape := range s.gpuShapes {
 		n := &gpuNetwork{queue: l, shape: shape}
-		n.arena.Store(estimateArena(s.model, shape))
+		n.arena.Store(s.estimateArena(shape))
+		if s.lines != nil { // Wider lines rank with larger batches.
+			n.rank = min(len(l.networks), 1)
+		}
 		for _, other := range s.gpuShapes {
 			if other[0] < shape[0] && shape.holds(other) {
 				n.rank++

@@ -187,10 +187,7 @@ func TestPackFitsTheGPU(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, n := range e.Networks() {
-			onCPU := slices.Contains([]pack.Task{pack.TextRecognise, pack.MRZRecognise}, n.Model.Task)
-			if shapes := n.GPUShapes("gpu:0"); onCPU != (len(shapes) == 0) {
-				t.Errorf("%d MiB: %s has the shapes %v", size>>20, n.Model.Name, shapes)
-			}
+			assert.NotEmpty(t, n.GPUShapes("gpu:0"), "shapes of %s in %d MiB", n.Model.Name, size>>20)
 		}
 		d := e.Devices()[0]
 		networks[size] = d.Networks
@@ -260,10 +257,12 @@ func TestErrorsOfCUDA(t *testing.T) {
 		"CUDA error cudaErrorIllegalAddress:an illegal memory access was encountered":      onnx.ErrLost,
 		"Available memory of 1024 is smaller than requested bytes of 4096":                 onnx.ErrMemoryLimit,
 		"CUDA failure 2: out of memory ; GPU=0 ; line=700":                                 onnx.ErrOutOfMemory,
+		"CUDA error cudaErrorNoKernelImageForDevice:no kernel image is available":          onnx.ErrUnusable,
+		"CUDA failure 999: unknown error ; GPU=0 ; expr=cudaSetDevice(info_.device_id)":    onnx.ErrUnusable,
 		"CUDNN failure 700: another library's number":                                      nil,
 	} {
 		err := onnx.ClassifyCUDAError(text)
-		for _, kind := range []error{onnx.ErrLost, onnx.ErrMemoryLimit, onnx.ErrOutOfMemory} {
+		for _, kind := range []error{onnx.ErrLost, onnx.ErrMemoryLimit, onnx.ErrOutOfMemory, onnx.ErrUnusable} {
 			if errors.Is(err, kind) != (kind == want) {
 				t.Errorf("%v, want %v", err, want)
 			}

@@ -29,17 +29,19 @@ func memoryLimit(h *Health) int64 {
 
 // estimateArena returns the first limit to try for a network. Weights count twice, because the provider copies
 // those that it rearranges.
-func estimateArena(model []byte, shape Shape) int64 {
+func (s *Session) estimateArena(shape Shape) int64 {
 	// Models of small crops keep many channels at full resolution, and models of whole pictures shrink them at once.
 	// The factors cover what the CUDA provider allocates for the intermediate tensors of the default pack.
 	factor := int64(32)
 	switch picture := shape.bytes() / shape[0]; {
+	case s.lines != nil:
+		factor = 64
 	case picture < largePicture/4:
 		factor = 128
 	case picture >= largePicture:
 		factor = 20
 	}
-	return workspaceMemory + 2*int64(len(model)) + factor*shape.bytes()
+	return workspaceMemory + 2*int64(len(s.model)) + factor*shape.bytes()
 }
 
 // shareMemory returns the networks that fit into limit. Every model gets its smallest batches before any gets a

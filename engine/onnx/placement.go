@@ -84,7 +84,7 @@ func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	if full.Agreement < minCosine {
 		full.Wrong, full.Why = true, fmt.Sprintf("WRONG: agreement with the CPU is below %g", minCosine)
 		q.report(full)
-		return nil, fmt.Errorf("%w: %w", errWarmUp, errGPUMismatch)
+		return nil, errGPUMismatch
 	}
 	half, halfModel, err := q.tryFP16(t, model)
 	if err != nil {
@@ -193,6 +193,9 @@ func (s *Session) rowsOn(c *gpu) []Placement {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, l := range c.queues {
+		if r := l.refusal.Load(); l.session == s && r != nil {
+			return []Placement{l.newRow(FP32, false, "cannot run: "+r.cause)}
+		}
 		if rows := l.rows.Load(); l.session == s && rows != nil {
 			return *rows
 		}

@@ -1,7 +1,6 @@
 package onnx_test
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -37,7 +36,6 @@ type scriptedGPU struct {
 	t   *testing.T
 
 	mu         sync.Mutex
-	model      []byte
 	fp32, fp16 behaviour
 	now        time.Time
 	took       time.Duration // by the GPU, since the clock was read
@@ -58,7 +56,7 @@ func (g *scriptedGPU) Now() time.Time {
 func (g *scriptedGPU) Load(spec onnx.NetworkSpec) (onnx.LoadedModel, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	n := &scriptedNetwork{g, !bytes.Equal(spec.Model, g.model), spec.MemoryLimit}
+	n := &scriptedNetwork{g, spec.FP16, spec.MemoryLimit}
 	g.open[n] = true
 	return n, nil
 }
@@ -119,7 +117,7 @@ func warmLandmarks(t *testing.T, fp32, fp16 behaviour, change func(*onnx.Config)
 	t.Helper()
 	p := enginetest.Pack(t)
 	m := p.Find(pack.FaceVisibility)[0]
-	g := &scriptedGPU{t: t, model: p.Bytes(m), fp32: fp32, fp16: fp16, open: map[*scriptedNetwork]bool{},
+	g := &scriptedGPU{t: t, fp32: fp32, fp16: fp16, open: map[*scriptedNetwork]bool{},
 		cpu: session(t, open(t, 1), p.Bytes(m), m.Input.Name, m.Outputs...)}
 	photo, err := picture.Decode(t.Context(), enginetest.Asset(t, "samples/obama2.jpg"), picture.DefaultLimits())
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,8 +51,8 @@ func (r *Runtime) NewSession(name string, model []byte, input string, outputs []
 	return &Session{rt: r, name: name, model: model, input: input, outputs: outputs, gpuShapes: gpuShapes}
 }
 
-// Warm initialises the session now, on the CPU and in each of its shapes on every GPU. A GPU that cannot load the
-// model is an error. One that is out of memory, or fails to run the model, is suspended, as at any later time.
+// Warm initialises the session now, on the CPU and in each of its shapes on every GPU. What a GPU cannot load or run
+// moves to the CPU, as at any later time; Runtime.Devices reports it.
 func (s *Session) Warm() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -78,6 +79,11 @@ func (s *Session) warmOn(c *gpu) error {
 
 // DeclaredGPUShapes returns the shapes in which the model may run on a GPU. The caller must not change them.
 func (s *Session) DeclaredGPUShapes() []Shape { return s.gpuShapes }
+
+// FitsGPU reports whether one of the declared shapes holds an input, or a line once it has its margin.
+func (s *Session) FitsGPU(input Shape) bool {
+	return slices.ContainsFunc(s.gpuShapes, func(shape Shape) bool { return shape.holds(input) || s.lines != nil && input[3] <= shape[3] })
+}
 
 // GPUModel returns the model as a GPU runs it in FP32.
 func (s *Session) GPUModel() ([]byte, error) {

@@ -111,13 +111,15 @@ func (c *gpuCheck) run(ctx context.Context, count int) (err error) {
 		return err
 	}
 	status := c.engine.Devices()[0]
-	if status.Health == nil || status.Problem != "" {
+	if status.Health == nil || status.Fault() != "" {
 		return fmt.Errorf("%s does not work after the warm-up: %+v", status.Name, status)
 	}
 	c.report.Declare(
 		figure.Info("gpu_verifications", "verifications", 0),
 		figure.Goal("gpu_mrz_read_right", "%", 1, ">=", 50), // with the stand-in's results it would be 0
 		figure.Goal("gpu_models_never_run", "models", 0, "<=", 0),
+		figure.Goal("gpu_shapes_not_loaded", "shapes", 0, "<=", 0),
+		figure.Goal("gpu_originals_refused", "models", 0, ">=", 1), // for their unequal padding
 		figure.Goal("gpu_failures", "failures", 0, "<=", 0),
 		figure.Info("gpu_plans_in_warm_up", "plans", 0),
 		figure.Goal("gpu_plans_after_warm_up", "plans", 0, "<=", 0),
@@ -130,6 +132,11 @@ func (c *gpuCheck) run(ctx context.Context, count int) (err error) {
 		figure.Goal("gpu_memory_reserved_of_t4", "%", 1, "<=", 50),
 		figure.Goal("gpu_memory_after_failure", "bytes", 0, "<=", 0),
 	)
+	declared := 0
+	for _, n := range c.engine.Networks() {
+		declared += len(n.DeclaredGPUShapes())
+	}
+	c.report.Measure("gpu_shapes_not_loaded", float64(declared-status.Networks))
 	c.report.Measure("gpu_plans_in_warm_up", float64(warm.Plans))
 	c.report.Measure("gpu_handles_per_network", float64(warm.Handles)/float64(c.device.loads.Load()))
 	c.report.Measure("gpu_memory_reserved_of_t4", 100*float64(status.MemoryReserved)/float64(status.Health.Memory))
@@ -146,6 +153,7 @@ func (c *gpuCheck) run(ctx context.Context, count int) (err error) {
 		return err
 	}
 	c.measureFP16()
+	c.measureOriginals()
 	if err := c.measureFailure(ctx); err != nil {
 		return err
 	}
@@ -274,7 +282,11 @@ func (c *gpuCheck) measureVaryingShapes() error {
 	if i < 0 {
 		return errors.New("no model of the pack takes batches of several sizes on a GPU")
 	}
-	plans, err := c.runAlone(networks[i], c.engine.Pack().Bytes(networks[i].Model), 1, 2, 1)
+	model, err := networks[i].GPUModel()
+	if err != nil {
+		return err
+	}
+	plans, err := c.runAlone(networks[i], model, onnx.FP32, 1, 2, 1)
 	if err == nil {
 		c.report.Measure("gpu_plans_with_varying_shapes", float64(plans))
 	}
@@ -289,9 +301,12 @@ func (c *gpuCheck) measureFP16() {
 			continue
 		}
 		batch, plans := n.DeclaredGPUShapes()[0][0], int64(0)
-		model, err := rewrite.ToFP16(c.engine.Pack().Bytes(n.Model))
+		model, err := n.GPUModel()
 		if err == nil {
-			plans, err = c.runAlone(n, model, batch, batch)
+			model, err = rewrite.ToFP16(model)
+		}
+		if err == nil {
+			plans, err = c.runAlone(n, model, onnx.FP16, batch, batch)
 		}
 		if err != nil || plans > 0 {
 			fmt.Fprintf(c.report.Progress, "%s in FP16: %d new plans, error: %v\n", n.Model.Name, plans, err)
@@ -301,12 +316,26 @@ func (c *gpuCheck) measureFP16() {
 	c.report.Measure("gpu_models_without_fp16", float64(failed))
 }
 
+// measureOriginals shows that the stand-in refuses unequal padding. It counts the face models that do not run as the pack has them.
+func (c *gpuCheck) measureOriginals() {
+	fmt.Fprintln(c.report.Progress, "loading models with unequal padding; ONNX Runtime may log that")
+	refused := 0
+	for _, n := range c.engine.Faces.Networks() {
+		if shapes := n.DeclaredGPUShapes(); len(shapes) > 0 {
+			if _, err := c.runAlone(n, c.engine.Pack().Bytes(n.Model), onnx.FP32, shapes[0][0]); err != nil {
+				refused++
+			}
+		}
+	}
+	c.report.Measure("gpu_originals_refused", float64(refused))
+}
+
 // runAlone loads a model file for a network, outside the engine, and runs batches of the given sizes. It returns the
 // number of plans that the last run built.
-func (c *gpuCheck) runAlone(n *onnx.Network, model []byte, batches ...int64) (plans int64, err error) {
+func (c *gpuCheck) runAlone(n *onnx.Network, model []byte, p onnx.Precision, batches ...int64) (plans int64, err error) {
 	m, shape := n.Model, slices.Clone(n.DeclaredGPUShapes()[0])
 	loaded, err := c.device.CUDA.Load(onnx.NetworkSpec{Name: m.Name, Model: model, Input: m.Input.Name, Outputs: m.Outputs,
-		Shape: shape, MemoryLimit: c.engine.Devices()[0].MemoryLimit})
+		FP16: p == onnx.FP16, Shape: shape, MemoryLimit: c.engine.Devices()[0].MemoryLimit})
 	if err != nil {
 		return 0, err
 	}

@@ -1,12 +1,16 @@
-// cuDNN, which offers one engine for every convolution and needs no workspace.
+// cuDNN, which offers one engine for every convolution and needs no workspace. Like some real versions, it refuses unequal padding.
 #include "standin.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { ALLOCATION_FAILED = 4003 }; // cudnnStatus_t
+enum { NOT_SUPPORTED = 3000 };     // cudnnStatus_t
 enum { EXECUTION_PLAN = 5 };       // cudnnBackendDescriptorType_t
 enum { TYPE_INT64 = 3 };           // cudnnBackendAttributeType_t
 enum {                             // cudnnBackendAttributeName_t
+	CONVOLUTION_POST_PADDINGS = 104,
+	CONVOLUTION_PRE_PADDINGS = 105,
 	ENGINECFG_KNOB_CHOICES = 302,
 	ENGINECFG_SHARED_MEMORY_USED = 304,
 	ENGINE_KNOB_INFO = 1302,
@@ -16,6 +20,7 @@ enum {                             // cudnnBackendAttributeName_t
 
 struct descriptor {
 	int type;
+	int64_t before[3], after[3]; // the padding of a convolution
 };
 
 CREATES(cudnnCreateActivationDescriptor)
@@ -55,7 +60,7 @@ int cudnnGetReductionIndicesSize(void *handle, void *reduction, void *input, voi
 }
 
 int cudnnBackendCreateDescriptor(int type, struct descriptor **d) {
-	if (!(*d = malloc(sizeof **d)))
+	if (!(*d = calloc(1, sizeof **d)))
 		return ALLOCATION_FAILED;
 	(*d)->type = type;
 	return SUCCESS;
@@ -66,8 +71,16 @@ int cudnnBackendDestroyDescriptor(struct descriptor *d) {
 	return SUCCESS;
 }
 
+int cudnnBackendSetAttribute(struct descriptor *d, int name, int type, int64_t count, const void *elements) {
+	if ((name == CONVOLUTION_PRE_PADDINGS || name == CONVOLUTION_POST_PADDINGS) && count <= 3)
+		memcpy(name == CONVOLUTION_PRE_PADDINGS ? d->before : d->after, elements, count * sizeof(int64_t));
+	return SUCCESS;
+}
+
 // Finalising an execution plan is the costly step on a real GPU.
 int cudnnBackendFinalize(struct descriptor *d) {
+	if (memcmp(d->before, d->after, sizeof d->before))
+		return NOT_SUPPORTED;
 	if (d->type == EXECUTION_PLAN)
 		standin->plans++;
 	return SUCCESS;

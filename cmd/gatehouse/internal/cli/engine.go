@@ -30,7 +30,12 @@ func (c *Call) OpenEngine() (*engine.Engine, error) {
 	assets.Release()
 	debug.FreeOSMemory() // of the runtime's library, which would otherwise let the heap grow by twice its size
 	if err == nil && hasGPU {
-		err = e.Warm() // report an unusable GPU instead of falling back to the CPU
+		err = e.Warm()
+		for _, d := range e.Devices() {
+			if d.Fault() != "" {
+				fmt.Fprintf(c.Err, "gatehouse: warning: the CPU takes over from %s: %s\n", d.Name, OneLine(d.Fault()))
+			}
+		}
 	}
 	return e, err
 }

@@ -63,8 +63,8 @@ func verifyModels(ctx context.Context, c *cli.Call, e *engine.Engine, measure bo
 		}
 	}
 	for _, d := range e.Devices() {
-		if d.Problem != "" {
-			r.Problems = append(r.Problems, d.Name+": "+d.Problem)
+		if d.Fault() != "" {
+			r.Problems = append(r.Problems, d.Name+": "+d.Fault())
 		}
 	}
 	r.OK = len(r.Problems) == 0
@@ -78,7 +78,7 @@ func verifyModels(ctx context.Context, c *cli.Call, e *engine.Engine, measure bo
 		}
 	}
 	for _, problem := range r.Problems {
-		fmt.Fprintf(c.Err, "gatehouse: %s; a node would not use this GPU: check it and its driver with 'nvidia-smi -q'\n", cli.OneLine(problem))
+		fmt.Fprintf(c.Err, "gatehouse: %s; a node would use the CPU instead: check the GPU and its driver with 'nvidia-smi -q'\n", cli.OneLine(problem))
 		c.Exit = cli.ExitFailure
 	}
 	return nil
