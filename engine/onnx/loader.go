@@ -25,7 +25,7 @@ var (
 type gpuNetwork struct {
 	queue *batchQueue
 	shape Shape
-	rank  int // the number of smaller batches of the same pictures
+	rank  int // its turn for memory: a model's first size, then its other sizes, then ever larger batches
 
 	arena    atomic.Int64 // its memory limit in bytes
 	loadedAt atomic.Int64 // the GPU's failure count + 1 when it was loaded; 0 if it is not loaded
@@ -202,13 +202,13 @@ func (s *Session) queueOn(c *gpu) *batchQueue {
 	for _, shape := range s.gpuShapes {
 		n := &gpuNetwork{queue: l, shape: shape}
 		n.arena.Store(s.estimateArena(shape))
-		if s.lines != nil { // Wider lines rank with larger batches.
-			n.rank = min(len(l.networks), 1)
-		}
 		for _, other := range s.gpuShapes {
 			if other[0] < shape[0] && shape.holds(other) {
-				n.rank++
+				n.rank += 2
 			}
+		}
+		if !slices.Equal(shape[1:], s.gpuShapes[0][1:]) {
+			n.rank++
 		}
 		l.networks = append(l.networks, n)
 	}

@@ -62,6 +62,8 @@ func gpuShapes(in pack.Input, sizes []Size) (shapes []Shape) {
 		switch {
 		case in.Batch != 0:
 			batches = []int64{int64(in.Batch)}
+		case len(sizes) > 1: // Pictures of the same size seldom wait together.
+			batches = []int64{1}
 		case one.bytes() >= largePicture:
 			batches = []int64{1, 4}
 		}
