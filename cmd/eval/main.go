@@ -90,7 +90,7 @@ func targets() []target {
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},
-		{name: "bench", commands: []string{"speed", "service", "console", "keys", "tiers"}},
+		{name: "bench", commands: []string{"speed", "gpu-share", "service", "console", "keys", "tiers"}},
 		{name: "bench-console", commands: []string{"console"}},
 		{name: "bench-gallery", commands: []string{"gallery --long"}},
 		{name: "bench-audit", commands: []string{"audit --long"}},

@@ -45,7 +45,9 @@ func (f *lineFormat) forGPU(model []byte) ([]byte, error) {
 		return nil, err
 	}
 	model, step, err := rewrite.BatchLines(model, f.session.input, f.session.outputs[0], f.kept)
-	f.step.Store(int64(step))
+	if err == nil {
+		f.step.Store(int64(step))
+	}
 	return model, err
 }
 

@@ -71,6 +71,13 @@ func TestLinesAreRead(t *testing.T) {
 	assert.Regexp(t, "^"+want[:4], text, "text of the first line")
 }
 
+func TestLargeNodeReadsTheSame(t *testing.T) {
+	widths := []int{200, 16, 104, 64}
+	want, _ := readMRZ(t, lineNetwork(t, open(t, 1), pack.MRZRecognise, nil), widths...)
+	got, _ := readMRZ(t, lineNetwork(t, open(t, 64), pack.MRZRecognise, nil), widths...)
+	assert.Equal(t, want, got, "steps with many workers and an arena for each model")
+}
+
 func TestGPUReadsLinesAsTheCPUDoes(t *testing.T) {
 	for _, task := range []pack.Task{pack.MRZRecognise, pack.TextRecognise} {
 		t.Run(string(task), func(t *testing.T) {
@@ -97,6 +104,20 @@ func TestGPUReadsLinesAsTheCPUDoes(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestRecogniserPassesItsTrial(t *testing.T) {
+	testtier.Full(t)
+	photo, err := picture.Decode(t.Context(), enginetest.Asset(t, "samples/obama2.jpg"), picture.DefaultLimits())
+	require.NoError(t, err, "decoding the sample")
+	rt, _ := withGPU(t, func(_ *standIn, c *onnx.Config) {
+		c.Samples = func(pack.Task) ([]*picture.Picture, error) { return []*picture.Picture{photo, photo.Rotate(1)}, nil }
+	})
+	require.NoError(t, lineNetwork(t, rt, pack.MRZRecognise, keepBlankAndFiller).Warm(), "warming up")
+	require.Len(t, rt.Placements(), 3, "rows for the CPU, FP32 and FP16")
+	for _, p := range rt.Placements() {
+		assert.Greater(t, p.Agreement, 0.999, "agreement on %s in %s", p.Device, p.Precision)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
+	"gatehouse/engine/onnx/rewrite"
 	"gatehouse/engine/pack"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
@@ -200,6 +201,45 @@ func TestPackFitsTheGPU(t *testing.T) {
 	}
 	if networks[t4] != networks[80<<30] || networks[small] >= networks[t4] {
 		t.Errorf("networks by memory: %v", networks)
+	}
+}
+
+// A model that is tried on a thumbnail would seem no faster on a GPU.
+func TestMedianSizeIsTheFirstShape(t *testing.T) {
+	p := enginetest.Pack(t)
+	sizes := []onnx.Size{{Width: 64, Height: 64}, {Width: 960, Height: 960}, {Width: 512, Height: 512}}
+	n := open(t, 1).NewNetwork(p, p.Find(pack.TextDetect)[0], sizes...)
+	defer n.Close()
+	assert.Equal(t, []onnx.Shape{{1, 3, 512, 512}, {1, 3, 960, 960}, {1, 3, 64, 64}}, n.DeclaredGPUShapes(), "shapes")
+}
+
+func TestEveryRecogniserIgnoresItsMargin(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
+	for _, n := range enginetest.Shared(t).Documents.Networks() {
+		if n.Model.Task == pack.TextDetect {
+			continue
+		}
+		model, err := n.GPUModel()
+		require.NoError(t, err, "rewriting %s", n.Model.Name)
+		shape := append(onnx.Shape{1}, n.DeclaredGPUShapes()[0][1:]...)
+		line := slices.Repeat([]float32{rewrite.Margin}, int(shape.Values()))
+		for i := range line {
+			if i%int(shape[3]) < 72 {
+				line[i] = float32(i%23) / 23
+			}
+		}
+		probabilities := func(s *onnx.Session) (all []float32) {
+			require.NoError(t, s.Run(t.Context(), shape, line, func(out []onnx.Output) error {
+				for step := range slices.Chunk(out[0].Data, int(out[0].Shape[2])) {
+					all = append(all, step[rewrite.BestProbability:]...)
+				}
+				return nil
+			}), "running %s", n.Model.Name)
+			return all
+		}
+		rewritten := session(t, open(t, 1), model, n.Model.Input.Name, n.Model.Outputs...)
+		assert.InDeltaSlice(t, probabilities(n.Session), probabilities(rewritten), 1e-3, "probabilities of %s", n.Model.Name)
 	}
 }
 

@@ -32,14 +32,12 @@ func memoryLimit(h *Health) int64 {
 func (s *Session) estimateArena(shape Shape) int64 {
 	// Models of small crops keep many channels at full resolution, and models of whole pictures shrink them at once.
 	// The factors cover what the CUDA provider allocates for the intermediate tensors of the default pack.
-	factor := int64(32)
-	switch picture := shape.bytes() / shape[0]; {
-	case s.lines != nil:
+	factor := int64(16)
+	switch {
+	case s.lines != nil && shape[1] > 1: // A recogniser of colour lines has thousands of classes.
 		factor = 64
-	case picture < largePicture/4:
-		factor = 128
-	case picture >= largePicture:
-		factor = 20
+	case s.size.Width > 0 && shape.bytes()/shape[0] < largePicture/4:
+		factor = 104
 	}
 	return workspaceMemory + 2*int64(len(s.model)) + factor*shape.bytes()
 }

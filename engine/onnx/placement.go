@@ -203,7 +203,7 @@ func (s *Session) rowsOn(c *gpu) []Placement {
 	why := "not measured: it is still loading, or the GPU has no room"
 	switch {
 	case len(s.gpuShapes) == 0:
-		why = "not measured: its input is tiny, or has no fixed size"
+		why = "not measured: its input is tiny"
 	case c.problem != "":
 		why = "not measured: the GPU is suspended"
 	}

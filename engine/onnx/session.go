@@ -128,7 +128,7 @@ func (s *Session) newORTSession() (*ort.DynamicAdvancedSession, error) {
 		o.SetGraphOptimizationLevel(ort.GraphOptimizationLevelEnableAll),
 		o.AddSessionConfigEntry("session.intra_op.allow_spinning", "0"),
 		// Weights stay out of the shared arena, which never shrinks, so that closing a model frees them.
-		o.AddSessionConfigEntry("session.use_env_allocators", "1"), o.AddSessionConfigEntry("session.use_device_allocator_for_initializers", "1"),
+		s.rt.chooseArena(o), o.AddSessionConfigEntry("session.use_device_allocator_for_initializers", "1"),
 	} {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w: %v", s.name, ErrModel, err)

@@ -48,12 +48,13 @@ func (s Shape) holds(other Shape) bool {
 }
 
 // gpuShapes returns the shapes in which a model may run on a GPU. A model that accepts any size has shapes only for
-// the given sizes.
+// the given sizes. The median one comes first, because the first decides whether a GPU is faster.
 func gpuShapes(in pack.Input, sizes []Size) (shapes []Shape) {
 	if in.Width != 0 && in.Height != 0 {
 		sizes = []Size{{in.Width, in.Height}}
 	}
-	for _, size := range sizes {
+	sizes = slices.SortedStableFunc(slices.Values(sizes), func(a, b Size) int { return a.Width*a.Height - b.Width*b.Height })
+	for _, size := range slices.Concat(sizes[len(sizes)/2:], sizes[:len(sizes)/2]) {
 		if size.Width*size.Height < minGPUPixels {
 			continue
 		}

@@ -22,7 +22,8 @@ const sampleWidth, sampleHeight = 320, 64
 // sampler returns count realistic pictures as one tensor of the given picture size.
 type sampler func(picture Shape, count int64) ([]float32, error)
 
-// newSampler returns the sampler of a model, or nil if the runtime has no samples.
+// newSampler returns the sampler of a model, or nil if the runtime has no samples. Lines get a margin, so that the trial
+// shows whether the model ignores it.
 func (r *Runtime) newSampler(m *pack.Model, withMargin bool) sampler {
 	if r.samples == nil {
 		return nil

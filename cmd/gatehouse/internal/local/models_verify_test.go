@@ -53,7 +53,7 @@ func TestModelsVerifyReportsAWrongGPU(t *testing.T) {
 		return out.Bytes()
 	}
 	text := verify(cli.CommonFlags{})
-	for _, want := range []string{`face.detector +cuda:0 +fp32 +6.00 .* 0.000000 +no +WRONG`, `text.recogniser +cpu +fp32 +6.00 +6.00 +1 +1.000000 +yes`} {
+	for _, want := range []string{`face.detector +cuda:0 +fp32 +6.00 .* 0.000000 +no +WRONG`, `text.detector +cpu +fp32 +6.00 +6.00 +1 +1.000000 +yes`} {
 		if !regexp.MustCompile(want).Match(text) {
 			t.Errorf("no %s in\n%s", want, text)
 		}
