@@ -70,6 +70,7 @@ type gpu struct {
 	outdated atomic.Bool // arrange may have work to do
 
 	waiting, batches, pictures, failures, busy atomic.Int64
+	modelFailures                              atomic.Int64 // unlike failures, they leave the other networks ready
 
 	mu             sync.Mutex
 	queues         []*batchQueue
@@ -184,7 +185,7 @@ func (g *gpu) status() DeviceStatus {
 		Waiting:        g.waiting.Load(),
 		Batches:        g.batches.Load(),
 		Pictures:       g.pictures.Load(),
-		Failures:       g.failures.Load(),
+		Failures:       g.failures.Load() + g.modelFailures.Load(),
 		Busy:           time.Duration(g.busy.Load()),
 		Health:         g.checkHealth(),
 		MemoryLimit:    g.limit,

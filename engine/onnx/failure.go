@@ -26,6 +26,7 @@ func (q *batchQueue) moveToCPU(err error) {
 		g.recordFailure(err)
 		return
 	}
+	g.modelFailures.Add(1)
 	q.refusal.Store(&refusal{err.Error(), time.Now().Add(gpuCooldown)})
 	for _, n := range q.networks {
 		n.loadedAt.Store(0)

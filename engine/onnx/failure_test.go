@@ -52,6 +52,7 @@ func TestRefusedModelMovesAlone(t *testing.T) {
 	assert.EqualValues(t, 3, d.openNetworks(), "open networks")
 	assert.Empty(t, rt.Devices()[0].Problem, "problem of the whole GPU")
 	assert.Regexp(t, "the CPU runs the odd one: .*no engine", rt.Devices()[0].Fault(), "fault")
+	assert.GreaterOrEqual(t, rt.Devices()[0].Failures, int64(2), "failures")
 	assert.Equal(t, rt.Workers(), rt.AvailableWorkers(), "available workers")
 
 	d.before = nil

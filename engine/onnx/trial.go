@@ -46,7 +46,8 @@ func (r *Runtime) newSampler(m *pack.Model, withMargin bool) sampler {
 		data := make([]float32, count*one)
 		for i := range count {
 			p := pictures[int(i)%len(pictures)]
-			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height), picture.Replicate)
+			whole := picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height)
+			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, whole, picture.Replicate)
 			addMargin(data[i*one:][:one], t.Width, padded)
 		}
 		return data, nil

@@ -241,7 +241,7 @@ func processCPU() time.Duration {
 func (r *verifyReport) describeSetup(ctx context.Context, c *cli.Call, e *engine.Engine) {
 	r.Version, r.Models, r.Device, r.Workers, r.Devices = c.Build.Version, e.Pack().Name(), c.Device, e.Workers(), []deviceWork{}
 	for _, d := range e.Devices() {
-		r.Devices = append(r.Devices, deviceWork{d.Name, d.Pictures, d.Failures, d.Problem})
+		r.Devices = append(r.Devices, deviceWork{d.Name, d.Pictures, d.Failures, d.Fault()})
 	}
 	r.Machine = describeMachine(ctx, len(r.Devices) > 0)
 }
