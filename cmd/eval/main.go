@@ -64,6 +64,7 @@ func commands() []command {
 		{"keys", "replace the keys of 200,000 people", subsystem.Keys},
 		{"tiers", "simulate a year with a storage tier: how many bytes leave the nodes", subsystem.Tiers},
 		{"gpu", "count the CUDA provider's plans and memory over a stand-in; fails on a missed goal", subsystem.GPU},
+		{"gpu-share", "divide a verification's CPU time into what a GPU would take and what stays on the host", subsystem.GPUShare},
 		{"summary", "rewrite the summary, plots and README rows from figures.txt, without measuring",
 			func(context.Context, *figure.Report, rig.Options) error {
 				return figure.WriteSummary(filepath.Dir(page))
@@ -89,7 +90,7 @@ func targets() []target {
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},
-		{name: "bench", commands: []string{"speed", "service", "console", "keys", "tiers"}},
+		{name: "bench", commands: []string{"speed", "gpu-share", "service", "console", "keys", "tiers"}},
 		{name: "bench-console", commands: []string{"console"}},
 		{name: "bench-gallery", commands: []string{"gallery --long"}},
 		{name: "bench-audit", commands: []string{"audit --long"}},

@@ -22,7 +22,8 @@ const sampleWidth, sampleHeight = 320, 64
 // sampler returns count realistic pictures as one tensor of the given picture size.
 type sampler func(picture Shape, count int64) ([]float32, error)
 
-// newSampler returns the sampler of a model, or nil if the runtime has no samples.
+// newSampler returns the sampler of a model, or nil if the runtime has no samples. Lines get a margin, so that the trial
+// shows whether the model ignores it.
 func (r *Runtime) newSampler(m *pack.Model, withMargin bool) sampler {
 	if r.samples == nil {
 		return nil
@@ -45,7 +46,8 @@ func (r *Runtime) newSampler(m *pack.Model, withMargin bool) sampler {
 		data := make([]float32, count*one)
 		for i := range count {
 			p := pictures[int(i)%len(pictures)]
-			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height), picture.Replicate)
+			whole := picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height)
+			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, whole, picture.Replicate)
 			addMargin(data[i*one:][:one], t.Width, padded)
 		}
 		return data, nil
