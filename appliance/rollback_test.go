@@ -17,6 +17,9 @@ import (
 	"gatehouse/store/testwait"
 )
 
+// rollbackRefusal tells the refusal after a rollback from that of a starting node, which has the same status and kind.
+const rollbackRefusal = "the cluster was rolled back"
+
 func TestRolledBackNodeStopsUntilItContinues(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
@@ -47,8 +50,8 @@ func TestRolledBackNodeStopsUntilItContinues(t *testing.T) {
 
 	n.Restart(t, func() { rename(t, n.source.Target, hidden) })
 	n.Anonymous().Do(t, "GET", "/readyz", nil).Want(t, 503)
-	op.Do(t, "GET", "/v1/sessions/"+session, nil).Refused(t, "unavailable")
-	revoked.Do(t, "DELETE", "/v1/backup", nil).Refused(t, "unavailable")
+	assert.Contains(t, op.Do(t, "GET", "/v1/sessions/"+session, nil).Refused(t, "unavailable").Text(t, "detail"), rollbackRefusal, "a read")
+	assert.Contains(t, revoked.Do(t, "DELETE", "/v1/backup", nil).Refused(t, "unavailable").Text(t, "detail"), rollbackRefusal, "a write")
 	admin.Do(t, "POST", "/v1/backup/continue", nil).Refused(t, "cluster-state")
 	revoked.Do(t, "POST", "/v1/backup/continue?accept_loss=true", nil).Refused(t, "forbidden")
 	_, err := n.Appliance().Records().Propose(t.Context(), access.Caller{}, command.Type_TICK, &command.Tick{}, nil)
@@ -85,7 +88,9 @@ func TestRolledBackClusterStopsOnAllNodes(t *testing.T) {
 	op := home.Key(t, access.Operator)
 	requestBackup(t, home.Admin, source, false).Want(t, 200)
 	restartAll(func(data string) { copyPath(t, data, data+".snapshot") })
-	c.Nodes[0].Serving(t)
+	for _, n := range c.Nodes {
+		n.Serving(t)
+	}
 	home.Admin.Do(t, "DELETE", "/v1/clients/"+op.ID, nil)
 	home.Admin.Do(t, "POST", "/v1/backup/run", nil).Want(t, 200)
 	restartAll(func(data string) {
@@ -94,8 +99,8 @@ func TestRolledBackClusterStopsOnAllNodes(t *testing.T) {
 	})
 
 	for _, n := range c.Nodes {
+		testwait.Until(t, func() bool { return strings.Contains(string(n.At(op).Do(t, "GET", "/v1/sessions", nil).Body), rollbackRefusal) }, n.Log)
 		testwait.Until(t, func() bool { return strings.Contains(n.Log(), "rolled_back") }, n.Log)
-		n.At(op).Do(t, "GET", "/v1/sessions", nil).Refused(t, "unavailable")
 	}
 	c.Followers(t)[0].At(home.Admin).Do(t, "POST", "/v1/backup/continue", nil).Want(t, 200)
 	for _, n := range c.Nodes {

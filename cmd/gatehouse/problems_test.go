@@ -65,23 +65,24 @@ func TestAllCommandsListTheProblemOfNodesThatHang(t *testing.T) {
 	c := startCluster(t, binary)
 	first := c.nodes[0]
 	servers := first.Address + "," + c.nodes[1].Address + "," + c.nodes[2].Address
-	await := func(command, cause string) (o commandResult) {
+	// The exit code is awaited too, because during an election the same text can come with another.
+	await := func(command, cause string, codes ...int) (o commandResult) {
 		t.Helper()
 		testwait.Until(t, func() bool {
 			o = gatehouse(t, append(words(command), "--profile", first.profile("admin"), "--server", servers)...)
-			return strings.Count(o.stdout, cause) == 1
+			return strings.Count(o.stdout, cause) == 1 && (codes == nil || slices.Contains(codes, o.code))
 		}, func() string { return fmt.Sprintf("%s: %+v", command, o) })
 		return o
 	}
 	first.whileSuspended(t, func() {
 		const fix = "'gatehouse cluster replace server-1'"
 		assert.Contains(t, await("status", fix).stdout, "this is the answer of another node", "warning of status")
-		assert.Equal(t, 1, await("cluster status", fix).code, "exit code of cluster status")
-		assert.Equal(t, 1, await("ready", fix).code, "exit code of ready")
+		await("cluster status", fix, 1)
+		await("ready", fix, 1)
 		await("doctor", fix)
 		c.nodes[1].whileSuspended(t, func() {
 			for command, code := range map[string]int{"status": 0, "cluster status": 5, "ready": 5, "doctor": 1} {
-				assert.Equal(t, code, await(command, "not a majority").code, "exit code of %s without a majority", command)
+				await(command, "not a majority", code)
 			}
 		})
 	})
