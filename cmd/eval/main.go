@@ -59,6 +59,7 @@ func commands() []command {
 		{"console", "decide cases in a browser, by keys alone; a queue of 100,000", service.Console},
 		{"clients", "verify with generated clients of other languages; try the API's schema", service.Clients},
 		{"gallery", "search for faces beside FAISS, and load them at a start; takes 7 GB of disk, or 20 with --long", subsystem.Gallery},
+		{"index", "search with the HNSW index, beside the exact search and coder/hnsw; five minutes", subsystem.Index},
 		{"cluster", "commit writes on three nodes, beside etcd; takes 1 GB of disk", subsystem.Cluster},
 		{"audit", "fill an audit log, and search, export and verify it", subsystem.Audit},
 		{"keys", "replace the keys of 200,000 people", subsystem.Keys},
@@ -91,7 +92,7 @@ func targets() []target {
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},
 		{name: "bench", commands: []string{"speed", "service", "console", "keys", "tiers"}},
 		{name: "bench-console", commands: []string{"console"}},
-		{name: "bench-gallery", commands: []string{"gallery --long"}},
+		{name: "bench-gallery", commands: []string{"gallery --long", "index"}},
 		{name: "bench-audit", commands: []string{"audit --long"}},
 		{name: "bench-cluster", commands: []string{"cluster"}, prepare: "-C cmd/eval/peers build -o ../../../" + subsystem.EtcdProgram},
 		{name: "bench-scale", commands: []string{"scale"}},
@@ -256,7 +257,7 @@ func (o *options) flags() *flag.FlagSet {
 	fs.BoolVar(&o.Fresh, "fresh", false, "make all templates anew instead of using the kept ones")
 	fs.BoolVar(&o.Verbose, "verbose", false, "print every misread line (accuracy, zones), every wrong verdict (selfies) or every step (challenge)")
 	fs.BoolVar(&o.Quick, "quick", false, "a shorter run, whose figures vary more (service, gallery, cluster, audit, zones, console, screening)")
-	fs.IntVar(&o.Rows, "rows", 0, "the size of the run: `N` faces (gallery), events (audit), MRZs (zones), open cases (console), people (keys, "+
+	fs.IntVar(&o.Rows, "rows", 0, "the size of the run: `N` faces (gallery, index), events (audit), MRZs (zones), open cases (console), people (keys, "+
 		"challenge), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) or of each operation and role (clients)")
 	fs.IntVar(&o.Sessions, "sessions", 1_000_000, "decide `N` sessions, each with a template (scale)")
 	fs.Uint64Var(&o.Seed, "seed", 0,

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/eval/figure"
 )
@@ -83,6 +84,15 @@ func TestGalleryWithoutPeers(t *testing.T) {
 		if strings.Contains(out.String(), unwanted) {
 			t.Errorf("%q is in %s", unwanted, out.String())
 		}
+	}
+}
+
+func TestIndexMeasuresThreeEngines(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var out, errOut bytes.Buffer
+	require.Zero(t, run(t.Context(), []string{"index", "--rows", "1000"}, &out, &errOut), "exit code: %s", &errOut)
+	for _, want := range []string{"index_exact_ms_1000 ", "index_graph_recall1_200 1", "index_coder_recall1_2000 "} {
+		assert.Contains(t, out.String(), "figure "+want)
 	}
 }
 
