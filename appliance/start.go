@@ -318,7 +318,7 @@ func (n *Node) openKYC() error {
 	}
 	n.faces = faces.NewManager(faces.ManagerConfig{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
 		Spaces: faces.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
-		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock})
+		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock, IsBusy: n.isHalfBusy})
 	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(records.MaxEvidence())}
 	n.screening = screening.New(screening.Config{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Policies: n.policies, Results: n.records,
 		Leading: n.raft.IsLeader})

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"gatehouse/appliance/base/task"
@@ -66,6 +67,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("emergency access", func(ctx context.Context) { offline.ServeEmergency(ctx, n.Data, n.Log, n.issueEmergency) }),
 		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),
+		task.Loop("HNSW indexes", n.faces.RunIndexes),
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),
 		task.Loop("due reviews", n.kyc.Subjects.Announcer(n.raft.IsLeader).Run),                                      // acts on the leader
 		task.Loop("template recomputation", func(ctx context.Context) { n.kyc.Recompute.Run(ctx, n.raft.IsLeader) }), // acts on the leader
@@ -94,6 +96,12 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Periodic("cosigning", task.Schedule{On: task.Leader, Every: auditlog.CosignEvery, First: auditlog.FirstCosign}, n.auditLog.Cosigner()),
 		task.Loop("received snapshots", n.runSnapshotFollowUps),
 	)
+}
+
+// isHalfBusy reports whether verifications occupy at least half of the workers, or of the cores if those are fewer.
+func (n *Node) isHalfBusy() bool {
+	s := n.jobs.Stats()
+	return 2*s.Running >= min(s.Workers, runtime.NumCPU())
 }
 
 // startupDone reports whether the node has finished starting.

@@ -2600,7 +2600,7 @@ type FaceMatches struct {
 	// ComparedByOtherModel During a model migration: those of them that lack the deciding model's template, and were compared by the other model with its own threshold
 	ComparedByOtherModel *int `json:"compared_by_other_model,omitempty"`
 
-	// Engine `exact` compares every face
+	// Engine `exact` compares every face. `graph` is approximate, and may miss one
 	Engine SearchEngine `json:"engine"`
 
 	// Fpir False positive identification rate: how often a search may return somebody although the person is not enrolled. It is the target, or the threshold's estimated rate if that is higher
@@ -2719,6 +2719,9 @@ type Gallery struct {
 	Applicants *GalleryList `json:"applicants,omitempty"`
 	Blocklist  GalleryList  `json:"blocklist"`
 
+	// GraphUpkeep The current or most recent background task. `task` was requested. `graph_upkeep` is the node's own work, and is present if the graph is enabled
+	GraphUpkeep *GalleryTask `json:"graph_upkeep,omitempty"`
+
 	// Model Model that the templates belong to
 	Model string `json:"model"`
 
@@ -2726,7 +2729,7 @@ type Gallery struct {
 	SnapshotIndex *int64      `json:"snapshot_index,omitempty"`
 	Subjects      GalleryList `json:"subjects"`
 
-	// Task The current or most recent background task
+	// Task The current or most recent background task. `task` was requested. `graph_upkeep` is the node's own work, and is present if the graph is enabled
 	Task *GalleryTask `json:"task,omitempty"`
 }
 
@@ -2800,7 +2803,7 @@ type GalleryReport struct {
 	Templates int `json:"templates"`
 }
 
-// GalleryTask The current or most recent background task
+// GalleryTask The current or most recent background task. `task` was requested. `graph_upkeep` is the node's own work, and is present if the graph is enabled
 type GalleryTask struct {
 	Busy bool `json:"busy"`
 
@@ -3926,8 +3929,11 @@ type ReasonClass string
 
 // RebuildRequest defines model for RebuildRequest.
 type RebuildRequest struct {
-	// Graph Build the graph of the subjects instead
+	// Graph Build the graph of the subjects instead, and enable it on all nodes
 	Graph *bool `json:"graph,omitempty"`
+
+	// NoGraph Also disable the graph on all nodes
+	NoGraph *bool `json:"no_graph,omitempty"`
 }
 
 // Relationship defines model for Relationship.
@@ -4426,12 +4432,12 @@ type SealSlot struct {
 // SealSlotKind defines model for SealSlotKind.
 type SealSlotKind string
 
-// SearchEngine `exact` compares every face
+// SearchEngine `exact` compares every face. `graph` is approximate, and may miss one
 type SearchEngine string
 
 // SearchForm Exactly one of `face` and `session` is required.
 type SearchForm struct {
-	// Engine `exact` compares every face
+	// Engine `exact` compares every face. `graph` is approximate, and may miss one
 	Engine *SearchEngine `json:"engine,omitempty"`
 	Face   *[]byte       `json:"face,omitempty"`
 	Fpir   *float64      `json:"fpir,omitempty"`

@@ -3520,7 +3520,8 @@ paths:
 
         `exact` compares every face. `graph` compares only some of the subjects and
         may miss one; its answer includes the `recall` measured when the graph was
-        built. The blocklist is always searched exactly.
+        built. A node that is still building an enabled graph searches exactly. The
+        answer's `engine` says which was used. The blocklist is always searched exactly.
 
         The search, and the access to a session's template, are recorded in the audit
         log before the answer is sent.
@@ -5421,7 +5422,8 @@ paths:
       description: |
         Runs in the background; `GET /v1/gallery` shows the progress. The galleries
         are rebuilt from the templates while the current ones stay in use, and then
-        replace them. With `graph`, the graph of the subjects is built instead.
+        replace them. With `graph`, the graph of the subjects is built instead, and
+        enabled: every node then builds one and keeps it up to date, until `no_graph`.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -8431,7 +8433,8 @@ components:
       type: object
       additionalProperties: false
       properties:
-        graph: {type: boolean, description: Build the graph of the subjects instead}
+        graph: {type: boolean, description: "Build the graph of the subjects instead, and enable it on all nodes"}
+        no_graph: {type: boolean, description: Also disable the graph on all nodes}
     Gallery:
       type: object
       required: [model, subjects, blocklist]
@@ -8442,6 +8445,7 @@ components:
         applicants: {$ref: "#/components/schemas/GalleryList"}
         snapshot_index: {type: integer, format: int64, description: "Log entry covered by the newest snapshot; absent if there is none, and for a tenant that does not run the cluster"}
         task: {$ref: "#/components/schemas/GalleryTask"}
+        graph_upkeep: {$ref: "#/components/schemas/GalleryTask"}
     GalleryList:
       type: object
       required: [templates, other_models, removed, segments, bytes, locked, kernel, threshold]
@@ -8465,7 +8469,7 @@ components:
         recall: {type: number, format: double, description: "How often the graph finds the most similar face, measured when it was built"}
     GalleryTask:
       type: object
-      description: The current or most recent background task
+      description: "The current or most recent background task. `task` was requested. `graph_upkeep` is the node's own work, and is present if the graph is enabled"
       required: [name, busy, done, of]
       properties:
         name: {$ref: "#/components/schemas/GalleryTaskName"}
@@ -8868,7 +8872,7 @@ components:
         current: {$ref: "#/components/schemas/Capacity"}
         configured: {$ref: "#/components/schemas/Capacity"}
     GalleryTaskName: {type: string, enum: [rebuild, graph]}
-    SearchEngine: {type: string, enum: [exact, graph], description: "`exact` compares every face"}
+    SearchEngine: {type: string, enum: [exact, graph], description: "`exact` compares every face. `graph` is approximate, and may miss one"}
     SearchList: {type: string, enum: [subjects, blocklist, both, applicants], description: "`subjects` are customers, who were approved; `applicants` were not, and are kept for some weeks; `both` (default) means subjects and blocklist"}
     SearchOutcome: {type: string, enum: [found, unknown]}
     AuthorityPhase:

@@ -39,7 +39,12 @@ func (c *Client) AddBlocked(ctx context.Context, key, reason string, p Probe) (*
 	return doJSON[api.BlocklistEntry](ctx, c, newPost("v1", "blocklist").withKey(key).withForm(parts...))
 }
 
-// RebuildGallery starts a rebuild or, if graph is set, builds the HNSW index.
+// RebuildGallery starts a rebuild or, if graph is set, enables and builds the HNSW index.
 func (c *Client) RebuildGallery(ctx context.Context, key string, graph bool) (*api.Gallery, error) {
 	return doJSON[api.Gallery](ctx, c, newPost("v1", "gallery", "rebuild").withKey(key).withJSON(api.RebuildRequest{Graph: &graph}))
+}
+
+// RebuildGalleryWithoutGraph starts a rebuild, and disables the HNSW index on all nodes.
+func (c *Client) RebuildGalleryWithoutGraph(ctx context.Context, key string) (*api.Gallery, error) {
+	return doJSON[api.Gallery](ctx, c, newPost("v1", "gallery", "rebuild").withKey(key).withJSON(api.RebuildRequest{NoGraph: new(true)}))
 }

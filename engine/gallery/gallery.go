@@ -42,6 +42,7 @@ type Gallery struct {
 	queue       searchQueue
 	scratchPool sync.Pool // pool of *scratch
 	graph       atomic.Pointer[graph]
+	graphs      atomic.Int64 // indexes that are in use or being built, which all read the segments' codes
 
 	mu     sync.Mutex // serialises writers
 	last   uint64     // number enrolled last

@@ -29,9 +29,13 @@ const (
 
 // GraphConfig holds the build parameters of an HNSW index.
 type GraphConfig struct {
-	M            int                   // links per node, doubled on layer 0: 2 to 64; 0: DefaultM
-	Construction int                   // efConstruction, M to 4,096; 0: DefaultConstruction
-	Progress     func(done, total int) // called periodically, never concurrently
+	M            int // links per node, doubled on layer 0: 2 to 64; 0: DefaultM
+	Construction int // efConstruction, M to 4,096; 0: DefaultConstruction
+	Workers      int // cores that the build may use; 0: as many as a search
+	// Update starts from the links of the present index, if they are fit for it, so that only new templates are inserted.
+	Update bool
+	// Progress is called after each small step, never concurrently. The whole build pauses while it blocks.
+	Progress func(done, total int)
 }
 
 func (c *GraphConfig) validate() error {
@@ -54,7 +58,7 @@ func (c *GraphConfig) validate() error {
 const blockRows = 64
 
 // block refers to 64 rows of a segment. A node's ID is 64 times its block's index plus its row in the block.
-// Rows are not copied, so wiping one leaves no trace.
+// Rows are not copied, so wiping one wipes it here too. Its links stay until the next update.
 type block struct {
 	codes   uintptr // address of the first row's codes
 	scales  *[blockRows]float32
@@ -76,7 +80,11 @@ type graph struct {
 	blocks []block
 	rows   int    // rows enrolled at build time
 	newest uint64 // highest number among them
+	live   int    // those of them that had not been removed
 	nodes  atomic.Int64
+
+	inherited uint64 // rows up to this number have their links from the previous index
+	unlinked  int    // nodes that updates have taken out since the last full build
 
 	memory       *offHeapMemory
 	baseLinks    []atomic.Uint32 // 2·M links per node on layer 0, as ID + 1; 0 ends the list
@@ -115,6 +123,9 @@ func (g *Gallery) buildGraph(ctx context.Context, c GraphConfig) error {
 	if err != nil {
 		return err
 	}
+	if c.Update {
+		gr.inheritLinks()
+	}
 	if err = gr.build(ctx); err == nil {
 		err = gr.measureRecall(ctx)
 	}
@@ -129,7 +140,9 @@ func (g *Gallery) buildGraph(ctx context.Context, c GraphConfig) error {
 
 // newGraph returns a graph with no links and one reference.
 func (g *Gallery) newGraph(c GraphConfig) (*graph, error) {
+	g.graphs.Add(1)
 	if err := g.unpackCodes(); err != nil {
+		g.graphs.Add(-1)
 		return nil, err
 	}
 	gr := &graph{GraphConfig: c, gallery: g}
@@ -152,6 +165,7 @@ func (g *Gallery) newGraph(c GraphConfig) (*graph, error) {
 		}
 		gr.rows += n
 	}
+	gr.live = gr.liveCount()
 	slots, layers := len(gr.blocks)*blockRows, 0
 	gr.upperOffsets = make([]uint32, slots)
 	for id := range gr.upperOffsets {
@@ -164,6 +178,7 @@ func (g *Gallery) newGraph(c GraphConfig) (*graph, error) {
 	m, err := allocateOffHeap(roundUpToPages(4*max(1, ground)) + roundUpToPages(4*max(1, tall)))
 	if err != nil {
 		g.releaseView(gr.view)
+		g.graphs.Add(-1)
 		return nil, err
 	}
 	at := 0
@@ -241,6 +256,19 @@ func (g *Gallery) installGraph(gr *graph) error {
 	return nil
 }
 
+// DropGraph removes the HNSW index and frees its memory. If a search or a build still reads its codes, a later call
+// frees them.
+func (g *Gallery) DropGraph() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.dropGraph()
+	if g.graphs.Load() == 0 {
+		for _, s := range g.view.Load().segments {
+			s.freeCodes()
+		}
+	}
+}
+
 // dropGraph removes the index. The caller must hold mu.
 func (g *Gallery) dropGraph() {
 	if gr := g.graph.Swap(nil); gr != nil {
@@ -268,6 +296,7 @@ func (gr *graph) release() {
 	if gr.refs.Add(-1) == 0 {
 		gr.memory.free()
 		gr.gallery.releaseView(gr.view)
+		gr.gallery.graphs.Add(-1)
 	}
 }
 

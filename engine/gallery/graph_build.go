@@ -1,6 +1,7 @@
 package gallery
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -38,7 +39,7 @@ type nodeQuery struct {
 	total [1]int32
 }
 
-// build links all nodes, on up to Workers goroutines.
+// build links the nodes that have inherited no links, on up to Workers goroutines.
 func (gr *graph) build(ctx context.Context) error {
 	s := &buildShared{ones: make([]int8, gr.gallery.stride)}
 	for i := range gr.gallery.dimension {
@@ -48,6 +49,12 @@ func (gr *graph) build(ctx context.Context) error {
 	var telling sync.Mutex
 	var done int
 	var failed error
+	for _, k := range gr.blocks {
+		if k.segment.numbers[k.first+int(k.rows)-1] <= gr.inherited {
+			next.Add(1)
+			done += int(k.rows)
+		}
+	}
 	work := func() {
 		b := &graphBuilder{walker: newWalker(gr), buildShared: s}
 		b.self.words, b.other.words = make([]uint64, gr.gallery.stride/8), make([]uint64, gr.gallery.stride/8)
@@ -72,7 +79,7 @@ func (gr *graph) build(ctx context.Context) error {
 		}
 	}
 	var group sync.WaitGroup
-	for range min(gr.gallery.Workers, len(gr.blocks)) {
+	for range min(cmp.Or(gr.Workers, gr.gallery.Workers), len(gr.blocks)) {
 		group.Go(work)
 	}
 	group.Wait()
@@ -83,8 +90,8 @@ func (gr *graph) build(ctx context.Context) error {
 func (b *graphBuilder) insertBlock(i int) (rows int) {
 	k := &b.blocks[i]
 	for r := range k.rows {
-		if k.isLive(r) {
-			b.insert(uint32(i*blockRows)+r, b.topLayer(k.segment.numbers[k.first+int(r)]))
+		if number := k.segment.numbers[k.first+int(r)]; number > b.inherited && k.isLive(r) {
+			b.insert(uint32(i*blockRows)+r, b.topLayer(number))
 			b.nodes.Add(1)
 		}
 	}

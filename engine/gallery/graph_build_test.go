@@ -2,7 +2,11 @@ package gallery
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine/specimen"
 )
@@ -53,5 +57,27 @@ func TestGraphIsTheSame(t *testing.T) {
 	}
 	if n := g.graph.Load().refs.Load(); n != 1 {
 		t.Errorf("%d hold the graph", n)
+	}
+}
+
+func TestUpdateLeavesNoLinkOfARemovedTemplate(t *testing.T) {
+	people := specimen.NewTemplateGenerator(5, 32)
+	g, err := New(Config{Model: "face", Dimension: 32, Workers: 1, Vector: func(n uint64) ([]float32, error) { return people.Template(n, 0), nil }})
+	require.NoError(t, err)
+	defer g.Close()
+	for n := uint64(1); n <= 100; n++ {
+		require.NoError(t, g.Enrol(n, Template{"face", people.Template(n, 0)}))
+	}
+	require.NoError(t, g.BuildGraph(t.Context(), GraphConfig{M: 4}))
+	for _, link := range []uint32{7, uint32(g.graph.Load().entry.Load())} { // here a link equals its template's number
+		require.NoError(t, g.Remove(uint64(link)))
+		require.NoError(t, g.BuildGraph(t.Context(), GraphConfig{M: 4, Update: true}))
+		gr := g.graph.Load()
+		assert.Zero(t, gr.links(link-1, 0)[0].Load(), "its first link")
+		for _, links := range [][]atomic.Uint32{gr.baseLinks, gr.upperLinks} {
+			for i := range links {
+				require.NotEqual(t, link, links[i].Load(), "link %d", i)
+			}
+		}
 	}
 }

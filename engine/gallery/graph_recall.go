@@ -32,6 +32,9 @@ func (gr *graph) measureRecall(ctx context.Context) error {
 	probes := gr.recallTestProbes()
 	var first, of1, ten, of10 int
 	for len(probes) > 0 {
+		if gr.Progress != nil {
+			gr.Progress(gr.rows, gr.rows)
+		}
 		part := probes[:min(passProbes, len(probes))]
 		probes = probes[len(part):]
 		exact, err := g.searchExact(ctx, part, q)

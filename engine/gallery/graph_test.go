@@ -352,7 +352,7 @@ func TestGraphAllAtOnce(t *testing.T) {
 	})
 	group.Go(func() {
 		for !over.Load() {
-			err := g.BuildGraph(context.Background(), gallery.GraphConfig{M: 8, Construction: 40})
+			err := g.BuildGraph(context.Background(), gallery.GraphConfig{M: 8, Construction: 40, Update: true})
 			assert.True(t, expected(err), "expected: %v", err)
 		}
 	})

@@ -148,8 +148,14 @@ func (s *segment) unpackCodes() error {
 // free wipes and unmaps the segment.
 func (s *segment) free() {
 	s.memory.free()
-	if s.codeMemory != nil {
+	s.freeCodes()
+}
+
+// freeCodes undoes unpackCodes.
+func (s *segment) freeCodes() {
+	if s.hasCodes.Swap(false) {
 		s.codeMemory.free()
+		s.codeMemory, s.codes = nil, nil
 	}
 }
 

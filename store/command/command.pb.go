@@ -213,6 +213,7 @@ const (
 	Type_SET_API_AUTHORITY       Type = 247 // the CA of the nodes' API certificates is introduced or activated
 	Type_SET_SEAL_POLICY         Type = 248
 	Type_ACKNOWLEDGE_ALARM       Type = 300 // an administrator knows of a past event
+	Type_SET_FACE_INDEX          Type = 310 // whether every node keeps an HNSW index of a tenant's customers
 	Type_FILE_SESSIONS           Type = 260 // sessions that an earlier version decided get their marks and findings
 	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
 	Type_NOTE_CASE               Type = 141 // a note without a decision
@@ -351,6 +352,7 @@ var (
 		247: "SET_API_AUTHORITY",
 		248: "SET_SEAL_POLICY",
 		300: "ACKNOWLEDGE_ALARM",
+		310: "SET_FACE_INDEX",
 		260: "FILE_SESSIONS",
 		261: "FOLLOW_UP",
 		141: "NOTE_CASE",
@@ -486,6 +488,7 @@ var (
 		"SET_API_AUTHORITY":       247,
 		"SET_SEAL_POLICY":         248,
 		"ACKNOWLEDGE_ALARM":       300,
+		"SET_FACE_INDEX":          310,
 		"FILE_SESSIONS":           260,
 		"FOLLOW_UP":               261,
 		"NOTE_CASE":               141,
@@ -7093,6 +7096,50 @@ func (x *SetTariff) GetTariff() *Tariff {
 	return nil
 }
 
+type SetFaceIndex struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Enabled       bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetFaceIndex) Reset() {
+	*x = SetFaceIndex{}
+	mi := &file_command_proto_msgTypes[102]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetFaceIndex) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetFaceIndex) ProtoMessage() {}
+
+func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[102]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetFaceIndex.ProtoReflect.Descriptor instead.
+func (*SetFaceIndex) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{102}
+}
+
+func (x *SetFaceIndex) GetEnabled() bool {
+	if x != nil {
+		return x.Enabled
+	}
+	return false
+}
+
 type SuspendTenant struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
@@ -7103,7 +7150,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7115,7 +7162,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7128,7 +7175,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -7155,7 +7202,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7167,7 +7214,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7180,7 +7227,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -7208,7 +7255,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7220,7 +7267,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7233,7 +7280,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -7276,7 +7323,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7288,7 +7335,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7301,7 +7348,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -7388,7 +7435,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7400,7 +7447,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7413,7 +7460,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -7464,7 +7511,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7476,7 +7523,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7489,7 +7536,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -7535,7 +7582,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7547,7 +7594,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7560,7 +7607,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *TenantExport) GetId() string {
@@ -7622,7 +7669,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7634,7 +7681,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7647,7 +7694,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -7721,7 +7768,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7733,7 +7780,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7746,7 +7793,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -7803,7 +7850,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7815,7 +7862,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7828,7 +7875,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ImportList) GetList() string {
@@ -7869,7 +7916,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7881,7 +7928,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7894,7 +7941,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ActivateList) GetList() string {
@@ -7923,7 +7970,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7935,7 +7982,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7948,7 +7995,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *UndoList) GetList() string {
@@ -7988,7 +8035,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8000,7 +8047,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8013,7 +8060,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RemoveList) GetList() string {
@@ -8047,7 +8094,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8059,7 +8106,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8072,7 +8119,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -8193,7 +8240,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8205,7 +8252,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8218,7 +8265,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -8267,7 +8314,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8279,7 +8326,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8292,7 +8339,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *EntryRef) GetList() string {
@@ -8321,7 +8368,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8333,7 +8380,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8346,7 +8393,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -8397,7 +8444,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8409,7 +8456,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8422,7 +8469,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -8523,7 +8570,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8535,7 +8582,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8548,7 +8595,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -8649,7 +8696,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8661,7 +8708,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8674,7 +8721,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -8724,7 +8771,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8736,7 +8783,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8749,7 +8796,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *AlertCount) GetList() string {
@@ -8792,7 +8839,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8804,7 +8851,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8817,7 +8864,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -8867,7 +8914,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8879,7 +8926,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8892,7 +8939,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -8978,7 +9025,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8990,7 +9037,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9003,7 +9050,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -9046,7 +9093,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9058,7 +9105,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9071,7 +9118,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -9111,7 +9158,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9123,7 +9170,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9136,7 +9183,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -9155,7 +9202,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9167,7 +9214,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9180,7 +9227,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -9201,7 +9248,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9213,7 +9260,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9226,7 +9273,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -9260,7 +9307,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9272,7 +9319,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9285,7 +9332,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -9311,7 +9358,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9323,7 +9370,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9336,7 +9383,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -9358,7 +9405,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9370,7 +9417,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9383,7 +9430,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -9427,7 +9474,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9439,7 +9486,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9452,7 +9499,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -9491,7 +9538,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9503,7 +9550,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9516,7 +9563,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -9529,7 +9576,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9541,7 +9588,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9554,7 +9601,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -9577,7 +9624,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9589,7 +9636,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9602,7 +9649,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -9650,7 +9697,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9662,7 +9709,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9675,7 +9722,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -9700,7 +9747,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9712,7 +9759,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9725,7 +9772,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 type Reseal struct {
@@ -9737,7 +9784,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9749,7 +9796,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9762,7 +9809,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -9785,7 +9832,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9797,7 +9844,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9810,7 +9857,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Resealed) GetTable() string {
@@ -9859,7 +9906,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9871,7 +9918,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9884,7 +9931,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -9974,13 +10021,14 @@ type Tenant struct {
 	Deletions        []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                           // set by the state
 	EmergencyNs      int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                   // when it last got an emergency credential; set by the state
 	IdFloors         []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                             // one for each reset of the time; set by the state
+	FaceIndex        bool                   `protobuf:"varint,310,opt,name=face_index,json=faceIndex,proto3" json:"face_index,omitempty"`                         // every node keeps an HNSW index of its customers; set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9992,7 +10040,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10005,7 +10053,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Tenant) GetId() string {
@@ -10162,6 +10210,13 @@ func (x *Tenant) GetIdFloors() []*IDFloor {
 	return nil
 }
 
+func (x *Tenant) GetFaceIndex() bool {
+	if x != nil {
+		return x.FaceIndex
+	}
+	return false
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -10188,7 +10243,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10200,7 +10255,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10213,7 +10268,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Client) GetId() string {
@@ -10346,7 +10401,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10358,7 +10413,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10371,7 +10426,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Issuer) GetId() string {
@@ -10416,7 +10471,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10428,7 +10483,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10441,7 +10496,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Subject) GetId() string {
@@ -10592,7 +10647,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10604,7 +10659,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10617,7 +10672,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -10674,7 +10729,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10686,7 +10741,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10699,7 +10754,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -10770,7 +10825,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10782,7 +10837,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10795,7 +10850,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Shards) GetTenant() string {
@@ -10830,7 +10885,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10842,7 +10897,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10855,7 +10910,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Wiped) GetNode() string {
@@ -10883,7 +10938,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10895,7 +10950,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10908,7 +10963,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -10953,7 +11008,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10965,7 +11020,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10978,7 +11033,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Ticket) GetLink() string {
@@ -11070,7 +11125,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11082,7 +11137,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11095,7 +11150,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -11137,7 +11192,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11149,7 +11204,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11162,7 +11217,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -11199,7 +11254,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11211,7 +11266,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11224,7 +11279,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -11271,7 +11326,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11283,7 +11338,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11296,7 +11351,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -11361,7 +11416,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11373,7 +11428,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11386,7 +11441,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Session) GetId() string {
@@ -11742,7 +11797,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11754,7 +11809,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11767,7 +11822,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Evidence) GetId() string {
@@ -11894,7 +11949,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11906,7 +11961,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11919,7 +11974,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Result) GetSession() string {
@@ -11966,7 +12021,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11978,7 +12033,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11991,7 +12046,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Template) GetSession() string {
@@ -12063,7 +12118,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12075,7 +12130,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12088,7 +12143,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -12129,7 +12184,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12141,7 +12196,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12154,7 +12209,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -12192,7 +12247,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12204,7 +12259,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12217,7 +12272,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -12296,7 +12351,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12308,7 +12363,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12321,7 +12376,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -12365,7 +12420,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12377,7 +12432,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12390,7 +12445,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -12439,7 +12494,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12451,7 +12506,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12464,7 +12519,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Embedding) GetModel() string {
@@ -12497,7 +12552,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12509,7 +12564,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12522,7 +12577,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ModelPack) GetName() string {
@@ -12585,7 +12640,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12597,7 +12652,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12610,7 +12665,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -12646,7 +12701,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12658,7 +12713,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12671,7 +12726,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -12752,7 +12807,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12764,7 +12819,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12777,7 +12832,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -12835,7 +12890,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12847,7 +12902,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12860,7 +12915,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -12911,7 +12966,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12923,7 +12978,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12936,7 +12991,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -13030,7 +13085,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13042,7 +13097,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13055,7 +13110,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -13103,7 +13158,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13115,7 +13170,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13128,7 +13183,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *TrialCount) GetName() string {
@@ -13160,7 +13215,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13172,7 +13227,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13185,7 +13240,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Trial) GetPair() string {
@@ -13245,7 +13300,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13257,7 +13312,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13270,7 +13325,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Enrolment) GetList() string {
@@ -13332,7 +13387,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13344,7 +13399,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13357,7 +13412,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Blocked) GetId() string {
@@ -13430,7 +13485,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13442,7 +13497,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13455,7 +13510,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -13518,7 +13573,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13530,7 +13585,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13543,7 +13598,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -13607,7 +13662,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13619,7 +13674,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13632,7 +13687,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -13671,7 +13726,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13683,7 +13738,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13696,7 +13751,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -13746,7 +13801,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13758,7 +13813,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13771,7 +13826,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -13802,7 +13857,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13814,7 +13869,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13827,7 +13882,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Invitation) GetId() string {
@@ -13887,7 +13942,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13899,7 +13954,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13912,7 +13967,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Member) GetId() string {
@@ -14019,7 +14074,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14031,7 +14086,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14044,7 +14099,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Location) GetNode() string {
@@ -14099,7 +14154,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14111,7 +14166,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14124,7 +14179,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Webhook) GetId() string {
@@ -14234,7 +14289,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14246,7 +14301,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14259,7 +14314,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -14279,7 +14334,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14291,7 +14346,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14304,7 +14359,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -14350,7 +14405,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14362,7 +14417,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14375,7 +14430,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Notice) GetId() string {
@@ -14526,7 +14581,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14538,7 +14593,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14551,7 +14606,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -14610,7 +14665,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14622,7 +14677,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14635,7 +14690,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -14695,7 +14750,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14707,7 +14762,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14720,7 +14775,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Case) GetTenant() string {
@@ -14880,7 +14935,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14892,7 +14947,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14905,7 +14960,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Step) GetAction() string {
@@ -15017,7 +15072,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15029,7 +15084,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15042,7 +15097,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -15087,7 +15142,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15099,7 +15154,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15112,7 +15167,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *User) GetId() string {
@@ -15263,7 +15318,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15275,7 +15330,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15288,7 +15343,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Login) GetAuthn() string {
@@ -15354,7 +15409,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15366,7 +15421,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15379,7 +15434,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Provider) GetTenant() string {
@@ -15475,7 +15530,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15487,7 +15542,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15500,7 +15555,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -15519,7 +15574,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15531,7 +15586,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15544,7 +15599,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -15573,7 +15628,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15585,7 +15640,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15598,7 +15653,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -15682,7 +15737,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15694,7 +15749,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15707,7 +15762,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Group) GetName() string {
@@ -15737,7 +15792,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15749,7 +15804,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15762,7 +15817,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -15808,7 +15863,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15820,7 +15875,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15833,7 +15888,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -15889,7 +15944,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15901,7 +15956,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15914,7 +15969,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -15945,7 +16000,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15957,7 +16012,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15970,7 +16025,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -16019,7 +16074,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16031,7 +16086,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16044,7 +16099,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -16072,7 +16127,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16084,7 +16139,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16097,7 +16152,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -16127,7 +16182,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16139,7 +16194,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16152,7 +16207,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -16196,7 +16251,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16208,7 +16263,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16221,7 +16276,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -16268,7 +16323,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16280,7 +16335,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16293,7 +16348,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Standby) GetId() string {
@@ -16354,7 +16409,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16366,7 +16421,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16379,7 +16434,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -16400,7 +16455,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16412,7 +16467,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16425,7 +16480,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -16460,7 +16515,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16472,7 +16527,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16485,7 +16540,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -16519,7 +16574,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16531,7 +16586,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16544,7 +16599,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -16574,7 +16629,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16586,7 +16641,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16599,7 +16654,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -16656,7 +16711,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16668,7 +16723,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16681,7 +16736,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -16816,7 +16871,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16828,7 +16883,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16841,7 +16896,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -16884,7 +16939,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16896,7 +16951,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16909,7 +16964,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -16950,7 +17005,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16962,7 +17017,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16975,7 +17030,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -17051,7 +17106,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17063,7 +17118,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17076,7 +17131,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Backup) GetTarget() string {
@@ -17147,7 +17202,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17159,7 +17214,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17172,7 +17227,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -17198,7 +17253,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17210,7 +17265,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17223,7 +17278,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -17245,7 +17300,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17257,7 +17312,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17270,7 +17325,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -17307,7 +17362,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17319,7 +17374,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17332,7 +17387,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -17366,7 +17421,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17378,7 +17433,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17391,7 +17446,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -17419,7 +17474,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17431,7 +17486,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17444,7 +17499,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -17526,7 +17581,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17538,7 +17593,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17551,7 +17606,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -17612,7 +17667,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17624,7 +17679,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17637,7 +17692,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -17656,7 +17711,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17668,7 +17723,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17681,7 +17736,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -17707,7 +17762,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17719,7 +17774,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17732,7 +17787,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Hold) GetTenant() string {
@@ -17795,7 +17850,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17807,7 +17862,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17820,7 +17875,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -17870,7 +17925,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17882,7 +17937,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17895,7 +17950,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Policy) GetTenant() string {
@@ -18023,7 +18078,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18035,7 +18090,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18048,7 +18103,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Connector) GetName() string {
@@ -18090,7 +18145,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18102,7 +18157,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18115,7 +18170,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -18144,7 +18199,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18156,7 +18211,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18169,7 +18224,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -18212,7 +18267,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18224,7 +18279,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18237,7 +18292,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -18322,7 +18377,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18334,7 +18389,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18347,7 +18402,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -18387,7 +18442,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18399,7 +18454,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18412,7 +18467,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -18478,7 +18533,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18490,7 +18545,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18503,7 +18558,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -18555,7 +18610,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18567,7 +18622,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18580,7 +18635,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Quota) GetTenant() string {
@@ -18631,7 +18686,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18643,7 +18698,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18656,7 +18711,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -18707,7 +18762,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18719,7 +18774,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18732,7 +18787,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *List) GetTenant() string {
@@ -18823,7 +18878,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18835,7 +18890,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18848,7 +18903,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -18876,7 +18931,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18888,7 +18943,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18901,7 +18956,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -18935,7 +18990,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18947,7 +19002,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18960,7 +19015,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -19038,7 +19093,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19050,7 +19105,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19063,7 +19118,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Raised) GetSession() string {
@@ -19146,7 +19201,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19158,7 +19213,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19171,7 +19226,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -19213,7 +19268,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19225,7 +19280,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19238,7 +19293,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ListVersion) GetId() string {
@@ -19414,7 +19469,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19426,7 +19481,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19439,7 +19494,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ListFile) GetName() string {
@@ -19490,7 +19545,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19502,7 +19557,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19515,7 +19570,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -19604,7 +19659,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19616,7 +19671,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19629,7 +19684,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -19695,7 +19750,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19707,7 +19762,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19720,7 +19775,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Past) GetApproved() bool {
@@ -19775,7 +19830,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19787,7 +19842,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19800,7 +19855,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Finding) GetSession() string {
@@ -19871,7 +19926,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19883,7 +19938,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19896,7 +19951,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -19936,7 +19991,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19948,7 +20003,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19961,7 +20016,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Filing) GetSession() string {
@@ -20025,7 +20080,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20037,7 +20092,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20050,7 +20105,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -20090,7 +20145,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20102,7 +20157,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20115,7 +20170,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -20764,7 +20819,9 @@ const file_command_proto_rawDesc = "" +
 	"\rNoteProtected\x12\x19\n" +
 	"\bsince_ns\x18\x01 \x01(\x03R\asinceNs\">\n" +
 	"\tSetTariff\x121\n" +
-	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"?\n" +
+	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"(\n" +
+	"\fSetFaceIndex\x12\x18\n" +
+	"\aenabled\x18\x01 \x01(\bR\aenabled\"?\n" +
 	"\rSuspendTenant\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resume\"i\n" +
@@ -20999,7 +21056,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xa0\b\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xc0\b\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -21025,7 +21082,9 @@ const file_command_proto_rawDesc = "" +
 	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12:\n" +
 	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\x12\"\n" +
 	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\x128\n" +
-	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\"\xc6\x04\n" +
+	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\x12\x1e\n" +
+	"\n" +
+	"face_index\x18\xb6\x02 \x01(\bR\tfaceIndex\"\xc6\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -21966,7 +22025,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\x8c:\n" +
+	"\bREPEATED\x10\x03*\xc7:\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -22147,7 +22206,8 @@ const file_command_proto_rawDesc = "" +
 	"\x11SET_API_AUTHORITY\x10\xf7\x01\x1a.\x88\xb5\x18\x06\x92\xb5\x18\x0fSetAPIAuthority\x98\xb5\x18\x01\xa2\xb5\x18\x0fsetAPIAuthority\x12=\n" +
 	"\x0fSET_SEAL_POLICY\x10\xf8\x01\x1a'\x88\xb5\x18\x06\x92\xb5\x18\n" +
 	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x12H\n" +
-	"\x11ACKNOWLEDGE_ALARM\x10\xac\x02\x1a0\x88\xb5\x18\a\x92\xb5\x18\x10AcknowledgeAlarm\x98\xb5\x18\x01\xa2\xb5\x18\x10acknowledgeAlarm\x128\n" +
+	"\x11ACKNOWLEDGE_ALARM\x10\xac\x02\x1a0\x88\xb5\x18\a\x92\xb5\x18\x10AcknowledgeAlarm\x98\xb5\x18\x01\xa2\xb5\x18\x10acknowledgeAlarm\x129\n" +
+	"\x0eSET_FACE_INDEX\x10\xb6\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fSetFaceIndex\xa2\xb5\x18\fsetFaceIndex\x128\n" +
 	"\rFILE_SESSIONS\x10\x84\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fFileSessions\xa2\xb5\x18\ffileSessions\x12,\n" +
 	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
@@ -22171,7 +22231,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 262)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 263)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -22277,411 +22337,412 @@ var file_command_proto_goTypes = []any{
 	(*SetTenantKey)(nil),                  // 101: gatehouse.command.SetTenantKey
 	(*NoteProtected)(nil),                 // 102: gatehouse.command.NoteProtected
 	(*SetTariff)(nil),                     // 103: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 104: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 105: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 106: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 107: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 108: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 109: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 110: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 111: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 112: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 113: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 114: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 115: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 116: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 117: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 118: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 119: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 120: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 121: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 122: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 123: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 124: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 125: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 126: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 127: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 128: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 129: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 130: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 131: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 132: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 133: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 134: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 135: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 136: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 137: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 138: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 139: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 140: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 141: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 142: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 143: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 144: gatehouse.command.Tenant
-	(*Client)(nil),                        // 145: gatehouse.command.Client
-	(*Issuer)(nil),                        // 146: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 147: gatehouse.command.Subject
-	(*Note)(nil),                          // 148: gatehouse.command.Note
-	(*Renewal)(nil),                       // 149: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 150: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 151: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 152: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 153: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 154: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 155: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 156: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 157: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 158: gatehouse.command.Session
-	(*Evidence)(nil),                      // 159: gatehouse.command.Evidence
-	(*Result)(nil),                        // 160: gatehouse.command.Result
-	(*Template)(nil),                      // 161: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 162: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 163: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 164: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 165: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 166: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 167: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 168: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 169: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 170: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 171: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 172: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 173: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 174: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 175: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 176: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 177: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 178: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 179: gatehouse.command.Replay
-	(*Head)(nil),                          // 180: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 181: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 182: gatehouse.command.Authority
-	(*Ring)(nil),                          // 183: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 184: gatehouse.command.Invitation
-	(*Member)(nil),                        // 185: gatehouse.command.Member
-	(*Location)(nil),                      // 186: gatehouse.command.Location
-	(*Webhook)(nil),                       // 187: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 188: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 189: gatehouse.command.Secret
-	(*Notice)(nil),                        // 190: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 191: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 192: gatehouse.command.Triage
-	(*Case)(nil),                          // 193: gatehouse.command.Case
-	(*Step)(nil),                          // 194: gatehouse.command.Step
-	(*Desk)(nil),                          // 195: gatehouse.command.Desk
-	(*User)(nil),                          // 196: gatehouse.command.User
-	(*Login)(nil),                         // 197: gatehouse.command.Login
-	(*Provider)(nil),                      // 198: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 199: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 200: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 201: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 202: gatehouse.command.Group
-	(*SetTier)(nil),                       // 203: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 204: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 205: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 206: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 207: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 208: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 209: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 210: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 211: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 212: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 213: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 214: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 215: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 216: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 217: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 218: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 219: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 220: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 221: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 222: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 223: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 224: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 225: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 226: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 227: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 228: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 229: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 230: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 231: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 232: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 233: gatehouse.command.Policy
-	(*Connector)(nil),                     // 234: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 235: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 236: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 237: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 238: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 239: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 240: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 241: gatehouse.command.Quota
-	(*Usage)(nil),                         // 242: gatehouse.command.Usage
-	(*List)(nil),                          // 243: gatehouse.command.List
-	(*ListContent)(nil),                   // 244: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 245: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 246: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 247: gatehouse.command.Raised
-	(*Identity)(nil),                      // 248: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 249: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 250: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 251: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 252: gatehouse.command.Marks
-	(*Past)(nil),                          // 253: gatehouse.command.Past
-	(*Finding)(nil),                       // 254: gatehouse.command.Finding
-	(*Basis)(nil),                         // 255: gatehouse.command.Basis
-	(*Filing)(nil),                        // 256: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 257: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 258: gatehouse.command.FollowUp
-	nil,                                   // 259: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 260: gatehouse.command.Event.FactsEntry
-	nil,                                   // 261: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 262: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 263: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 264: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 265: google.protobuf.FieldOptions
+	(*SetFaceIndex)(nil),                  // 104: gatehouse.command.SetFaceIndex
+	(*SuspendTenant)(nil),                 // 105: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 106: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 107: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 108: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 109: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 110: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 111: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 112: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 113: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 114: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 115: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 116: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 117: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 118: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 119: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 120: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 121: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 122: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 123: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 124: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 125: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 126: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 127: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 128: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 129: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 130: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 131: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 132: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 133: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 134: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 135: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 136: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 137: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 138: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 139: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 140: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 141: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 142: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 143: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 144: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 145: gatehouse.command.Tenant
+	(*Client)(nil),                        // 146: gatehouse.command.Client
+	(*Issuer)(nil),                        // 147: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 148: gatehouse.command.Subject
+	(*Note)(nil),                          // 149: gatehouse.command.Note
+	(*Renewal)(nil),                       // 150: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 151: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 152: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 153: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 154: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 155: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 156: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 157: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 158: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 159: gatehouse.command.Session
+	(*Evidence)(nil),                      // 160: gatehouse.command.Evidence
+	(*Result)(nil),                        // 161: gatehouse.command.Result
+	(*Template)(nil),                      // 162: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 163: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 164: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 165: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 166: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 167: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 168: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 169: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 170: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 171: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 172: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 173: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 174: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 175: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 176: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 177: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 178: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 179: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 180: gatehouse.command.Replay
+	(*Head)(nil),                          // 181: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 182: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 183: gatehouse.command.Authority
+	(*Ring)(nil),                          // 184: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 185: gatehouse.command.Invitation
+	(*Member)(nil),                        // 186: gatehouse.command.Member
+	(*Location)(nil),                      // 187: gatehouse.command.Location
+	(*Webhook)(nil),                       // 188: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 189: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 190: gatehouse.command.Secret
+	(*Notice)(nil),                        // 191: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 192: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 193: gatehouse.command.Triage
+	(*Case)(nil),                          // 194: gatehouse.command.Case
+	(*Step)(nil),                          // 195: gatehouse.command.Step
+	(*Desk)(nil),                          // 196: gatehouse.command.Desk
+	(*User)(nil),                          // 197: gatehouse.command.User
+	(*Login)(nil),                         // 198: gatehouse.command.Login
+	(*Provider)(nil),                      // 199: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 200: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 201: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 202: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 203: gatehouse.command.Group
+	(*SetTier)(nil),                       // 204: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 205: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 206: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 207: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 208: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 209: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 210: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 211: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 212: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 213: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 214: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 215: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 216: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 217: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 218: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 219: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 220: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 221: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 222: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 223: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 224: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 225: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 226: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 227: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 228: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 229: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 230: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 231: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 232: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 233: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 234: gatehouse.command.Policy
+	(*Connector)(nil),                     // 235: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 236: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 237: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 238: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 239: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 240: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 241: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 242: gatehouse.command.Quota
+	(*Usage)(nil),                         // 243: gatehouse.command.Usage
+	(*List)(nil),                          // 244: gatehouse.command.List
+	(*ListContent)(nil),                   // 245: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 246: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 247: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 248: gatehouse.command.Raised
+	(*Identity)(nil),                      // 249: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 250: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 251: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 252: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 253: gatehouse.command.Marks
+	(*Past)(nil),                          // 254: gatehouse.command.Past
+	(*Finding)(nil),                       // 255: gatehouse.command.Finding
+	(*Basis)(nil),                         // 256: gatehouse.command.Basis
+	(*Filing)(nil),                        // 257: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 258: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 259: gatehouse.command.FollowUp
+	nil,                                   // 260: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 261: gatehouse.command.Event.FactsEntry
+	nil,                                   // 262: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 263: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 264: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 265: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 266: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	259, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	260, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	168, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	182, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	144, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	145, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	144, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	145, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	168, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	260, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	261, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	169, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	183, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	145, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	146, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	145, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	146, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	169, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	144, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	145, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	168, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	169, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	145, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	158, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	147, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	159, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	146, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	159, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	148, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	160, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	159, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	128, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	117, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	255, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	161, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	159, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	240, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	147, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	261, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	160, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	161, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	192, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	160, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	129, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	118, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	256, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	162, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	160, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	241, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	148, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	262, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	161, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	162, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	193, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	40,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	117, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	119, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	255, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	252, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	254, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	262, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	118, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	120, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	256, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	253, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	255, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	263, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	186, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	119, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	255, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	187, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	120, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	256, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
 	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	192, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	117, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	263, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	193, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	118, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	264, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	59,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	53,  // 52: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	53,  // 53: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	240, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	241, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	54,  // 55: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	57,  // 56: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	178, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	147, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	161, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	181, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	182, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	182, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	179, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	148, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	162, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	182, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	183, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	183, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
 	74,  // 63: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	183, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	184, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	185, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	186, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	187, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	184, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	185, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	186, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	187, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	188, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	86,  // 69: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	196, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	197, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	197, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	198, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	91,  // 72: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	198, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	233, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	241, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	199, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	234, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	242, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	99,  // 76: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	147, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	148, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	3,   // 78: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	3,   // 79: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
 	100, // 80: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	112, // 81: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	107, // 82: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	113, // 81: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	108, // 82: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
 	3,   // 83: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
 	3,   // 84: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	109, // 85: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	109, // 86: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	109, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	110, // 85: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	110, // 86: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	110, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	3,   // 88: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	3,   // 89: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	249, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	147, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	245, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	250, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	148, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	246, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 93: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	117, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	251, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	247, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	247, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	192, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	123, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	124, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	123, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	247, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	118, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	252, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	248, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	248, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	193, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	124, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	125, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	124, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	248, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	40,  // 103: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	192, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	128, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	193, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	129, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	40,  // 106: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	192, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	147, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	247, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	149, // 110: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	132, // 111: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	138, // 112: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	142, // 113: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	179, // 114: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	193, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	148, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	248, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	150, // 110: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	133, // 111: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	139, // 112: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	143, // 113: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	180, // 114: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	15,  // 115: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	100, // 116: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	235, // 117: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	112, // 118: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	107, // 119: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	110, // 120: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	111, // 121: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	201, // 122: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	146, // 123: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	236, // 117: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	113, // 118: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	108, // 119: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	111, // 120: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	112, // 121: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	202, // 122: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	147, // 123: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
 	99,  // 124: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
 	99,  // 125: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
 	34,  // 126: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
 	56,  // 127: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
 	21,  // 128: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	146, // 129: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	146, // 130: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	148, // 131: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	147, // 129: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	147, // 130: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	149, // 131: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
 	3,   // 132: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	150, // 133: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	151, // 134: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	152, // 135: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	152, // 136: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	159, // 137: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	153, // 138: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	151, // 133: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	152, // 134: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	153, // 135: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	153, // 136: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	160, // 137: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	154, // 138: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
 	25,  // 139: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	252, // 140: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	253, // 141: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	253, // 140: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	254, // 141: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
 	3,   // 142: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	167, // 143: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	163, // 144: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	167, // 145: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	166, // 146: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	166, // 147: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	168, // 148: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	168, // 149: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	168, // 143: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	164, // 144: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	168, // 145: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	167, // 146: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	167, // 147: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	169, // 148: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	169, // 149: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
 	3,   // 150: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	168, // 151: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	168, // 152: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	171, // 153: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	172, // 154: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	175, // 155: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	175, // 156: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	175, // 157: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	159, // 158: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	169, // 151: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	169, // 152: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	172, // 153: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	173, // 154: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	176, // 155: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	176, // 156: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	176, // 157: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	160, // 158: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
 	1,   // 159: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	186, // 160: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	189, // 161: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	187, // 162: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	192, // 163: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	187, // 160: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	190, // 161: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	188, // 162: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	193, // 163: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
 	3,   // 164: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	194, // 165: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	159, // 166: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	194, // 167: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	195, // 165: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	160, // 166: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	195, // 167: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
 	3,   // 168: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	186, // 169: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	146, // 170: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	202, // 171: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	201, // 172: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	145, // 173: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	202, // 174: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	206, // 175: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	206, // 176: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	205, // 177: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	211, // 178: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	221, // 179: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	144, // 180: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	145, // 181: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	196, // 182: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	187, // 169: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	147, // 170: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	203, // 171: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	202, // 172: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	146, // 173: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	203, // 174: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	207, // 175: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	207, // 176: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	206, // 177: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	212, // 178: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	222, // 179: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	145, // 180: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	146, // 181: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	197, // 182: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
 	93,  // 183: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	224, // 184: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	231, // 185: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	232, // 186: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	221, // 187: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	220, // 188: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	225, // 184: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	232, // 185: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	233, // 186: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	222, // 187: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	221, // 188: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
 	3,   // 189: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
 	3,   // 190: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	222, // 191: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	224, // 192: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	224, // 193: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	224, // 194: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	223, // 191: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	225, // 192: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	225, // 193: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	225, // 194: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
 	3,   // 195: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
 	3,   // 196: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	228, // 197: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	226, // 198: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	224, // 199: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	229, // 197: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	227, // 198: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	225, // 199: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
 	3,   // 200: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
 	3,   // 201: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	231, // 202: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	232, // 202: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
 	3,   // 203: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
 	3,   // 204: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	188, // 205: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	234, // 206: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	189, // 207: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	189, // 205: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	235, // 206: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	190, // 207: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
 	3,   // 208: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
 	3,   // 209: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	240, // 210: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	239, // 211: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	238, // 212: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	241, // 210: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	240, // 211: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	239, // 212: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
 	3,   // 213: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	249, // 214: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	249, // 215: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	249, // 216: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	246, // 217: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	245, // 218: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	240, // 219: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	244, // 220: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	192, // 221: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	250, // 222: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	250, // 214: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	250, // 215: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	250, // 216: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	247, // 217: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	246, // 218: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	241, // 219: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	245, // 220: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	193, // 221: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	251, // 222: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
 	3,   // 223: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
 	3,   // 224: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	245, // 225: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	246, // 225: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 226: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	240, // 227: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	252, // 228: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	253, // 229: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	254, // 230: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	117, // 231: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	247, // 232: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	256, // 233: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	161, // 234: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	192, // 235: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	264, // 236: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	264, // 237: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	264, // 238: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	264, // 239: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	265, // 240: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	241, // 227: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	253, // 228: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	254, // 229: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	255, // 230: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	118, // 231: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	248, // 232: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	257, // 233: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	162, // 234: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	193, // 235: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	265, // 236: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	265, // 237: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	265, // 238: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	265, // 239: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	266, // 240: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
 	0,   // 241: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
 	242, // [242:242] is the sub-list for method output_type
 	242, // [242:242] is the sub-list for method input_type
@@ -22704,7 +22765,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   262,
+			NumMessages:   263,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

@@ -59,6 +59,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"DecideCase.delisted":          5,
 	"Tick.probe":                   5,
 	"Signed.shared":                7,
+	"Tenant.face_index":            7,
 	"Tenant.id_floors":             7,
 	"IDFloor.begins_ns":            7,
 	"IDFloor.floor_ns":             7,

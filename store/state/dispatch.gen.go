@@ -277,6 +277,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.endRollback(payload.(*command.StartEpoch))
 	case command.Type_ACKNOWLEDGE_ALARM:
 		return a.acknowledgeAlarm(payload.(*command.AcknowledgeAlarm))
+	case command.Type_SET_FACE_INDEX:
+		return a.setFaceIndex(payload.(*command.SetFaceIndex))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -39,6 +39,9 @@ func (g *generator) policyMove() {
 func (g *generator) tariffMove() {
 	g.step(g.command(command.Type_SET_TARIFF, "ten_a", &command.SetTariff{
 		Tariff: &command.Tariff{Currency: oneOf(g, "EUR", "EUR", "CHF", "euro"), ReviewHour: uint64(g.r.IntN(1e8)), StorageMonths: 60}}))
+	if g.knows(7) {
+		g.step(g.command(command.Type_SET_FACE_INDEX, "ten_a", &command.SetFaceIndex{Enabled: g.oneIn(2)}))
+	}
 }
 
 func (g *generator) trustMove() {

@@ -106,6 +106,9 @@ func (m *restoreMerger) reportCluster() error {
 		if then != nil && !proto.Equal(&command.Tenant{Exports: then.Exports}, &command.Tenant{Exports: now.Exports}) {
 			m.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
 		}
+		if then != nil && then.FaceIndex != now.FaceIndex {
+			m.report.add(tenantKept, now.Id, "face_index", "The HNSW index stays enabled or disabled, as it was last.")
+		}
 		if then != nil && then.EmergencyNs != now.EmergencyNs {
 			m.report.add(tenantKept, now.Id, "emergency", "The alarm about a later emergency credential stays.")
 		}

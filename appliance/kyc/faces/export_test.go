@@ -1,6 +1,9 @@
 package faces
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // MergeRuns does for the other model's galleries what maintenance does when a snapshot is due, and returns the
 // number of runs that its customers are in afterwards.
@@ -23,4 +26,9 @@ func (m *Manager) RebuildNow(ctx context.Context, tenant string, report func(don
 		return err
 	}
 	return m.rebuild(ctx, all[0].modelGalleries, report)
+}
+
+// KeepIndexes does one step of RunIndexes, as if the indexes had rested.
+func (m *Manager) KeepIndexes(ctx context.Context) error {
+	return m.keepIndexes(ctx, time.Now().Add(maxIndexRest))
 }

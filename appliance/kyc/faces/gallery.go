@@ -4,7 +4,12 @@ import (
 	"context"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 
 	"gatehouse/store/audit"
@@ -19,9 +24,13 @@ func (s *Service) GalleryStats(ctx context.Context, c access.Caller) (*Stats, er
 	return s.galleries.Stats(c.Tenant)
 }
 
-// RebuildGallery starts a rebuild or, if graph is set, builds the HNSW index. A repeated request starts
-// nothing.
-func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, graph bool, idem *proposal.Idempotency) (*Stats, error) {
+// RebuildGallery starts a rebuild of the galleries or of the HNSW index, and enables or disables that index for all
+// nodes. A repeated request starts nothing.
+func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, in api.RebuildRequest, idem *proposal.Idempotency) (*Stats, error) {
+	graph, noGraph := opt.Value(in.Graph), opt.Value(in.NoGraph)
+	if graph && noGraph {
+		return nil, problem.New(problem.BadValue, "graph and no_graph exclude each other").WithField("no_graph").WithAdvice("send one of them")
+	}
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err != nil {
 		return nil, err
@@ -30,12 +39,21 @@ func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, graph boo
 	if err != nil || again != nil {
 		return now, err
 	}
-	if now.Task.Busy { // Start catches a task that begins after this check
+	if s.galleries.isWorking() { // Start catches a task that begins after this check
 		return nil, ErrBusy
 	}
 	e := proposal.Event(c, audit.GalleryRebuild, "gallery", c.Tenant)
 	e.Facts = map[string]string{"task": map[bool]string{true: "graph", false: "rebuild"}[graph]}
-	a, err := s.store.Propose(ctx, c, command.Type_RECORD, nil, idem, e)
+	supported, _, err := s.galleries.indexSetting(c.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	typ, payload := command.Type_RECORD, proto.Message(nil)
+	if supported && (graph || noGraph) {
+		typ, payload = command.Type_SET_FACE_INDEX, &command.SetFaceIndex{Enabled: graph}
+		e.Facts["enabled"] = strconv.FormatBool(graph)
+	}
+	a, err := s.store.Propose(ctx, c, typ, payload, idem, e)
 	if err != nil {
 		return nil, err
 	}

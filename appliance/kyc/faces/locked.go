@@ -61,18 +61,14 @@ func (m *Manager) addTenant(ctx context.Context, id string) error {
 
 // loadUnlocked loads the galleries of the tenants that are no longer locked. The other tenants are served meanwhile.
 func (m *Manager) loadUnlocked(ctx context.Context) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	m.mu.Lock()
-	if !m.ready {
-		m.mu.Unlock()
+	ctx, done, ok := m.beginWork(ctx, &m.unlocking)
+	if !ok {
 		return
 	}
+	defer done()
+	m.mu.Lock()
 	ids := slices.Collect(maps.Keys(m.locked))
-	m.unlocking = cancel
-	m.loads.Add(1)
 	m.mu.Unlock()
-	defer m.loads.Done()
 	for _, id := range slices.DeleteFunc(ids, m.isLocked) {
 		if _, err := m.tenantKey(id); errors.Is(err, state.ErrNotFound) { // deleted meanwhile
 			m.mu.Lock()

@@ -40,6 +40,8 @@ type ManagerConfig struct {
 	Loaded func()
 	// AwaitUnlock is called before the galleries are loaded, and gives locked tenants a moment. It may be nil.
 	AwaitUnlock func(context.Context)
+	// IsBusy reports whether customers need the cores that building an HNSW index would take. It may be nil.
+	IsBusy func() bool
 }
 
 // Manager holds the galleries of all tenants. It is safe for concurrent use.
@@ -60,6 +62,7 @@ type Manager struct {
 
 	locked    map[string]bool    // tenants that have no galleries, because they are or were locked
 	unlocking context.CancelFunc // cancels the load of such tenants
+	indexing  context.CancelFunc // cancels the upkeep of the HNSW indexes
 }
 
 // progress counts the templates loaded so far.
@@ -151,14 +154,26 @@ func (m *Manager) loadAll(ctx context.Context) (templates int, err error) {
 	return templates, nil
 }
 
+// beginWork registers work that Drop cancels through *stop, and waits for. It refuses unless the galleries are loaded.
+func (m *Manager) beginWork(ctx context.Context, stop *context.CancelFunc) (_ context.Context, done func(), ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.ready {
+		return nil, nil, false
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	*stop = cancel
+	m.loads.Add(1)
+	return ctx, func() { cancel(); m.loads.Done() }, true
+}
+
 // Drop wipes all galleries from memory. It is called when the node is sealed or stopped.
 func (m *Manager) Drop() {
 	m.mu.Lock()
-	if m.loading != nil {
-		m.loading()
-	}
-	if m.unlocking != nil {
-		m.unlocking()
+	for _, cancel := range []context.CancelFunc{m.loading, m.unlocking, m.indexing} {
+		if cancel != nil {
+			cancel()
+		}
 	}
 	m.ready = false
 	all := m.tenants

@@ -31,8 +31,10 @@ type Probe struct {
 
 // Query holds the parameters of a search.
 type Query struct {
-	K      int     // maximum candidates per list
-	FPIR   float64 // target for the threshold; 0 means pack.DefaultFPIR
+	K    int     // maximum candidates per list
+	FPIR float64 // target for the threshold; 0 means pack.DefaultFPIR
+	// Engine may be gallery.Graph for investigations and reports, but never for a decision. If the node has no HNSW
+	// index, the search is exact all the same. The result names the engine that was used.
 	Engine gallery.Engine
 	// Subject, if set, excludes that subject's own faces.
 	Subject string
@@ -120,7 +122,7 @@ func (m *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 }
 
 // Search searches all of a tenant's lists. It sees every enrolment and removal applied before the call.
-// Errors: as Identify; gallery.ErrNoGraph, gallery.ErrQuery.
+// Errors: as Identify; gallery.ErrQuery.
 func (m *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (*Result, error) {
 	if q.deciding && m.FPIR != nil {
 		fpir, err := m.FPIR(id)
@@ -142,6 +144,8 @@ func (m *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (
 		switch {
 		case m.damaged.Load() != damaged: // this search may have counted a face as compared that is gone from the gallery
 		case errors.Is(err, gallery.ErrClosed): // it was replaced by a rebuild, retired, or dropped; in the last case getGalleries fails next
+		case errors.Is(err, gallery.ErrNoGraph):
+			q.Engine = gallery.Exact
 		default:
 			return f, err
 		}

@@ -159,9 +159,6 @@ func TestProbeOfAnotherModel(t *testing.T) {
 		assert.ErrorIs(t, err, c.want, name)
 		assert.Nil(t, f, "%s: Identify", name)
 	}
-	if _, err := k.Search(t.Context(), home, probe(0, 0), faces.Query{K: 1, Engine: gallery.Graph}); !errors.Is(err, gallery.ErrNoGraph) {
-		t.Errorf("without a graph: %v", err)
-	}
 	if _, err := k.Search(t.Context(), home, probe(0, 0), faces.Query{K: 0}); !errors.Is(err, gallery.ErrQuery) {
 		t.Errorf("no candidates wanted: %v", err)
 	}

@@ -106,7 +106,11 @@ func (s *Service) SearchFaces(ctx context.Context, c access.Caller, q FaceQuery,
 		if err != nil {
 			return nil, err
 		}
-		out.Recall = stats.Subjects.Recall
+		if out.Subjects.Engine == string(gallery.Graph) {
+			out.Recall = stats.Subjects.Recall
+		} else if stats.IndexTask == nil { // no index is on its way
+			return nil, gallery.ErrNoGraph
+		}
 	}
 	for _, l := range []struct {
 		name  string

@@ -29,6 +29,12 @@ func (t *galleryTask) setProgress(done, of int) {
 	t.done, t.total = done, of
 }
 
+func (t *galleryTask) setState(busy bool, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.busy, t.err = busy, err
+}
+
 func (t *galleryTask) status() TaskStatus {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -46,6 +52,12 @@ type TaskStatus struct {
 	Done  int // templates processed so far
 	Of    int
 	Error string
+}
+
+func (m *Manager) isWorking() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.working
 }
 
 // Start starts a background task that rebuilds the galleries from the templates or, if graph is set, builds
@@ -147,13 +159,6 @@ func (m *Manager) mergeRuns(ctx context.Context, t *modelGalleries) error {
 	return gallery.ErrClosed
 }
 
-func (m *Manager) buildIndex(ctx context.Context, t *modelGalleries, report func(done, of int)) error {
-	t.mu.Lock()
-	g := t.lists[subjects].largest()
-	t.mu.Unlock()
-	return g.BuildGraph(ctx, gallery.GraphConfig{Progress: report})
-}
-
 // Stats describes a tenant's galleries of the active model.
 type Stats struct {
 	Subjects   ListStats
@@ -162,6 +167,7 @@ type Stats struct {
 	Model      string
 	Snapshot   uint64 // log index of the snapshot; 0 if none
 	Task       TaskStatus
+	IndexTask  *TaskStatus // this node's upkeep of the HNSW index; nil unless the index is enabled
 }
 
 // ListStats describes one of a tenant's galleries.
@@ -182,6 +188,14 @@ func (m *Manager) Stats(id string) (*Stats, error) {
 	// The task's status is read first: if it is reported as finished, the statistics must include its result.
 	active := all[0]
 	s := &Stats{Model: active.model, Task: t.task.status()}
+	_, enabled, err := m.indexSetting(id)
+	if err != nil {
+		return nil, err
+	}
+	if enabled {
+		s.IndexTask = new(t.indexTask.status())
+		s.IndexTask.Name = "graph"
+	}
 	own, err := m.syncedView(active)
 	if err != nil {
 		return nil, err

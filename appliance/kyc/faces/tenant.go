@@ -53,6 +53,9 @@ type tenant struct {
 	decisionMu sync.Mutex // serialises decisions
 	task       galleryTask
 	stop       context.CancelFunc // cancels the task
+
+	indexTask galleryTask // the upkeep of the HNSW index, which never makes a requested task wait
+	indexDue  time.Time   // end of the index's rest; only RunIndexes uses it
 }
 
 // modelGalleries holds one tenant's galleries of one model.
@@ -125,6 +128,13 @@ func (m *Manager) newGalleries(id, model string, dimension, slot int) (*modelGal
 		t.migration, t.recomputed, err = recomputedUpTo(v, id)
 		return err
 	})
+}
+
+// customers returns the current list of subjects, which a rebuild replaces.
+func (t *modelGalleries) customers() *faceList {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lists[subjects]
 }
 
 func (c *contents) close() {

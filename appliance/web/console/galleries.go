@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/ui"
 )
@@ -32,6 +33,8 @@ func (v *requestContext) galleriesPage(s *faces.Stats) *ui.Galleries {
 			Threshold: fmt.Sprintf("%.3f", l.Threshold), Graph: "none"}
 		if l.Graph > 0 {
 			g.Graph = fmt.Sprintf("%d faces", l.Graph)
+		} else if l.ListStats == &s.Subjects && s.IndexTask != nil {
+			g.Graph = "enabled, not built yet"
 		}
 		p.Lists = append(p.Lists, g)
 	}
@@ -50,7 +53,8 @@ func (v *requestContext) galleriesPage(s *faces.Stats) *ui.Galleries {
 }
 
 func (v *requestContext) rebuildGalleries() error {
-	if _, err := v.Faces.RebuildGallery(v.ctx(), v.who, v.r.PostForm.Get("graph") != "", v.idem); err != nil {
+	in := api.RebuildRequest{Graph: new(v.r.PostForm.Get("graph") != "")}
+	if _, err := v.Faces.RebuildGallery(v.ctx(), v.who, in, v.idem); err != nil {
 		return err
 	}
 	return v.redirect("/console/galleries", "done", "rebuild")

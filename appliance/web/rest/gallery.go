@@ -19,7 +19,7 @@ func (s *Server) getGallery(r *request) (*api.Gallery, error) {
 }
 
 func (s *Server) rebuildGallery(r *request, in api.RebuildRequest) (*api.Gallery, error) {
-	stats, err := s.Faces.RebuildGallery(r.ctx, r.who, opt.Value(in.Graph), r.idem)
+	stats, err := s.Faces.RebuildGallery(r.ctx, r.who, in, r.idem)
 	if err != nil {
 		return nil, err
 	}
@@ -77,10 +77,16 @@ func galleryResponse(s *faces.Stats) api.Gallery {
 		l := galleryListResponse(s.Applicants)
 		out.Applicants = &l
 	}
-	if t := s.Task; t.Name != "" {
-		out.Task = &api.GalleryTask{Name: api.GalleryTaskName(t.Name), Busy: t.Busy, Done: t.Done, Of: t.Of, Error: opt.Of(t.Error)}
-	}
+	out.Task = galleryTaskResponse(&s.Task)
+	out.GraphUpkeep = galleryTaskResponse(s.IndexTask)
 	return out
+}
+
+func galleryTaskResponse(t *faces.TaskStatus) *api.GalleryTask {
+	if t == nil || t.Name == "" {
+		return nil
+	}
+	return &api.GalleryTask{Name: api.GalleryTaskName(t.Name), Busy: t.Busy, Done: t.Done, Of: t.Of, Error: opt.Of(t.Error)}
 }
 
 func galleryListResponse(l *faces.ListStats) api.GalleryList {

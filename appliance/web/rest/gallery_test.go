@@ -144,6 +144,11 @@ func TestGraph(t *testing.T) {
 	assert.Equal(t, "exact", f.Blocklist.Engine, "Blocklist.Engine")
 	assert.Len(t, f.Blocklist.Candidates, 1, "Blocklist.Candidates")
 	assert.Empty(t, f.Subjects.Candidates, "customers, now that this one is in review")
+
+	rebuildGallery(t, officer, `{}`)
+	officer.Do(t, "POST", "/v1/faces/search", form, purpose).Want(t, 200) // exactly, until the index is back
+	rebuildGallery(t, officer, `{"no_graph":true}`)
+	officer.Do(t, "POST", "/v1/faces/search", form, purpose).Refused(t, "no-graph")
 }
 
 func TestGalleryIsLogged(t *testing.T) {
@@ -183,6 +188,7 @@ func TestGalleryRefuses(t *testing.T) {
 	for body, kind := range map[string]string{`{"graph":1}`: "bad-value", `{"tenant":"x"}`: "unknown-member", `[]`: "bad-value", `{`: "malformed"} {
 		admin.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(body)).Refused(t, kind)
 	}
+	admin.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(`{"graph":true,"no_graph":true}`)).Refused(t, "bad-value")
 	admin.Do(t, "POST", "/v1/gallery/verify", appliancetest.JSON(`{}`)).Refused(t, "malformed")
 	for _, role := range []access.Role{access.Operator, access.Reviewer, access.Monitor} {
 		c := home.Key(t, role)

@@ -41,10 +41,11 @@ Example:
 		Name: "gallery rebuild", Online: true, Summary: "rebuild the galleries, or the subjects' HNSW index",
 		Manual: `
 Rebuilds the galleries from the stored templates. The current galleries stay in use
-until the new ones are ready. Use it if 'gallery verify' found a difference. With
---graph it builds the subjects' HNSW index instead, for 'gallery search --engine graph'.
-The index exists only in memory. It is lost when the node restarts or is sealed, when
-the gallery is rebuilt, and when the gallery is compacted after many removals.
+until the new ones are ready. Use it if 'gallery verify' found a difference.
+
+With --graph it builds the subjects' HNSW index instead, for 'gallery search --engine
+graph', and enables it. Every node then keeps an index in memory, and builds it again
+when needed, such as after a restart. --no-graph disables the index.
 
 The node works in the background. The command waits for it and prints the progress
 on stderr. With --no-wait or after Ctrl-C the node continues, and 'gallery stats'
@@ -53,7 +54,8 @@ shows the progress.
 Example:
   gatehouse gallery rebuild --graph`,
 		Flags: func(fs *flag.FlagSet) {
-			fs.BoolVar(&o.graph, "graph", false, "build the subjects' HNSW index")
+			fs.BoolVar(&o.graph, "graph", false, "build the subjects' HNSW index, and enable it on all nodes")
+			fs.BoolVar(&o.noGraph, "no-graph", false, "also disable the HNSW index on all nodes")
 			fs.BoolVar(&o.noWait, "no-wait", false, "do not wait for the task to finish")
 		},
 		Idempotent: true, Run: cli.Online(o.runRebuild, describeGallery),
@@ -73,10 +75,18 @@ Example:
 	}}
 }
 
-type galleryOptions struct{ graph, noWait bool }
+type galleryOptions struct{ graph, noGraph, noWait bool }
 
 func (o *galleryOptions) runRebuild(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Gallery, error) {
-	rebuild := func(ctx context.Context) (*api.Gallery, error) { return n.RebuildGallery(ctx, c.Key, o.graph) }
+	if o.graph && o.noGraph {
+		return nil, cli.Usagef("use either --graph or --no-graph")
+	}
+	rebuild := func(ctx context.Context) (*api.Gallery, error) {
+		if o.noGraph {
+			return n.RebuildGalleryWithoutGraph(ctx, c.Key)
+		}
+		return n.RebuildGallery(ctx, c.Key, o.graph)
+	}
 	if o.noWait {
 		return rebuild(ctx)
 	}
@@ -151,14 +161,20 @@ func describeGallery(g *api.Gallery) string {
 	if g.SnapshotIndex != nil {
 		w.Fieldf("snapshot", "up to entry %d", *g.SnapshotIndex)
 	}
+	if t := g.GraphUpkeep; t != nil {
+		w.Fieldf("index", "enabled on all nodes; upkeep on this node: %s", describeTask(t, "idle"))
+	}
 	if t := g.Task; t != nil {
-		state := "done"
-		if t.Busy {
-			state = fmt.Sprintf("%d of %d", t.Done, t.Of)
-		}
-		w.Fieldf("task", "%s: %s", t.Name, cmp.Or(cli.ValueOr(t.Error, ""), state))
+		w.Fieldf("task", "%s: %s", t.Name, describeTask(t, "done"))
 	}
 	return w.String()
+}
+
+func describeTask(t *api.GalleryTask, finished string) string {
+	if t.Busy {
+		return fmt.Sprintf("%d of %d", t.Done, t.Of)
+	}
+	return cli.ValueOr(t.Error, finished)
 }
 
 func describeGalleryReport(r *api.GalleryReport) string {
@@ -218,8 +234,8 @@ thresholds of earlier releases, so its estimated FPIR can differ from the target
 --engine exact compares every face and misses none. --engine graph compares only some of
 the subjects, and is meant for very large galleries. Its output includes the recall: the
 share of test searches in which the index found the most similar face. 'gallery rebuild
---graph' builds the HNSW index. Blocklist searches and verifications always use the
-exact engine.
+--graph' enables the HNSW index. A node that is still building it searches exactly, and
+says so. Blocklist searches and verifications always use the exact engine.
 
 A face that is erased or taken off the blocklist no longer appears in any search: it
 is wiped from memory and from the snapshots on disk before the removal is confirmed.
@@ -322,6 +338,9 @@ func describeMatches(w *cli.Text, list string, m *api.FaceMatches) {
 	engine := string(m.Engine)
 	if m.Recall != nil {
 		engine += fmt.Sprintf(", recall %.4f", *m.Recall)
+	}
+	if m.Engine == api.SearchEngineGraph {
+		engine += " (approximate: it may miss a face)"
 	}
 	w.Field("engine", engine)
 	for _, c := range m.Candidates {

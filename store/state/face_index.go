@@ -1,0 +1,18 @@
+package state
+
+import "gatehouse/store/command"
+
+// SupportsFaceIndex reports whether the state can record that a tenant has enabled the HNSW index.
+func (v *View) SupportsFaceIndex() bool {
+	return v.Version() >= uint64(command.MinVersion(command.Type_SET_FACE_INDEX))
+}
+
+// setFaceIndex records only the tenant's choice. Each node builds an index of its own, in memory.
+func (a *applier) setFaceIndex(p *command.SetFaceIndex) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	t.FaceIndex = p.Enabled
+	return a.store(tenants, key(a.Tenant), t)
+}
