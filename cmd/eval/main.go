@@ -51,7 +51,7 @@ func commands() []command {
 		{"zones", "read partly occluded and intact MRZs; half an hour", accuracy.MRZs},
 		{"barcodes", "read PDF417 and QR symbols, beside zxing-cpp", accuracy.Barcodes},
 		{"screening", "look for invented persons on sanctions lists, however they are written; twenty minutes", screening.Run},
-		{"speed", "time a verification beside Python, and the program from exec to exit", service.Speed},
+		{"speed", "time a verification beside Python, the capture page, the costliest pictures and the program", service.Speed},
 		{"service", "measure a node's times and capacity with 'gatehouse loadtest'", service.Run},
 		{"spike", "send a node ten times its normal load; five minutes", service.Spike},
 		{"soak", "keep a node at its rated load, and write its memory to build/soak.csv; two hours", service.Soak},
@@ -255,7 +255,7 @@ func (o *options) flags() *flag.FlagSet {
 		"also write the tables into the command's section of this Markdown `FILE`, the figures into figures.txt beside it, and the summaries and plots")
 	fs.BoolVar(&o.Fresh, "fresh", false, "make all templates anew instead of using the kept ones")
 	fs.BoolVar(&o.Verbose, "verbose", false, "print every misread line (accuracy, zones), every wrong verdict (selfies) or every step (challenge)")
-	fs.BoolVar(&o.Quick, "quick", false, "a shorter run, whose figures vary more (service, gallery, cluster, audit, zones, console, screening)")
+	fs.BoolVar(&o.Quick, "quick", false, "a shorter run, whose figures vary more (speed, service, gallery, cluster, audit, zones, console, screening)")
 	fs.IntVar(&o.Rows, "rows", 0, "the size of the run: `N` faces (gallery), events (audit), MRZs (zones), open cases (console), people (keys, "+
 		"challenge), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) or of each operation and role (clients)")
 	fs.IntVar(&o.Sessions, "sessions", 1_000_000, "decide `N` sessions, each with a template (scale)")

@@ -99,14 +99,3 @@ func (s *shot) setTruth(v []string) {
 		s.truth = map[string]string{document.FieldSurname: v[0], document.FieldGiven: v[1], document.FieldBirth: v[2], document.FieldNumber: v[3]}
 	}
 }
-
-// CameraPassports returns the files of the legible real pictures of passports, of the designs that nothing was tuned on.
-func CameraPassports(data string) (files []string, err error) {
-	shots, err := readShots(filepath.Join(data, cameraDir))
-	for _, s := range shots {
-		if s.passport && s.lines != nil && s.legible && !s.isForTuning() {
-			files = append(files, filepath.Join(data, cameraDir, s.file))
-		}
-	}
-	return files, err
-}

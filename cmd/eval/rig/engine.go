@@ -81,29 +81,16 @@ type Inputs struct {
 }
 
 // MakeInputs draws a passport with one picture of a person, photographs it, and takes another picture of that person as
-// the selfie. The passport has no specimen mark, because finding one ends the search for an overprint early.
+// the selfie.
 func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
-	holder, err := Sample(ctx, "obama.jpg")
-	if err != nil {
-		return nil, err
-	}
 	selfie, err := Sample(ctx, "obama2.jpg")
 	if err != nil {
 		return nil, err
 	}
-	head, err := Portrait(ctx, e, holder)
+	d, err := DrawDocument(ctx, e, mrz.TD3)
 	if err != nil {
 		return nil, err
 	}
-	font, err := assets.OCRB.Open()
-	if err != nil {
-		return nil, err
-	}
-	d, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: 7, Portrait: head, Today: time.Now(), Font: font})
-	if err != nil {
-		return nil, err
-	}
-	eraseMark(d)
 	page, err := specimen.Photograph(d.Image, 7)
 	if err != nil {
 		return nil, err
@@ -116,6 +103,28 @@ func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 		return nil, err
 	}
 	return in, in.Check(ctx, e)
+}
+
+// DrawDocument draws a document of the sample person. It has no specimen mark, because finding one ends the search for an
+// overprint early.
+func DrawDocument(ctx context.Context, e *engine.Engine, format mrz.Format) (*specimen.Specimen, error) {
+	holder, err := Sample(ctx, "obama.jpg")
+	if err != nil {
+		return nil, err
+	}
+	head, err := Portrait(ctx, e, holder)
+	if err != nil {
+		return nil, err
+	}
+	font, err := assets.OCRB.Open()
+	if err != nil {
+		return nil, err
+	}
+	d, err := specimen.Draw(specimen.Options{Format: format, Seed: 7, Portrait: head, Today: time.Now(), Font: font})
+	if err == nil {
+		eraseMark(d)
+	}
+	return d, err
 }
 
 // eraseMark gives the red letters of the mark the colour of the paper before them.

@@ -162,7 +162,22 @@ func (n *Node) Verify(ctx context.Context, person string, in measurement.Evidenc
 	}
 	session := SessionRequest()
 	session.SubjectRef = &person
-	return n.Branch.Verify(ctx, "", DecisionWait, client.Verification{Session: session, DocumentFront: document, Selfie: selfie})
+	v := client.Verification{Session: session, DocumentFront: document, Selfie: selfie}
+	if in.DocumentBack != nil {
+		var err error
+		if v.DocumentBack, err = client.NewPicture(bytes.NewReader(in.DocumentBack), int64(len(in.DocumentBack))); err != nil {
+			return nil, err
+		}
+	}
+	return n.Branch.Verify(ctx, "", DecisionWait, v)
+}
+
+// Cost returns the CPU milliseconds that the node and its decoders use while f runs.
+func (n *Node) Cost(f func() error) (float64, error) {
+	before, err1 := n.CPUWithChildren()
+	err2 := f()
+	after, err3 := n.CPUWithChildren()
+	return Milliseconds(after - before), errors.Join(err1, err2, err3)
 }
 
 // SessionRequest returns the request for a new person's session.

@@ -1,9 +1,10 @@
-"""Verifies a passport and a selfie with RapidOCR, OpenCV's YuNet and SFace, and MiniFASNet, on one thread.
+"""Verifies a document and a selfie with RapidOCR, OpenCV's YuNet and SFace, and MiniFASNet, on one thread.
 
 Usage: speed.py MODELS. Each line on standard input is a JSON list of a document's and a selfie's file. It is
 answered by one line of JSON.
 """
 
+import ctypes
 import hashlib
 import json
 import subprocess
@@ -57,6 +58,17 @@ def fetch(folder: Path, repository: str, name: str, sha256: str) -> str:
     return str(path)
 
 
+def flush_denormals() -> None:
+    """Makes this thread treat denormal numbers as zero, as Gatehouse does. They triple the text detector's time on Intel CPUs."""
+    mxcsr, flush_to_zero, denormals_are_zero = 7, 0x8000, 0x40  # the last word of glibc's fenv_t on x86-64, and its bits
+    libm, environment = ctypes.CDLL("libm.so.6"), (ctypes.c_uint32 * 8)()
+    libm.fegetenv(environment)
+    environment[mxcsr] |= flush_to_zero | denormals_are_zero
+    libm.fesetenv(environment)
+    if sys.float_info.min / 4 != 0:
+        sys.exit("cannot flush denormal numbers, so the comparison would be unfair")
+
+
 class Verifier:
     """Holds the loaded models."""
 
@@ -69,6 +81,12 @@ class Verifier:
                 "Global.log_level": "error",
                 "EngineConfig.onnxruntime.intra_op_num_threads": 1,
                 "EngineConfig.onnxruntime.inter_op_num_threads": 1,
+                "EngineConfig.onnxruntime.enable_cpu_mem_arena": True,
+                # The defaults search a larger picture, and pad each line to the longest of six.
+                "Det.limit_type": "max",
+                "Det.limit_side_len": 960,
+                "Rec.rec_batch_num": 1,
+                "Rec.rec_img_shape": [3, 48, 48],
             }
         )
         options = onnxruntime.SessionOptions()
@@ -104,6 +122,7 @@ class Verifier:
         return total / len(self.liveness)
 
     def verify(self, document_file: bytes, selfie_file: bytes) -> dict[str, object]:
+        flush_denormals()
         start = time.process_time()
         document, selfie = (cv2.imdecode(np.frombuffer(file, np.uint8), cv2.IMREAD_COLOR) for file in (document_file, selfie_file))
         text = self.ocr(document).txts or ()

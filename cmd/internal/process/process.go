@@ -214,19 +214,45 @@ func (p *Process) LogTail() string {
 
 // CPU returns the CPU time that the running process has used.
 func (p *Process) CPU() (time.Duration, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
+	s, err := readStat(fmt.Sprintf("/proc/%d/stat", p.PID()))
+	return s.own, err
+}
+
+// CPUWithChildren is like CPU, and adds the time of the process's children, whether they have ended or not.
+func (p *Process) CPUWithChildren() (time.Duration, error) {
+	s, err := readStat(fmt.Sprintf("/proc/%d/stat", p.PID()))
+	used := s.own + s.reaped
+	files, _ := filepath.Glob("/proc/[0-9]*/stat") // the pattern is valid
+	for _, file := range files {
+		if child, err := readStat(file); err == nil && child.parent == p.PID() {
+			used += child.own + child.reaped
+		}
+	}
+	return used, err
+}
+
+// stat holds fields 4 and 14 to 17 of a process's stat file; see proc(5).
+type stat struct {
+	parent      int
+	own, reaped time.Duration
+}
+
+func readStat(file string) (s stat, err error) {
+	const tick = 10 * time.Millisecond
+	b, err := os.ReadFile(file)
 	if err != nil {
-		return 0, err
+		return s, err
 	}
 	fields := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:])) // the name before it may have spaces
-	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat: too short", p.PID())
+	if len(fields) < 15 {
+		return s, fmt.Errorf("%s: too short", file)
 	}
-	var user, system time.Duration // fields 14 and 15 of proc(5), in hundredths of a second
-	if _, err := fmt.Sscan(fields[11]+" "+fields[12], &user, &system); err != nil {
-		return 0, fmt.Errorf("/proc/%d/stat: %w", p.PID(), err)
+	var t [4]time.Duration
+	if _, err := fmt.Sscan(fields[1]+" "+strings.Join(fields[11:15], " "), &s.parent, &t[0], &t[1], &t[2], &t[3]); err != nil {
+		return s, fmt.Errorf("%s: %w", file, err)
 	}
-	return (user + system) * 10 * time.Millisecond, nil
+	s.own, s.reaped = (t[0]+t[1])*tick, (t[2]+t[3])*tick
+	return s, nil
 }
 
 // Memory is the resident memory of a process, in bytes.
