@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
@@ -90,6 +91,9 @@ func (n *Node) servePeers() {
 		func(w http.ResponseWriter, r *http.Request) { n.auditLog.ServeCosign(w, r) }))
 	mux.Handle("POST "+archiver.ProbePath, requireReady(n.open.Load, "this node is not ready",
 		func(w http.ResponseWriter, r *http.Request) { n.archive.ServeProbe(w, r) }))
+	arrivals := requireReady(n.open.Load, "this node is not ready", func(w http.ResponseWriter, r *http.Request) { n.kyc.Sessions.ServeArrival(w, r) })
+	mux.Handle("POST "+session.HolderPath, arrivals)
+	mux.Handle("POST "+session.CheckPath, arrivals)
 	n.port.Serve(peer.RPC, mux)
 	files := http.NewServeMux()
 	files.Handle("/blobs/", n.replica.Handler())

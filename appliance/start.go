@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
@@ -319,7 +320,8 @@ func (n *Node) openKYC() error {
 	n.faces = faces.NewManager(faces.ManagerConfig{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
 		Spaces: faces.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
 		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock})
-	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(records.MaxEvidence())}
+	evidenceBytes, _ := records.MemoryLimits(packs.TotalMemory())
+	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(evidenceBytes)}
 	n.screening = screening.New(screening.Config{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Policies: n.policies, Results: n.records,
 		Leading: n.raft.IsLeader})
 	n.connectors = connector.New(connector.Config{Store: n.records,
@@ -337,7 +339,8 @@ func (n *Node) openKYC() error {
 }
 
 func (n *Node) kycConfig() kyc.Config {
-	return kyc.Config{Store: n.records, Engine: n.engine, Models: n.models, Verifier: n.verifier, Policies: n.policies,
+	_, memoBytes := records.MemoryLimits(packs.TotalMemory())
+	return kyc.Config{Store: n.records, Engine: n.engine, Models: n.models, Verifier: n.verifier, Policies: n.policies, Peers: n.rpc, MemoBytes: memoBytes,
 		Galleries: n.faces, Screening: n.screening, Jobs: n.jobs, Rollout: n.rollout, Nodes: kycNodes{n.members, n}, Metrics: n.metrics,
 		Attempts: n.Attempts, Connectors: n.connectors, PackStatuses: n.packStatuses, CaptureURL: n.linkBase(), Fatal: n.fail,
 		PrecheckTimeout: n.PrecheckTimeout}

@@ -66,6 +66,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("emergency access", func(ctx context.Context) { offline.ServeEmergency(ctx, n.Data, n.Log, n.issueEmergency) }),
 		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),
+		task.Periodic("memos", task.Schedule{On: task.EveryNode, Every: time.Second}, func(context.Context) { n.pipeline.Memos().Sweep() }),
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),
 		task.Loop("due reviews", n.kyc.Subjects.Announcer(n.raft.IsLeader).Run),                                      // acts on the leader
 		task.Loop("template recomputation", func(ctx context.Context) { n.kyc.Recompute.Run(ctx, n.raft.IsLeader) }), // acts on the leader
@@ -81,8 +82,8 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("backup", n.archive.Run),
 		task.Periodic("blocked workers", task.Schedule{On: task.EveryNode, Every: time.Second}, func(context.Context) { n.blockWorkers() }),
 		task.Loop("storage tier", func(ctx context.Context) { n.tier.Run(ctx, n.isServingLeader) }), // acts on the leader
-		task.Loop("key rotation", n.keyRotator.Run),                                                 // acts on the leader
-		task.Critical("audit forwarding", n.forwarder.Run),                                          // acts on the leader
+		task.Loop("key rotation", n.keyRotator.Run),        // acts on the leader
+		task.Critical("audit forwarding", n.forwarder.Run), // acts on the leader
 		task.Loop("applied entries", n.runFollowUps),
 		task.Periodic("member marker", task.Schedule{On: task.EveryNode, First: time.Nanosecond, Every: time.Second}, n.markMember),
 	}

@@ -27,6 +27,7 @@ import (
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/kyc/verification/statistics"
+	"gatehouse/cluster/peer"
 	"gatehouse/engine"
 )
 
@@ -50,8 +51,11 @@ type Config struct {
 	Jobs       *jobs.Pool
 	Rollout    *models.Monitor
 	Nodes      Nodes
+	Peers      peer.Members // may be nil
 	Metrics    verification.Metrics
 	Attempts   verification.AttemptLimits
+	// MemoBytes limits what is kept from the checks on arrival.
+	MemoBytes int64
 	// PrecheckTimeout replaces the default limit on an upload's wait for its check.
 	PrecheckTimeout time.Duration
 	// CaptureURL is the address at which customers reach this cluster, without /capture. It may be empty.
@@ -96,11 +100,11 @@ func New(c Config) (Services, *verification.Pipeline) {
 	galleries.Blocked = people.FollowUp
 	worker := verification.NewPipeline(verification.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
-		Connectors: c.Connectors, Trust: anchors, Standing: people})
+		Connectors: c.Connectors, Trust: anchors, Standing: people, MemoBytes: c.MemoBytes})
 	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
-		PrecheckTimeout: c.PrecheckTimeout})
+		Peers: c.Peers, PrecheckTimeout: c.PrecheckTimeout})
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),

@@ -37,6 +37,7 @@ import (
 type otherNode struct{}
 
 func (otherNode) Assign() string                   { return "nod_b" }
+func (otherNode) TakesJobs() bool                  { return false }
 func (otherNode) PictureLimits() ([]string, int64) { return []string{"image/png"}, 1 << 20 }
 
 // Current has no models, so that pictures are not checked on arrival.

@@ -28,6 +28,9 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 	if v.evidence, err = p.loadEvidence(ctx, v.session); err != nil {
 		return err
 	}
+	if v.reusesMemo {
+		v.evidence.Memo = p.memos.Clone(v.session)
+	}
 	p.observeSince(v, "gather", start)
 	p.metrics.AddPictureBytes(size)
 	return nil
@@ -63,9 +66,9 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 		}
 		switch e.Slot {
 		case state.SlotFront:
-			in.Document, in.DocumentID = b, e.Id+in.DocumentID
+			in.Document = b
 		case state.SlotBack:
-			in.DocumentBack, in.DocumentID = b, in.DocumentID+e.Id
+			in.DocumentBack = b
 		case state.SlotSelfie:
 			in.Selfie = b
 		case state.SlotChip:

@@ -101,7 +101,7 @@ func (p *Pipeline) simulate(verifier *measurement.Verifier, row *command.Session
 		if e.Refused != "" || e.Challenged {
 			continue
 		}
-		one := measurement.Specimen{Input: inputOf(e.Slot), Name: e.Specimen}
+		one := measurement.Specimen{Input: InputOf(e.Slot), Name: e.Specimen}
 		if one.Input == measurement.Frame {
 			one.Index = frames
 			frames++

@@ -63,6 +63,8 @@ type Config struct {
 	Nodes      Nodes
 	Metrics    Metrics
 	Attempts   AttemptLimits
+	// MemoBytes limits what is kept from the checks on arrival.
+	MemoBytes int64
 	// Fatal stops the node after a failed fsync.
 	Fatal func(error)
 }
@@ -83,6 +85,7 @@ type Pipeline struct {
 	nodes      Nodes
 	metrics    Metrics
 	attempts   AttemptLimits
+	memos      *Memos
 	fatal      func(error)
 }
 
@@ -90,8 +93,11 @@ type Pipeline struct {
 func NewPipeline(c Config) *Pipeline {
 	return &Pipeline{store: c.Store, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries, screening: c.Screening,
 		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.orDefault(), fatal: c.Fatal,
-		trust: c.Trust, standing: c.Standing}
+		trust: c.Trust, standing: c.Standing, memos: NewMemos(c.Store, c.MemoBytes)}
 }
+
+// Memos returns where the checks on arrival leave their measurements for the pipeline.
+func (p *Pipeline) Memos() *Memos { return p.memos }
 
 // verification is one attempt at a session. The steps fill in its fields in this order.
 type verification struct {
@@ -101,6 +107,8 @@ type verification struct {
 	started time.Time
 	// pack decides. other is the remaining pack of a migration, or nil.
 	pack, other *packs.Pack
+	// reusesMemo is false while two packs' times are compared, because the memo would favour the active one.
+	reusesMemo bool
 	// onMeasured, if set, is called before the decision.
 	onMeasured func()
 
@@ -207,6 +215,7 @@ func (p *Pipeline) runAttempt(ctx context.Context, j jobs.Job) error {
 		return p.classifyError(err)
 	}
 	v := &verification{job: j, caller: access.Caller{Tenant: j.Tenant, Test: test}, session: row, pack: set.Active, other: set.Other}
+	v.reusesMemo = set.Row.GetStage() != state.StageShadow && set.Row.GetStage() != state.StageCanary
 	err = p.verifyInRollout(ctx, v, set, j.Batch)
 
 	var unusable *measurement.InputError

@@ -99,7 +99,8 @@ func slotOf(in measurement.Input) string {
 		measurement.Selfie: state.SlotSelfie}[in]
 }
 
-func inputOf(slot string) measurement.Input {
+// InputOf returns what a measurement calls the picture in a slot.
+func InputOf(slot string) measurement.Input {
 	for _, in := range []measurement.Input{measurement.DocumentFront, measurement.DocumentBack, measurement.Selfie} {
 		if slotOf(in) == slot {
 			return in

@@ -14,10 +14,17 @@ func (s *Service) Assign() string { return s.leastLoadedNode(true) }
 // AssignOther is like Assign, but returns this node only if no other is available.
 func (s *Service) AssignOther() string { return s.leastLoadedNode(false) }
 
+// TakesJobs reports whether this node may be given a job.
+func (s *Service) TakesJobs() bool { return s.takesJobs(s.Local()) }
+
+func (s *Service) takesJobs(local Report) bool {
+	return !s.isDraining(s.Node) && !s.Keys.Sealed() && local.Workers > 0 && !local.Full
+}
+
 func (s *Service) leastLoadedNode(own bool) string {
 	index, _ := s.State.Applied()
 	local, backlog := s.Local(), time.Duration(math.MaxInt64)
-	if own && !s.isDraining(s.Node) && !s.Keys.Sealed() && local.Workers > 0 && !local.Full {
+	if own && s.takesJobs(local) {
 		backlog = time.Duration(local.Waiting+local.Running) * local.timePerJob(0)
 	}
 	var able []string

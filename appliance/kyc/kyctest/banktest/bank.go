@@ -160,6 +160,7 @@ const worker = "nod_worker"
 type nodes struct{ *kyctest.Cluster }
 
 func (nodes) Assign() string      { return worker }
+func (nodes) TakesJobs() bool     { return false }
 func (nodes) AssignOther() string { return worker }
 
 func (nodes) PictureLimits() ([]string, int64) { return []string{"image/jpeg"}, 1 << 20 }

@@ -67,10 +67,23 @@ func (r *Registry) runTrial(ctx context.Context, size int64, write func(io.Write
 
 // AvailableMemory returns the bytes that this process can still allocate: what the host has available, or less if
 // a cgroup limits it.
-func AvailableMemory() uint64 { return availableMemory(os.DirFS("/")) }
+func AvailableMemory() uint64 {
+	free, _ := readMemory(os.DirFS("/"))
+	return free
+}
 
-func availableMemory(root fs.FS) uint64 {
-	free := uint64(math.MaxUint64)
+// TotalMemory returns the bytes that the host has, or less if a cgroup limits this process.
+func TotalMemory() uint64 {
+	_, total := readMemory(os.DirFS("/"))
+	return total
+}
+
+func readMemory(root fs.FS) (free, total uint64) {
+	const smallestServer = 2 << 30 // assumed if /proc is hidden
+	free, total = math.MaxUint64, smallestServer
+	if kib, ok := readNumber(root, "proc/meminfo", "MemTotal:"); ok {
+		total = kib << 10
+	}
 	if kib, ok := readNumber(root, "proc/meminfo", "MemAvailable:"); ok {
 		free = kib << 10
 	}
@@ -98,10 +111,10 @@ func availableMemory(root fs.FS) uint64 {
 				n, _ := readNumber(root, path.Join(dir, "memory.stat"), name+" ")
 				used -= min(used, n)
 			}
-			free = min(free, limit-min(limit, used))
+			free, total = min(free, limit-min(limit, used)), min(total, limit)
 		}
 	}
-	return free
+	return free, total
 }
 
 // readNumber returns the number after the prefix, in the first line of a file that starts with it.

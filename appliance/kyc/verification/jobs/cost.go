@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// cpuMeter measures the CPU time that the process uses while verifications run. This includes other work,
+// cpuMeter measures the CPU time that the process uses while verifications or their checks on arrival run. This includes other work,
 // such as receiving pictures and writing the log, which on a busy node serves the verifications.
 type cpuMeter struct {
 	jobs uint64
@@ -19,6 +19,11 @@ func (c *cpuMeter) begin(used time.Duration) { c.mark = used }
 // add records a finished verification.
 func (c *cpuMeter) add(used time.Duration) {
 	c.jobs++
+	c.charge(used)
+}
+
+// charge adds the time since the last mark to the cost of the verifications.
+func (c *cpuMeter) charge(used time.Duration) {
 	c.cpu += used - c.mark
 	c.mark = used
 }

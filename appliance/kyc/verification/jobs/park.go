@@ -39,9 +39,7 @@ func (p *Pool) Park(j Job, wait func()) {
 	_ = os.WriteFile(marker, nil, 0o600) // see runJob
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.jobs == 0 {
-		p.cost.begin(p.c.CPU())
-	}
+	p.meterIfIdle()
 	p.jobs++
 	share.running++
 	share.parked--

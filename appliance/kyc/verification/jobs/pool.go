@@ -78,6 +78,7 @@ type Pool struct {
 	wake     *sync.Cond
 	waiting  [2]*queue // interactive, batch
 	shares   [2]shares // per class, like waiting
+	checks   [2]int    // running checks of arriving pictures, per class
 	turns    uint64
 	held     map[jobKey]bool          // waiting, deferred or running
 	running  map[string]int           // attempts per session; an earlier one may still be running
@@ -329,9 +330,7 @@ func (p *Pool) take() (Job, bool) {
 				p.turns++
 				p.shares[i].begin(tenant, p.turns)
 				p.running[j.Session]++
-				if p.jobs == 0 {
-					p.cost.begin(p.c.CPU())
-				}
+				p.meterIfIdle()
 				p.jobs++
 				p.alone = j.Suspect
 				p.notify(j.Session)

@@ -3,9 +3,8 @@ package measurement
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
-	"sync"
-	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/document"
@@ -20,17 +19,16 @@ type Arrival struct {
 	OneSided bool
 }
 
-// CheckDocument checks the picture of one side, together with the other if in has it. It keeps the reading for a verification
-// with the same DocumentID. Errors: *InputError, and those of ctx, the rules or the engine.
+// CheckDocument checks the picture of one side, together with the other if in has it. It leaves its measurements in
+// in.Memo. Errors: *InputError, and those of ctx, the rules or the engine.
 func (v *Verifier) CheckDocument(ctx context.Context, in Evidence, side Input) (Arrival, error) {
-	w := &verification{v: v, clock: newStopwatch()}
+	w := &verification{v: v, clock: newStopwatch(), onArrival: true}
 	newRun(w, nil, nil) // creates w's channels
 	ctx, end := v.engine.Begin(ctx)
 	defer end()
 	if err := w.measureDocument(ctx, in); err != nil {
 		return Arrival{}, err
 	}
-	v.readings.keep(in.DocumentID, keptReading{v.repetition(w.reading), v.now()})
 
 	l := &signalList{}
 	w.addDocumentSignals(l, nil)
@@ -66,64 +64,19 @@ func (v *verification) isOfQuality(code string, in Evidence) bool {
 	return false
 }
 
-// Rectify returns the document in a picture as if it had been scanned, or nil if no outline is found. Errors: those of package picture, ctx or the engine.
+// Rectify returns the document in a picture as if it had been scanned, or nil if no outline is found. It runs no model, and so
+// leaves the document the way up that it was taken. Errors: those of package picture or ctx.
 func (v *Verifier) Rectify(ctx context.Context, data []byte, width int) (*picture.Picture, error) {
+	ctx, end := v.engine.Begin(ctx)
+	defer end()
 	p, err := v.engine.Decode(ctx, data)
 	if err != nil {
 		return nil, err
 	}
-	d, err := v.engine.Documents.Read(ctx, p, document.Options{Today: v.now()})
-	if err == nil && d.MRZ == nil { // only its print tells a card's front from other rectangles
-		d, err = v.Read(ctx, p)
+	o := document.NewScan(p).Outline()
+	if o == nil {
+		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	if o := cmp.Or(d.Outline, d.PortraitOutline()); o != nil {
-		return o.Rectify(p, width).Picture, nil
-	}
-	return nil, nil
-}
-
-const (
-	// readingLife lets a customer take the selfie and the challenge. A reading holds personal data, so it is in memory only, and not for long.
-	readingLife = 10 * time.Minute
-	maxReadings = 1000
-)
-
-// readings holds the documents that were read on arrival, until their verification.
-type readings struct {
-	mu   sync.Mutex
-	byID map[string]keptReading
-}
-
-type keptReading struct {
-	Repetition
-	at time.Time
-}
-
-func (r *readings) keep(id string, k keptReading) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.byID) < maxReadings {
-		r.byID[id] = k
-		time.AfterFunc(readingLife, func() { r.take(id) })
-	}
-}
-
-func (r *readings) take(id string) keptReading {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	defer delete(r.byID, id)
-	return r.byID[id]
-}
-
-// earlierReading returns the reading of the same pictures on arrival, or nil if there was none, or if reading them now could differ.
-func (v *Verifier) earlierReading(in Evidence) *reading {
-	k := v.readings.take(in.DocumentID)
-	if in.DocumentID == "" || in.Chip != nil || !v.readsAs(k.Repetition) || k.at.YearDay() != v.now().YearDay() ||
-		!slices.Equal(k.layouts, v.layouts) || !slices.Equal(k.trust.UIDAI, v.trust.UIDAI) {
-		return nil
-	}
-	return k.reading
+	quarters := math.Round(math.Atan2(o[1][1]-o[0][1], o[1][0]-o[0][0]) / (math.Pi / 2))
+	return o.Rectify(p, width).Rotate((int(quarters) + 4) % 4), nil
 }

@@ -54,8 +54,11 @@ func (v *verification) measureDocument(ctx context.Context, in Evidence) error {
 
 // checkRecapture looks for the traces of a photocopy or a screen on the side with the portrait.
 func (v *verification) checkRecapture(s *side) {
+	if v.onArrival {
+		return
+	}
 	defer v.clock.startStage("document")()
-	if r, ok := recapture.Examine(s.picture, s.document, v.portrait.face.Box); ok {
+	if r, ok := recapture.Examine(s.picture.Picture, s.document, v.portrait.face.Box); ok {
 		v.recaptured = &r
 	}
 }
@@ -91,22 +94,26 @@ func (v *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait
 }
 
 // decodePages decodes the document's pages: two pictures, or one scan of one or two pages.
-func (v *verification) decodePages(ctx context.Context, in Evidence) ([]*picture.Picture, error) {
+func (v *verification) decodePages(ctx context.Context, in Evidence) ([]*shot, error) {
 	if in.DocumentBack == nil {
-		return timedDecode(v, DocumentFront, 0, func() ([]*picture.Picture, error) { return v.v.engine.DecodePages(ctx, in.Document) })
+		return v.openPages(ctx, in.Memo, DocumentFront, in.Document)
 	}
-	front, err := v.decode(ctx, DocumentFront, 0, in.Document)
+	front, err := v.open(ctx, in.Memo, DocumentFront, in.Document)
 	if err != nil {
 		return nil, err
 	}
-	back, err := v.decode(ctx, DocumentBack, 0, in.DocumentBack)
-	return []*picture.Picture{front, back}, err
+	back, err := v.open(ctx, in.Memo, DocumentBack, in.DocumentBack)
+	return []*shot{front, back}, err
 }
 
-func (v *verification) readPages(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {
+func (v *verification) readPages(ctx context.Context, pages []*shot) ([]*document.Document, int, error) {
 	defer v.clock.startStage("document")()
 	if v.reading == nil {
-		read, best, err := v.v.readSides(ctx, pages, v.signedMRZ())
+		var scans []*document.Scan
+		for _, p := range pages {
+			scans = append(scans, p.scan)
+		}
+		read, best, err := v.v.engine.Documents.ReadScans(ctx, scans, v.v.readOptions(v.signedMRZ()))
 		if err != nil {
 			return nil, 0, err
 		}
@@ -118,15 +125,14 @@ func (v *verification) readPages(ctx context.Context, pages []*picture.Picture) 
 	return v.reading.pages, v.reading.best, nil
 }
 
-func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture, signedMRZ []string) ([]*document.Document, int, error) {
-	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ,
-		UIDAI: v.trust.UIDAI})
+func (v *Verifier) readOptions(signedMRZ []string) document.Options {
+	return document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ, UIDAI: v.trust.UIDAI}
 }
 
 // Read reads the sides of a document as a verification does, and returns the reading of the one
 // with the most reliable MRZ.
 func (v *Verifier) Read(ctx context.Context, sides ...*picture.Picture) (*document.Document, error) {
-	read, best, err := v.readSides(ctx, sides, nil)
+	read, best, err := v.engine.Documents.ReadSides(ctx, sides, v.readOptions(nil))
 	if err != nil {
 		return nil, err
 	}

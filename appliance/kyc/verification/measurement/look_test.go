@@ -24,7 +24,7 @@ func TestLookIsAsAVerification(t *testing.T) {
 		"shaken": shaken(scaled(obama, 700), 48), "two persons": beside(obama, biden), "no face": cut(biden, 0, 0.8, 1, 1),
 	} {
 		data := jpeg(t, selfie)
-		why, err := v.CheckSelfie(t.Context(), data)
+		why, err := v.CheckSelfie(t.Context(), measurement.Evidence{Selfie: data})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +47,7 @@ func TestLookIsAsAVerification(t *testing.T) {
 	if refused < 4 || accepted < 2 {
 		t.Errorf("%d refused, %d accepted", refused, accepted)
 	}
-	if _, err := v.CheckSelfie(t.Context(), photo(t, "obama")[:20000]); !errors.Is(err, picture.ErrTruncated) {
+	if _, err := v.CheckSelfie(t.Context(), measurement.Evidence{Selfie: photo(t, "obama")[:20000]}); !errors.Is(err, picture.ErrTruncated) {
 		t.Errorf("cut off: %v", err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 )
@@ -16,9 +15,10 @@ type alignedFace struct {
 	defect     face.Defect     // quality defect that prevents assessment
 	visibility face.Visibility // of a selfie without a quality defect
 	template   face.Template
-	ghost      bool          // it is a document's ghost portrait
-	foreign    bool          // it lies on another document or a photograph
-	page       document.Page // where a document's face was found; set only while the document is measured
+	ghost      bool      // it is a document's ghost portrait
+	foreign    bool      // it lies on another document or a photograph
+	page       *shot     // where a document's face was found; set only while the document is measured
+	onPage     face.Face // the face in the pixels of page
 }
 
 // align aligns a face. It returns nil if the face cannot be aligned.
@@ -34,14 +34,22 @@ func align(p *picture.Picture, f face.Face) (*alignedFace, error) {
 }
 
 // assessVisibility checks a selfie's face. Unless the picture is too poor for that, a failed check becomes its defect.
-func (v *Verifier) assessVisibility(ctx context.Context, p *picture.Picture, who *alignedFace) error {
+func (v *Verifier) assessVisibility(ctx context.Context, p *shot, who *alignedFace) error {
 	if who == nil {
 		return nil
 	}
-	checks, err := v.engine.Faces.AssessVisibility(ctx, p, &who.face)
+	checks, err := p.assessVisibility(ctx, v.engine.Faces, &who.face)
 	if err == nil && checks.Explains(who.defect) {
 		who.visibility, who.defect = checks, checks.Defect()
 	}
+	return err
+}
+
+// embedPrinted computes the template of a face on a document. Only faces that are compared need one, which ornaments and
+// bystanders are not.
+func (v *verification) embedPrinted(ctx context.Context, who *alignedFace) (err error) {
+	defer v.clock.startStage("portrait")()
+	who.template, err = who.page.embed(ctx, v.v.engine.Faces, &who.onPage)
 	return err
 }
 

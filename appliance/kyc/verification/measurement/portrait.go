@@ -9,7 +9,6 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
-	"gatehouse/engine/picture"
 )
 
 // relativeHeight returns a face's height as a fraction of the picture's long side, so that faces in different
@@ -34,14 +33,17 @@ func (v *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 	if v.portrait == nil {
 		return nil, nil
 	}
-	defer func() { v.portrait.page = document.Page{} }() // It would keep the picture in memory.
+	defer func() { v.portrait.page = nil }() // It would keep the picture in memory.
+	if err := v.embedPrinted(ctx, v.portrait); err != nil {
+		return at, err
+	}
 	if at.isCut(v.portrait) {
 		at.hidden = "the portrait"
 	}
 	if err := v.matchGhosts(ctx, sides, at, home); err != nil {
 		return at, err
 	}
-	if err := v.checkSinglePerson(sides, at.relativeHeight(v.portrait)); err != nil {
+	if err := v.checkSinglePerson(ctx, sides, at.relativeHeight(v.portrait)); err != nil {
 		return at, err
 	}
 	for _, s := range sides {
@@ -102,12 +104,15 @@ func (v *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, 
 
 // checkSinglePerson checks that all portraits show one person. Ghost portraits have their own signal. A face on another document
 // counts however small it is.
-func (v *verification) checkSinglePerson(sides []*side, largest float64) error {
+func (v *verification) checkSinglePerson(ctx context.Context, sides []*side, largest float64) error {
 	for _, s := range sides {
 		for _, f := range s.faces {
 			minor := f.defect != "" || s.relativeHeight(f) < secondPortrait*largest || s.document.IsBackground(f.face.Box.Centre(), f.face.Box.Long())
 			if f == v.portrait || f.ghost || f.face.Score < minFaceScore || v.portrait.defect != "" || minor && !f.foreign {
 				continue
+			}
+			if err := v.embedPrinted(ctx, f); err != nil {
+				return err
 			}
 			c, err := v.v.engine.Faces.Compare(v.portrait.template, f.template)
 			if err != nil {
@@ -132,14 +137,14 @@ func (v *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 	for _, s := range sides {
 		var portrait *face.Face
 		var on *pageRegion // a face beside the page is a bystander's, or another document's
-		page := document.Page{Picture: s.picture, ToOriginal: picture.Identity()}
+		page := s.picture
 		if s == at {
 			portrait, page = &v.portrait.face, v.portrait.page
 			if home && !hasMRZOnBack(s.document) {
 				on = locatePage(s.document)
 			}
 		}
-		ghosts, err := faces.FindGhosts(ctx, page.Picture, portrait)
+		ghosts, err := page.findGhosts(ctx, faces, portrait)
 		if err != nil {
 			return err
 		}
@@ -148,7 +153,7 @@ func (v *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 			if holds, known := s.document.Holds(g.Box.Centre()); !on.contains(g.Box) || known && !holds && s.document.Outline != nil {
 				continue
 			}
-			m, err := faces.MatchGhost(ctx, v.portrait.aligned, v.portrait.template, &g)
+			m, err := page.matchGhost(ctx, faces, v.portrait, &g)
 			if err != nil {
 				return err
 			}
@@ -163,7 +168,7 @@ func (v *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 			if v.ghost == nil || m.Score()-m.Threshold < v.ghost.Score()-v.ghost.Threshold {
 				v.ghost = m
 			}
-			if !m.IsSamePerson() && document.IsObstructed(s.picture, g.Box.Centre(), g.Box.Long()) {
+			if !m.IsSamePerson() && document.IsObstructed(s.picture.Picture, g.Box.Centre(), g.Box.Long()) {
 				s.hidden = "the ghost portrait"
 			}
 			if on != nil || m.IsSamePerson() { // otherwise it may be the portrait of a second document

@@ -30,13 +30,8 @@ type Repetition struct {
 
 // Repetition returns what is needed to repeat the measurements with another pack.
 func (m *Measurements) Repetition() Repetition {
-	r := m.work.v.repetition(m.work.reading)
-	r.screened = m.work.screened
-	return r
-}
-
-func (v *Verifier) repetition(r *reading) Repetition {
-	return Repetition{readers: v.engine.Documents.Networks(), reading: r, trust: v.trust, layouts: v.layouts}
+	w := m.work
+	return Repetition{readers: w.v.engine.Documents.Networks(), reading: w.reading, layouts: w.v.layouts, screened: w.screened, trust: w.v.trust}
 }
 
 // readsAs reports whether v reads documents with the same models as an earlier verification.

@@ -6,34 +6,24 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/face"
-	"gatehouse/engine/picture"
 )
 
 // CheckSelfie checks a selfie on its own, by the rules that need no other input. It returns the reason for a
-// retake, or nil if none is needed or the full verification must decide. Errors: those of package picture for
-// an unreadable picture, and of ctx, the rules or the engine.
-func (v *Verifier) CheckSelfie(ctx context.Context, selfie []byte) (*ruleset.Reason, error) {
+// retake, or nil if none is needed or the full verification must decide. It leaves its measurements in in.Memo.
+// Errors: *InputError, and those of ctx, the rules or the engine.
+func (v *Verifier) CheckSelfie(ctx context.Context, in Evidence) (*ruleset.Reason, error) {
 	if v.sceneOf != nil {
-		return v.SimulateSelfieCheck(ctx, v.sceneOf(Evidence{Selfie: selfie}).SelfieFault)
+		return v.SimulateSelfieCheck(ctx, v.sceneOf(in).SelfieFault)
 	}
-	p, err := v.engine.Decode(ctx, selfie)
+	w := &verification{v: v, clock: newStopwatch()}
+	p, err := w.findSelfieFace(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	found, err := v.engine.Faces.Detect(ctx, p)
-	if err != nil {
+	if err := v.assessVisibility(ctx, p, w.selfie); err != nil {
 		return nil, err
 	}
-	var who *alignedFace
-	if len(found) > 0 {
-		if who, err = align(p, found[0]); err != nil {
-			return nil, err
-		}
-	}
-	if err := v.assessVisibility(ctx, p, who); err != nil {
-		return nil, err
-	}
-	return v.retakeReason(ctx, len(found), who)
+	return v.retakeReason(ctx, w.faces, w.selfie)
 }
 
 // retakeReason returns why a selfie must be retaken, given its number of faces and the largest one.
@@ -52,24 +42,26 @@ func (v *Verifier) retakeReason(ctx context.Context, faces int, who *alignedFace
 }
 
 func (v *verification) measureSelfie(ctx context.Context, in Evidence) error {
-	p, err := v.decode(ctx, Selfie, 0, in.Selfie)
-	if err != nil {
+	taken, err := v.findSelfieFace(ctx, in)
+	if err != nil || v.selfie == nil {
 		return err
 	}
-	if err := v.findSelfieFace(ctx, p); err != nil || v.selfie == nil {
-		return err
-	}
+	p, faces := taken.Picture, v.v.engine.Faces
 	v.picture = p
-	faces := v.v.engine.Faces
+	done := v.clock.startStage("face")
+	if v.selfie.template, err = faces.Embed(ctx, p, &v.selfie.face); err != nil {
+		return err
+	}
+	done()
 	if v.second.start != nil {
 		v.second.start(p, v.selfie.face)
 	}
 	v.template <- v.selfie.template
-	done := v.clock.startStage("quality")
+	done = v.clock.startStage("quality")
 	if v.quality, err = face.MeasureQuality(p, &v.selfie.face); err != nil {
 		return err
 	}
-	if err := v.v.assessVisibility(ctx, p, v.selfie); err != nil {
+	if err := v.v.assessVisibility(ctx, taken, v.selfie); err != nil {
 		return err
 	}
 	done()
@@ -85,15 +77,19 @@ func (v *verification) measureSelfie(ctx context.Context, in Evidence) error {
 	return v.fuseFrames(ctx, in.Frames)
 }
 
-// findSelfieFace detects and embeds the selfie's face, if there is one.
-func (v *verification) findSelfieFace(ctx context.Context, p *picture.Picture) error {
-	defer v.clock.startStage("face")()
-	found, err := v.v.engine.Faces.Detect(ctx, p)
-	if v.faces = len(found); err != nil || v.faces == 0 {
-		return err
+// findSelfieFace decodes the selfie, and detects and aligns its face, if there is one.
+func (v *verification) findSelfieFace(ctx context.Context, in Evidence) (*shot, error) {
+	p, err := v.open(ctx, in.Memo, Selfie, in.Selfie)
+	if err != nil {
+		return nil, err
 	}
-	v.selfie, err = v.embed(ctx, p, found[0])
-	return err
+	defer v.clock.startStage("face")()
+	found, err := p.detectFaces(ctx, v.v.engine.Faces, 0)
+	v.faces = len(found)
+	if v.faces > 0 {
+		v.selfie, err = p.align(v.v.engine.Faces, found[0])
+	}
+	return p, err
 }
 
 // fuseFrames averages liveness over the assessable frames, and counts the frames that show someone other than

@@ -7,12 +7,11 @@ import (
 	"slices"
 
 	"gatehouse/engine/document"
-	"gatehouse/engine/picture"
 )
 
 // side is one picture of the document.
 type side struct {
-	picture  *picture.Picture
+	picture  *shot
 	document *document.Document
 	faces    []*alignedFace // largest first
 	hidden   string         // the needed part that cannot be seen, if any
@@ -23,7 +22,7 @@ const maxSkew = 12
 
 // analyseSide finds the faces in a picture. The detector misses the portrait of a small or skewed document, so such a document is
 // searched rectified, and so is whatever else has a document's outline.
-func (v *verification) analyseSide(ctx context.Context, p *picture.Picture, d *document.Document) (*side, error) {
+func (v *verification) analyseSide(ctx context.Context, p *shot, d *document.Document) (*side, error) {
 	s := &side{picture: p, document: d}
 	if d.Obstructed {
 		s.hidden = "a printed field"
@@ -40,7 +39,7 @@ func (v *verification) analyseSide(ctx context.Context, p *picture.Picture, d *d
 			searched = own // What else the detector sees there is the same face with wrong landmarks, or none.
 		}
 	}
-	if err := v.addFaces(ctx, s, document.Page{Picture: p, ToOriginal: picture.Identity()}, d.QuarterTurns(), searched); err != nil {
+	if err := v.addFaces(ctx, s, p, d.QuarterTurns(), searched); err != nil {
 		return nil, err
 	}
 	if own != nil && !skewed && !hasMRZOnBack(d) {
@@ -64,9 +63,8 @@ func (v *verification) analyseSide(ctx context.Context, p *picture.Picture, d *d
 
 // addFacesIn adds the faces in an outline. foreign says that it is not the outline of the document that was read.
 func (v *verification) addFacesIn(ctx context.Context, s *side, o *document.Outline, foreign bool) error {
-	const widest = 1600 // pixels; a portrait then has more than the recognisers take
 	if !s.hasFaceIn(o) {
-		if err := v.addFaces(ctx, s, o.Rectify(s.picture, int(min(o.Width()/s.picture.Reduction(), widest))), 0, nil); err != nil {
+		if err := v.addFaces(ctx, s, s.picture.rectify(o), 0, nil); err != nil {
 			return err
 		}
 	}
@@ -77,8 +75,8 @@ func (v *verification) addFacesIn(ctx context.Context, s *side, o *document.Outl
 }
 
 // addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched.
-func (v *verification) addFaces(ctx context.Context, s *side, page document.Page, quarters int, searched *document.Outline) error {
-	found, err := v.v.engine.Faces.DetectRotated(ctx, page.Picture, quarters)
+func (v *verification) addFaces(ctx context.Context, s *side, page *shot, quarters int, searched *document.Outline) error {
+	found, err := page.detectFaces(ctx, v.v.engine.Faces, quarters)
 	if err != nil {
 		return err
 	}
@@ -88,12 +86,13 @@ func (v *verification) addFaces(ctx context.Context, s *side, page document.Page
 		if searched != nil && searched.Contains(centre) || slices.ContainsFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) }) {
 			continue
 		}
-		who, err := v.embed(ctx, page.Picture, f)
+		who, err := page.align(v.v.engine.Faces, f)
 		if err != nil {
 			return err
 		}
 		if who != nil {
-			who.face, who.page = who.face.Through(page.ToOriginal), page
+			who.page, who.onPage = page, who.face
+			who.face = who.face.Through(page.ToOriginal)
 			s.faces = append(s.faces, who)
 		}
 	}

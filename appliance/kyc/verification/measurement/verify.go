@@ -52,7 +52,7 @@ func (e *InputError) Unwrap() error { return e.Err }
 // Evidence is the input of a verification. DocumentBack and Frames are optional.
 type Evidence struct {
 	Document, DocumentBack, Selfie []byte
-	DocumentID                     string // names the document's pictures, if CheckDocument may have read them
+	Memo                           *Memo // what was measured in them before; may be nil
 	Frames                         [][]byte
 	Expected                       ExpectedIdentity
 	Chip                           *chip.Files // nil if no chip data was sent
@@ -168,8 +168,7 @@ type Verifier struct {
 	// slots limits concurrent verifications to the engine's workers plus two. One extra keeps the cores busy
 	// between verifications, and one is for a tenant with none running (package jobs); more would only hold
 	// pictures in memory. While a GPU is out of service, each verification takes several slots.
-	slots    *slots
-	readings *readings
+	slots *slots
 
 	acceptSpecimens bool
 	testIssuer      func() (*testissuer.Issuer, error) // derives the test CSCA once, at the first chip
@@ -180,7 +179,6 @@ type Verifier struct {
 // New returns a verifier that decides by rules. now supplies the date for document checks.
 func New(e *engine.Engine, rules *ruleset.Rules, now func() time.Time) *Verifier {
 	return &Verifier{engine: e, policy: &ruleset.Policy{Rules: rules}, now: now, slots: newSlots(func() int64 { return int64(e.Workers() + 2) }),
-		readings:   &readings{byID: map[string]keptReading{}},
 		testIssuer: sync.OnceValues(func() (*testissuer.Issuer, error) { return testissuer.New(testissuer.Options{}) })}
 }
 
@@ -268,6 +266,8 @@ func firstCause(errs []error) error {
 type verification struct {
 	v     *Verifier
 	clock *stopwatch
+	// onArrival leaves out the search for copies and screens, of which a customer is never told.
+	onArrival bool
 
 	chip        *chipCheck // nil if none was sent
 	reading     *reading

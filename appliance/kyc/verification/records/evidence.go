@@ -27,6 +27,12 @@ func MaxEvidence() (size int64) {
 	return size
 }
 
+// MemoryLimits divides a server's memory: a sixteenth for the files of evidence, but enough for the largest session, and an
+// eighth for the decoded pictures that are kept from their arrival. The rest is for the workers, galleries and lists.
+func MemoryLimits(total uint64) (evidence, memos int64) {
+	return max(MaxEvidence(), int64(total/16)), int64(total / 8)
+}
+
 // BlobHeader returns the blob header of a session's evidence. The subject's key is not versioned yet.
 func BlobHeader(row *command.Session, e *command.Evidence) blob.Header {
 	return blob.Header{Tenant: row.Tenant, Subject: row.Subject, Object: e.Id, KeyID: row.Subject, KeyVersion: 1, Class: e.Class}

@@ -34,7 +34,7 @@ type Store struct {
 	// Copies writes evidence to more than one node, and reads it from whichever
 	// has it.
 	Copies ReplicatedBlobs
-	// Memory limits the bytes of evidence that are in memory at one time. Its size is MaxEvidence.
+	// Memory limits the bytes of evidence that are in memory at one time. Its size is at least MaxEvidence.
 	Memory *semaphore.Weighted
 }
 

@@ -117,10 +117,8 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 		if err := s.recordSpecimen(ctx, row, e, glance); err != nil {
 			return nil, err
 		}
-	} else if glance {
-		e.Refused = s.precheckSelfie(ctx, row, e)
-	} else if c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
-		s.precheckDocument(ctx, row, e)
+	} else if glance || c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
+		s.precheck(ctx, row, e)
 	}
 	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}, nil, added)
 	if err != nil {

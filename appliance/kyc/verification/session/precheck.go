@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,9 +10,11 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/analysis"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/command"
@@ -24,87 +25,132 @@ import (
 // second, and the cores may be busy. After a timeout, the picture is checked on submission.
 const precheckTimeout = 10 * time.Second
 
-// precheck runs a check of pictures of some size while the customer waits. It does nothing if the workers are busy, and only logs
-// a failure, because the verification checks the pictures again. It returns the code of a picture that cannot be decoded.
-func (s *Service) precheck(ctx context.Context, row *command.Session, size int64, check func(context.Context, *measurement.Verifier) error) (refused string) {
-	defer s.prechecks.Add(-1)
-	jobs := s.jobs.Stats()
-	if int(s.prechecks.Add(1))+jobs.Running+jobs.Waiting+jobs.Batch > s.engine.Workers() || !s.store.Memory.TryAcquire(size) {
-		return ""
+// arrival names a newly stored picture that is to be checked. Nodes send it to each other.
+type arrival struct {
+	Tenant    string            `json:"tenant"`
+	Session   string            `json:"session"`
+	Picture   *command.Evidence `json:"picture"`
+	OtherSide *command.Evidence `json:"other_side,omitempty"`
+}
+
+// verdict is the result of checking an arrival.
+type verdict struct {
+	Retake   string `json:"retake,omitempty"` // the reason's code
+	OneSided bool   `json:"one_sided,omitempty"`
+}
+
+// precheck checks a newly stored selfie, or a side of a document with the other side if that is there, and records the result in e.
+func (s *Service) precheck(ctx context.Context, row *command.Session, e *command.Evidence) {
+	a := arrival{Tenant: row.Tenant, Session: row.Id, Picture: e}
+	switch e.Slot {
+	case state.SlotFront:
+		a.OtherSide = state.EvidenceIn(row, state.SlotBack)
+	case state.SlotBack:
+		a.OtherSide = state.EvidenceIn(row, state.SlotFront)
+	}
+	if a.OtherSide.GetRefused() != "" {
+		a.OtherSide = nil
+	}
+	if e.Slot == state.SlotBack && a.OtherSide == nil { // an app may send the back first
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.precheckTimeout)
+	defer cancel()
+	v := s.checkAtHolder(ctx, row, a)
+	if v == nil {
+		v = s.checkHere(ctx, row, a)
+	}
+	if v != nil {
+		e.Refused, e.OneSided = v.Retake, v.OneSided
+	}
+}
+
+// checkHere checks a picture on this node, and keeps what it has measured. It returns nil if it cannot check now.
+func (s *Service) checkHere(ctx context.Context, row *command.Session, a arrival) (result *verdict) {
+	s.runCheck(ctx, row, a.Picture.Size+a.OtherSide.GetSize(), func(ctx context.Context, v *measurement.Verifier) (err error) {
+		files := map[string][]byte{}
+		for _, e := range []*command.Evidence{a.Picture, a.OtherSide} {
+			if e == nil {
+				continue
+			}
+			if files[e.Slot], err = s.store.ReadEvidence(ctx, row, e); err != nil {
+				return err
+			}
+		}
+		in := measurement.Evidence{Document: files[state.SlotFront], DocumentBack: files[state.SlotBack], Selfie: files[state.SlotSelfie]}
+		if !isBulk(row) { // a batch would fill the memory while it waits
+			in.Memo = s.pipeline.Memos().Get(row)
+			defer s.pipeline.Memos().Keep(row, a.Picture, in.Memo)
+		}
+		result, err = checkPicture(ctx, v, in, verification.InputOf(a.Picture.Slot))
+		return err
+	})
+	return result
+}
+
+func checkPicture(ctx context.Context, v *measurement.Verifier, in measurement.Evidence, which measurement.Input) (_ *verdict, err error) {
+	var a measurement.Arrival
+	if which == measurement.Selfie {
+		var why *ruleset.Reason
+		if why, err = v.CheckSelfie(ctx, in); why != nil {
+			a.Retake = why.Code
+		}
+	} else {
+		a, err = v.CheckDocument(ctx, in, which)
+	}
+	switch wrong, ok := errors.AsType[*measurement.InputError](err); {
+	case ok && wrong.Input != which:
+		return &verdict{}, nil
+	case picture.IsRefusal(err):
+		return &verdict{Retake: picture.Code(err)}, nil
+	case err != nil:
+		return nil, err
+	}
+	return &verdict{Retake: a.Retake, OneSided: a.OneSided && which == measurement.DocumentFront}, nil
+}
+
+// isBulk reports whether a session is batch work for whose checks no customer waits.
+func isBulk(row *command.Session) bool { return row.Batch && row.Ticket == nil }
+
+// runCheck runs a check of pictures of some size, ahead of batch work if a customer waits. It does nothing if the node is busy,
+// and only logs a failure, because the verification checks the pictures again.
+func (s *Service) runCheck(ctx context.Context, row *command.Session, size int64, check func(context.Context, *measurement.Verifier) error) {
+	test, err1 := s.store.TestKind(row.Tenant)
+	quota, err2 := state.Read(s.store.State, func(v *state.View) (*command.Quota, error) { return v.Quota(row.Tenant) })
+	if err1 != nil || err2 != nil || !s.store.Memory.TryAcquire(size) {
+		return
 	}
 	defer s.store.Memory.Release(size)
+	claim := onnx.Claim{Owner: row.Tenant, Background: verification.IsLowPriority(test, isBulk(row)), Reserved: int(quota.GetReserved())}
+	end, ok := s.jobs.BeginCheck(claim.Background)
+	if !ok {
+		return
+	}
+	defer end()
 	defer func() {
 		if p := recover(); p != nil {
 			s.store.Log.Error("cannot precheck an uploaded picture", "session", row.Id, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, s.precheckTimeout)
-	defer cancel()
 	start := time.Now()
 	verifier, err := s.activeVerifier(ctx, row.Tenant)
 	if err == nil {
-		err = check(ctx, verifier)
+		err = check(claim.Context(ctx), verifier)
 	}
-	if test, unknown := s.store.TestKind(row.Tenant); test == "" && unknown == nil {
+	if test == "" {
 		s.metrics.ObserveStage("look", time.Since(start).Seconds())
 	}
-	if picture.IsRefusal(err) {
-		return picture.Code(err)
-	} else if err != nil {
+	if err != nil && !picture.IsRefusal(err) {
 		s.store.Log.Warn("cannot precheck an uploaded picture", "session", row.Id, "error", err)
 	}
-	return ""
 }
 
-// precheckSelfie checks a newly stored selfie, and returns the reason for a retake, or "".
-func (s *Service) precheckSelfie(ctx context.Context, row *command.Session, e *command.Evidence) string {
-	var why *ruleset.Reason
-	refused := s.precheck(ctx, row, e.Size, func(ctx context.Context, v *measurement.Verifier) error {
-		selfie, err := s.store.ReadEvidence(ctx, row, e)
-		if err == nil {
-			why, err = v.CheckSelfie(ctx, selfie)
-		}
-		return err
-	})
-	if why != nil {
-		return why.Code
-	}
-	return refused
-}
-
-// precheckDocument checks a newly stored side of a document, with the other side if that is there, and records the result in e.
-func (s *Service) precheckDocument(ctx context.Context, row *command.Session, e *command.Evidence) {
-	side, front, back := measurement.DocumentFront, e, state.EvidenceIn(row, state.SlotBack)
-	if e.Slot == state.SlotBack {
-		side, front, back = measurement.DocumentBack, state.EvidenceIn(row, state.SlotFront), e
-	}
-	if front == nil || front.Refused != "" { // an app may send the back first
-		return
-	}
-	if back.GetRefused() != "" {
-		back = nil
-	}
-	var a measurement.Arrival
-	refused := s.precheck(ctx, row, front.Size+back.GetSize(), func(ctx context.Context, v *measurement.Verifier) (err error) {
-		in := measurement.Evidence{DocumentID: front.Id + back.GetId()}
-		if in.Document, err = s.store.ReadEvidence(ctx, row, front); err == nil && back != nil {
-			in.DocumentBack, err = s.store.ReadEvidence(ctx, row, back)
-		}
-		if err == nil {
-			a, err = v.CheckDocument(ctx, in, side)
-		}
-		if wrong, ok := errors.AsType[*measurement.InputError](err); ok && wrong.Input != side {
-			return nil
-		}
-		return err
-	})
-	e.Refused, e.OneSided = cmp.Or(refused, a.Retake), a.OneSided && e == front
-}
-
-// Preview returns the document in a picture as if it had been scanned, or nil if it has no outline or the workers are busy.
+// Preview returns the document in a picture as if it had been scanned, or nil if it has no outline or the node is busy.
 func (s *Service) Preview(ctx context.Context, row *command.Session, data []byte) (page *picture.Picture) {
 	const width = 1100 // pixels; a phone's screen has about as many
-	s.precheck(ctx, row, int64(len(data)), func(ctx context.Context, v *measurement.Verifier) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.precheckTimeout)
+	defer cancel()
+	s.runCheck(ctx, row, int64(len(data)), func(ctx context.Context, v *measurement.Verifier) (err error) {
 		page, err = v.Rectify(ctx, data, width)
 		return err
 	})

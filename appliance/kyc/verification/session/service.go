@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/cluster/peer"
 	"gatehouse/engine"
 )
 
@@ -31,6 +32,8 @@ const TTL = 30 * time.Minute
 type Nodes interface {
 	// Assign returns the node that gets the next job.
 	Assign() string
+	// TakesJobs reports whether this node may be given a job.
+	TakesJobs() bool
 	// PictureLimits returns the media types and the size in bytes that all nodes accept.
 	PictureLimits() (types []string, limit int64)
 }
@@ -48,6 +51,7 @@ type Config struct {
 	Jobs      *jobs.Pool
 	Pipeline  *verification.Pipeline
 	Nodes     Nodes
+	Peers     peer.Members // may be nil
 	Metrics   verification.Metrics
 	// PrecheckTimeout replaces the default limit on an upload's wait for its check.
 	PrecheckTimeout time.Duration
@@ -66,8 +70,9 @@ type Service struct {
 	jobs      *jobs.Pool
 	pipeline  *verification.Pipeline
 	nodes     Nodes
+	peers     peer.Members
 	metrics   verification.Metrics
-	prechecks atomic.Int32 // running checks of arriving pictures
+	forwarded atomic.Int32 // checks that other nodes are running for this one
 
 	precheckTimeout time.Duration
 }
@@ -76,7 +81,7 @@ type Service struct {
 func New(c Config) *Service {
 	return &Service{store: c.Store, engine: c.Engine, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries,
 		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust,
-		precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout)}
+		peers: c.Peers, precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout)}
 }
 
 // NewIdempotency returns the idempotency record for a request, or nil if it has no key.

@@ -57,7 +57,10 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 	defer release()
 	e := proposal.Event(c, audit.SessionSubmit, "session", row.Id)
 	e.Subject = row.Subject
-	p := &command.Submit{Session: row.Id, Node: s.nodes.Assign()}
+	p := &command.Submit{Session: row.Id, Node: s.findHolder(ctx, row)}
+	if p.Node == "" {
+		p.Node = s.nodes.Assign()
+	}
 	if state.IsReauthentication(row) {
 		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
 			return err
