@@ -59,7 +59,7 @@ func (v *verification) isOfQuality(code string, in Evidence) bool {
 	case "document.illegible", "document.no_portrait":
 		return d.MRZ != nil && (isWhole || !hasMRZOnBack(d))
 	case "document.unread":
-		return isWhole || d.ShouldHaveMRZ() || v.portrait == nil && len(d.Fields) == 0
+		return isWhole || d.Unfinished || d.ShouldHaveMRZ() || v.portrait == nil && len(d.Fields) == 0
 	}
 	return false
 }

@@ -147,6 +147,8 @@ func (v *verification) whyChipUnproven() string {
 		return "the chip's data is not proven to be the issuer's"
 	case c.Clone == chip.CloneSuspected:
 		return "the chip may be a copy"
+	case v.document.Unfinished:
+		return unfinishedNote
 	case v.reading.chip != document.ChipAgrees || len(v.document.Conflicts) > 0 || v.several != "":
 		return "the chip is not proven to be that of the pictured document"
 	case !v.v.scope.hasSelfie() && (c.printed == nil || !c.printed.Match):

@@ -59,6 +59,6 @@ func (v *verification) compareSelfie(ctx context.Context, portrait *alignedFace)
 	if err != nil {
 		return nil, nil, err
 	}
-	copied.hasMRZ, copied.isCopy = d.MRZ != nil, d.MRZ != nil
+	copied.hasMRZ, copied.isCopy = d.MRZ != nil, d.MRZ != nil || d.Unfinished // an unfinished search clears nobody
 	return &c, copied, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
@@ -36,6 +37,23 @@ func (v *verification) addDocumentSignals(l *signalList, spent map[string]float6
 	for _, n := range []string{document.Resolution, document.Sharpness, document.Brightness} {
 		if q, ok := v.document.Quality[n]; ok {
 			l.addValue("document.quality."+n, q.Value, q.Unit, q.Passed)
+		}
+	}
+	if v.document.Unfinished {
+		l.withdrawReading()
+	}
+}
+
+const unfinishedNote = "a picture has too much in it to be read completely"
+
+// withdrawReading makes unavailable the passes that need the whole picture to have been read. Failures stay. No rule set
+// can approve without the signal MRZ, and the default one asks for a retake.
+func (l *signalList) withdrawReading() {
+	needWhole := []string{ruleset.MRZ, ruleset.MRZTrusted, ruleset.Visible, ruleset.Single, ruleset.Print, ruleset.PrintConfirmed,
+		ruleset.PrintLegible, ruleset.NotSpecimen, ruleset.NotSampleName}
+	for i, s := range l.signals {
+		if s.Status == engine.Passed && slices.Contains(needWhole, s.Name) {
+			l.signals[i] = engine.Signal{Name: s.Name, Status: engine.Unavailable, Note: unfinishedNote}
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (v *verification) addSignalsWithoutMRZ(l *signalList) {
 	}
 	// Each of these signals says that another picture would not help, so none is added while one might.
 	switch {
-	case d.ShouldHaveMRZ() || v.isCardSideMissing() || v.isBlurred():
+	case d.Unfinished || d.ShouldHaveMRZ() || v.isCardSideMissing() || v.isBlurred():
 	case v.hidden != "" || v.cutOff && (v.portrait == nil || id == nil || id.Birth.ISO == "" || id.Number == ""):
 	case id != nil && (id.Birth.ISO != "" || id.Number != ""):
 		s := l.addFact(ruleset.MachineReadable, false, 0)
