@@ -66,6 +66,16 @@ func TestTwoDocuments(t *testing.T) {
 	}
 }
 
+// Portraits beyond the limit are not compared, so they must not pass for one person's.
+func TestPageOfPortraits(t *testing.T) {
+	testtier.Full(t)
+	e := enginetest.Cached(t)
+	head := scaled(headOf(t, e, "obama"), 300)
+	row := beside(head, beside(head, head))
+	r := verified(t, measurement.New(e, rules(t), clock(today)), measurement.Evidence{Document: jpeg(t, above(row, row)), Selfie: photo(t, "obama2")})
+	assert.Equal(t, engine.Failed, signal(t, r, ruleset.Single).Status, "six portraits of one person")
+}
+
 // The two sides of a card are taken the right way round, and only together.
 func TestSidesOfACard(t *testing.T) {
 	testtier.Full(t)

@@ -24,6 +24,8 @@ const (
 	// minFaceScore is the detector score from which a face is not an ornament. The packaged portraits score
 	// 0.99 or more, also when printed.
 	minFaceScore = 0.95
+	// maxOtherPortraits bounds the work on a page full of faces. A document repeats its portrait up to three times.
+	maxOtherPortraits = 3
 )
 
 // checkSingleDocument chooses the portrait, and checks that it, the MRZ and all other faces belong to one
@@ -105,11 +107,17 @@ func (v *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, 
 // checkSinglePerson checks that all portraits show one person. Ghost portraits have their own signal. A face on another document
 // counts however small it is.
 func (v *verification) checkSinglePerson(ctx context.Context, sides []*side, largest float64) error {
+	others := 0
 	for _, s := range sides {
 		for _, f := range s.faces {
 			minor := f.defect != "" || s.relativeHeight(f) < secondPortrait*largest || s.document.IsBackground(f.face.Box.Centre(), f.face.Box.Long())
 			if f == v.portrait || f.ghost || f.face.Score < minFaceScore || v.portrait.defect != "" || minor && !f.foreign {
 				continue
+			}
+			others++
+			if others > maxOtherPortraits {
+				v.several = "more portraits than a document has"
+				return nil
 			}
 			if err := v.embedPrinted(ctx, f); err != nil {
 				return err
@@ -120,6 +128,7 @@ func (v *verification) checkSinglePerson(ctx context.Context, sides []*side, lar
 			}
 			if !c.Match && !c.Review {
 				v.several = "portraits of two people"
+				return nil
 			}
 		}
 	}
