@@ -71,9 +71,10 @@ func TestPageOfPortraits(t *testing.T) {
 	testtier.Full(t)
 	e := enginetest.Cached(t)
 	head := scaled(headOf(t, e, "obama"), 300)
-	row := beside(head, beside(head, head))
-	r := verified(t, measurement.New(e, rules(t), clock(today)), measurement.Evidence{Document: jpeg(t, above(row, row)), Selfie: photo(t, "obama2")})
-	assert.Equal(t, engine.Failed, signal(t, r, ruleset.Single).Status, "six portraits of one person")
+	row := beside(beside(head, head), beside(head, head))
+	page := jpeg(t, above(row, above(row, row)))
+	r := verified(t, measurement.New(e, rules(t), clock(today)), measurement.Evidence{Document: page, Selfie: photo(t, "obama2")})
+	assert.Equal(t, engine.Failed, signal(t, r, ruleset.Single).Status, "twelve portraits of one person")
 }
 
 // The two sides of a card are taken the right way round, and only together.
