@@ -61,6 +61,9 @@ func (p dateToken) isYear() bool       { return p.digits == 2 || p.digits == 4 }
 
 // datesIn returns the dates in text. If monthFirst is set, a numeric date is parsed in both orders.
 func datesIn(text string, monthFirst bool) []date {
+	if !strings.ContainsAny(text, "123456789") {
+		return nil
+	}
 	parts := dateTokens(text)
 	var found []date
 	for i := 0; i+3 <= len(parts); i++ {
@@ -109,7 +112,9 @@ var (
 // printed in two languages of which only one is known.
 func dateTokens(text string) []dateToken {
 	var parts []dateToken
-	text = letterO.ReplaceAllString(monthRepairs.Replace(text), "${1}${3}0${2}${4}")
+	if text = monthRepairs.Replace(text); strings.Contains(text, "O") {
+		text = letterO.ReplaceAllString(text, "${1}${3}0${2}${4}")
+	}
 	for _, run := range digitOrLetterRuns.FindAllString(text, -1) {
 		if run[0] >= '0' && run[0] <= '9' {
 			n, err := strconv.Atoi(run)

@@ -34,7 +34,7 @@ func findLicenceLine(ctx context.Context, w *work, p *picture.Picture, boxes []b
 
 // readAsLicenceLine reads a line in one direction. The fast model rules out ordinary text first.
 func (s *stackReader) readAsLicenceLine(ctx context.Context, l box, flipped bool) (best *candidate) {
-	for _, model := range []*recogniser{s.work.zone, s.work.general} {
+	for _, model := range []*recogniser{s.work.mrzOnly, s.work.general} {
 		found := decodeAs(mrz.IDL, s.emissions(ctx, model, crop{flipped: flipped, stretch: 1}, l))
 		if found == nil || !found.Listed || found.Score < 3*minLicenceScore {
 			break

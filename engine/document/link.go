@@ -33,7 +33,7 @@ func (s *side) link(main claim) {
 		for _, l := range m.lines {
 			places = append(places, placeOf(l, l.sheet.toWhole.Then(s.whole.toOriginal())))
 		}
-		s.links, s.named = append(s.links, places), main.findField(fieldSurname, lines).agreement.Agrees()
+		s.links, s.named = append(s.links, places), main.findField(FieldSurname, lines).agreement.Agrees()
 	}
 }
 

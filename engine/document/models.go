@@ -22,8 +22,8 @@ type textModels struct {
 	first *recogniser
 	// general is the pack's recogniser. It takes forty times as long as the other two.
 	general *recogniser
-	// zone reads only MRZs. It is general if the pack has no such model.
-	zone *recogniser
+	// mrzOnly reads only MRZs. It is general if the pack has no such model.
+	mrzOnly *recogniser
 }
 
 // newTextModels prepares the text models of a pack, which are loaded on first use.
@@ -43,13 +43,13 @@ func newTextModels(rt *onnx.Runtime, p *pack.Pack) (*textModels, error) {
 		first:    newRecogniser(rt, first, firstFile, smallModelCost),
 		general:  newRecogniser(rt, general, p.Bytes(general), generalCost),
 	}
-	m.zone = m.general
+	m.mrzOnly = m.general
 	if len(p.Find(pack.MRZRecognise)) > 0 {
-		zone, err := findModel(p, pack.MRZRecognise)
+		mrzOnly, err := findModel(p, pack.MRZRecognise)
 		if err != nil {
 			return nil, err
 		}
-		m.zone = newRecogniser(rt, zone, p.Bytes(zone), smallModelCost)
+		m.mrzOnly = newRecogniser(rt, mrzOnly, p.Bytes(mrzOnly), smallModelCost)
 	}
 	return m, nil
 }
@@ -68,7 +68,7 @@ func findModel(p *pack.Pack, task pack.Task) (*pack.Model, error) {
 
 // networks returns each model once.
 func (m *textModels) networks() []*onnx.Network {
-	return slices.Compact([]*onnx.Network{m.detector, m.first.Network, m.general.Network, m.zone.Network})
+	return slices.Compact([]*onnx.Network{m.detector, m.first.Network, m.general.Network, m.mrzOnly.Network})
 }
 
 // ErrUnsuitable is returned for a model that the document reader cannot use.

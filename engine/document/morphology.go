@@ -176,3 +176,14 @@ func (g greyImage) mask() []bool {
 	C.gh_binarise(cBytes(m), cBytes(g.px), C.size_t(len(g.px)), 0, 1)
 	return m
 }
+
+// rotate90 returns the image rotated 90° clockwise.
+func (g greyImage) rotate90() greyImage {
+	out := newGreyImage(g.h, g.w)
+	for y := range g.h {
+		for x := range g.w {
+			out.px[x*g.h+g.h-1-y] = g.px[y*g.w+x]
+		}
+	}
+	return out
+}

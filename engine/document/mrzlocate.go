@@ -8,8 +8,8 @@ import (
 	"gatehouse/engine/picture"
 )
 
-// zoneSearch looks for the MRZ of one picture, and keeps the best reading.
-type zoneSearch struct {
+// mrzSearch looks for the MRZ of one picture, and keeps the best reading.
+type mrzSearch struct {
 	work  *work
 	scene *scene
 	whole *area
@@ -24,10 +24,10 @@ type area struct {
 	stacks   [][]box
 }
 
-// searchZone searches the dark bands of a picture, which needs no detector. The fast model tries the picture as it is, and then each
+// findMRZ searches the dark bands of a picture, which needs no detector. The fast model tries the picture as it is, and then each
 // clear outline, where neither perspective nor a printed background disturbs it. The general model reads what remains doubtful.
-func searchZone(ctx context.Context, w *work, in *scene) *zoneSearch {
-	s := &zoneSearch{work: w, scene: in}
+func findMRZ(ctx context.Context, w *work, in *scene) *mrzSearch {
+	s := &mrzSearch{work: w, scene: in}
 	s.whole = s.newArea(ctx, in.view, findBands(in.p, true)...)
 	s.readQuickly(ctx, s.whole)
 	if page := s.searchOutlines(ctx); page != nil {
@@ -38,7 +38,7 @@ func searchZone(ctx context.Context, w *work, in *scene) *zoneSearch {
 }
 
 // searchOutlines reads the rectified outlines quickly, and returns the one that most likely has the MRZ, or nil.
-func (s *zoneSearch) searchOutlines(ctx context.Context) (likeliest *area) {
+func (s *mrzSearch) searchOutlines(ctx context.Context) (likeliest *area) {
 	if s.isOver(ctx) {
 		return nil
 	}
@@ -61,7 +61,7 @@ func (s *zoneSearch) searchOutlines(ctx context.Context) (likeliest *area) {
 
 // outlinesToSearch returns the areas in which an MRZ may be. A doubtful reading shows where to look. If it has a short format, it may
 // be a part of a longer MRZ, and what lies beside it is searched too.
-func (s *zoneSearch) outlinesToSearch() (areas []quad) {
+func (s *mrzSearch) outlinesToSearch() (areas []quad) {
 	doubtful := s.best
 	if doubtful == nil {
 		return s.scene.alone(minToSearch)
@@ -79,7 +79,7 @@ func (s *zoneSearch) outlinesToSearch() (areas []quad) {
 }
 
 // tryVariants searches the picture without its coloured ink, such as a stamp, and its mirror image, which webcam programs often save.
-func (s *zoneSearch) tryVariants(ctx context.Context) {
+func (s *mrzSearch) tryVariants(ctx context.Context) {
 	for _, mirrored := range []bool{true, false} {
 		if s.isLocated() || s.isOver(ctx) || mirrored && len(s.whole.stacks) == 0 {
 			continue
@@ -98,14 +98,14 @@ func (s *zoneSearch) tryVariants(ctx context.Context) {
 }
 
 // tryLines searches the lines that the text detector has found in a view.
-func (s *zoneSearch) tryLines(ctx context.Context, v view, lines []box) {
+func (s *mrzSearch) tryLines(ctx context.Context, v view, lines []box) {
 	a := s.newArea(ctx, v, lines)
 	s.readQuickly(ctx, a)
 	s.readThoroughly(ctx, a, cropVariants)
 }
 
 // result returns the best reading, or nil if there is none.
-func (s *zoneSearch) result() *candidate {
+func (s *mrzSearch) result() *candidate {
 	if s.best == nil || s.best.hasty {
 		return nil
 	}
@@ -113,20 +113,20 @@ func (s *zoneSearch) result() *candidate {
 }
 
 // isLocated reports whether the MRZ's lines have been found, so that searching on would only find them again.
-func (s *zoneSearch) isLocated() bool {
+func (s *mrzSearch) isLocated() bool {
 	c := s.result()
 	return c != nil && (c.Trusted || c.gridFound && c.ValidFraction() >= 0.5)
 }
 
 // hasTrace reports whether anything has looked like an MRZ.
-func (s *zoneSearch) hasTrace() bool { return s.best != nil || len(s.whole.stacks) > 0 }
+func (s *mrzSearch) hasTrace() bool { return s.best != nil || len(s.whole.stacks) > 0 }
 
-func (s *zoneSearch) isOver(ctx context.Context) bool {
+func (s *mrzSearch) isOver(ctx context.Context) bool {
 	return s.work.isOver(ctx) || s.best != nil && s.best.Trusted
 }
 
 // newArea groups each list of boxes into stacks.
-func (s *zoneSearch) newArea(ctx context.Context, v view, lists ...[]box) *area {
+func (s *mrzSearch) newArea(ctx context.Context, v view, lists ...[]box) *area {
 	a := &area{stackReader: newStackReader(s.work, v.p), toWhole: v.toWhole}
 	for _, boxes := range lists {
 		for _, lines := range findStacks(joinIntoLines(boxes)) {
@@ -138,7 +138,7 @@ func (s *zoneSearch) newArea(ctx context.Context, v view, lists ...[]box) *area 
 	return a
 }
 
-func (s *zoneSearch) readQuickly(ctx context.Context, a *area) {
+func (s *mrzSearch) readQuickly(ctx context.Context, a *area) {
 	for _, lines := range a.stacks {
 		if !s.isOver(ctx) {
 			s.keep(a, a.readQuickly(ctx, lines))
@@ -146,7 +146,7 @@ func (s *zoneSearch) readQuickly(ctx context.Context, a *area) {
 	}
 }
 
-func (s *zoneSearch) readThoroughly(ctx context.Context, a *area, crops []crop) {
+func (s *mrzSearch) readThoroughly(ctx context.Context, a *area, crops []crop) {
 	for _, lines := range a.stacks {
 		if s.isOver(ctx) || s.work.isHalfSpent() || a.readThoroughly(ctx, lines, crops) {
 			break
@@ -158,7 +158,7 @@ func (s *zoneSearch) readThoroughly(ctx context.Context, a *area, crops []crop) 
 	s.keep(a, a.best)
 }
 
-func (s *zoneSearch) keep(a *area, c *candidate) {
+func (s *mrzSearch) keep(a *area, c *candidate) {
 	if c != nil && c.isPlausible() && c.isBetterThan(s.best) && (c.gridFound || !a.mirrored) {
 		c.place, c.mirrored = c.location().through(a.toWhole), a.mirrored
 		s.best = c

@@ -41,16 +41,17 @@ func newStackReader(w *work, p *picture.Picture) *stackReader {
 func (s *stackReader) mayBeMRZ(ctx context.Context, lines []box) bool {
 	const sure = 0.9    // The fast model reads other typefaces with less confidence.
 	const twoDates = 12 // digits
-	if s.work.zone == s.work.general {
+	if s.work.mrzOnly == s.work.general {
 		return true
 	}
 	if len(lines) > 4 {
 		lines = slices.Concat(lines[:2], lines[len(lines)-2:])
 	}
 	for _, flipped := range []bool{false, true} {
-		for _, e := range s.emissions(ctx, s.work.zone, crop{flipped: flipped, stretch: 1}, lines...) {
+		for _, e := range s.emissions(ctx, s.work.mrzOnly, crop{flipped: flipped, stretch: 1}, lines...) {
 			text, confidence := e.decodeGreedy()
-			if strings.Contains(text, "<<<") || len(text) >= minGreedy && confidence >= sure && (strings.Contains(text, "<<") || len(digitsOf(text)) >= twoDates) {
+			long := len(text) >= minGreedy && confidence >= sure
+			if strings.Contains(text, "<<<") || long && (strings.Contains(text, "<<") || len(digitsOf(text)) >= twoDates) {
 				return true
 			}
 		}
@@ -60,7 +61,7 @@ func (s *stackReader) mayBeMRZ(ctx context.Context, lines []box) bool {
 
 // readQuickly reads a stack with the fast model. It returns nil if the stack is no MRZ.
 func (s *stackReader) readQuickly(ctx context.Context, lines []box) *candidate {
-	found := s.readStack(ctx, s.work.zone, lines, crop{flipped: s.isUpsideDown(ctx, s.work.zone, lines, enoughToOrient), stretch: 1})
+	found := s.readStack(ctx, s.work.mrzOnly, lines, crop{flipped: s.isUpsideDown(ctx, s.work.mrzOnly, lines, enoughToOrient), stretch: 1})
 	if found != nil {
 		found = found.verifyGlyphs(s.p)
 		found.hasty = !found.Trusted

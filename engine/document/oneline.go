@@ -24,7 +24,7 @@ func readLine(ctx context.Context, w *work, p *picture.Picture) (line Line, ok b
 	s := newStackReader(w, p)
 	e := s.emissions(ctx, w.general, crop{stretch: 1}, whole)[0]
 	line.Greedy, _ = e.decodeGreedy()
-	line.Quick, _ = s.emissions(ctx, w.zone, crop{stretch: 1}, whole)[0].decodeGreedy()
+	line.Quick, _ = s.emissions(ctx, w.mrzOnly, crop{stretch: 1}, whole)[0].decodeGreedy()
 	best, read := math.Inf(-1), decodedLine{}
 	for _, f := range mrz.Formats() {
 		n := f.Length()

@@ -14,7 +14,7 @@ const sameMRZThreshold = 0.85
 
 // countOthers counts the MRZs that differ from the result, in the scene that has it. A picture of two documents shows two people. It
 // looks along the picture's axes, and then in the outlines of documents that may be small or lie diagonally.
-func (s *zoneSearch) countOthers(ctx context.Context, in *scene) int {
+func (s *mrzSearch) countOthers(ctx context.Context, in *scene) int {
 	areas, known := []*area{s.whole}, []quad{s.best.place}
 	if in != s.scene {
 		areas[0] = s.newArea(ctx, in.view, findBands(in.p, true)...)

@@ -18,8 +18,8 @@ type page struct {
 	outlines []scoredQuad // rivals, best first; nil for the whole picture
 }
 
-// zonePage returns the print above the MRZ.
-func (s *side) zonePage(ctx context.Context) *sheet {
+// pageAboveMRZ returns the print above the MRZ.
+func (s *side) pageAboveMRZ(ctx context.Context) *sheet {
 	z := s.visualZone()
 	// The margin of the visual zone may cut through the lines of whatever lies next to the page.
 	boxes := slices.DeleteFunc(s.work.detect(ctx, z.p, z.region()), func(b box) bool {
@@ -35,7 +35,7 @@ func (s *side) visualZone() visualZone {
 	if len(s.candidates) > 0 && s.candidates[0].isKeystoned() {
 		v = s.rectify(s.candidates[0].quad, pageWidth(s.candidates[0].quad))
 	}
-	return newVisualZone(v, s.location.zone.place, s.MRZ.Format)
+	return newVisualZone(v, s.location.found.place, s.MRZ.Format)
 }
 
 // cardPage returns the print in the best of some outlines, which it turns upright.

@@ -41,7 +41,7 @@ func (s *side) recordOutlines(both bool) {
 		own, s.outlines = append(own, q.quad), append(s.outlines, s.whole.outlineOf(q.quad))
 	}
 	if s.MRZ != nil {
-		own = append(own, s.location.zone.leastPage())
+		own = append(own, s.location.found.leastPage())
 	}
 	if len(own) == 0 {
 		return

@@ -11,7 +11,7 @@ import (
 // interpretPrint reads as much of the print on all sides as is needed to confirm or contradict the MRZ of the main side.
 func interpretPrint(ctx context.Context, sides []*side, main *side) {
 	m, everything := main.claim(), main.options.Text == TextAlways
-	main.addSheet(ctx, m, main.zonePage(ctx))
+	main.addSheet(ctx, m, main.pageAboveMRZ(ctx))
 	for _, s := range sides {
 		if s != main {
 			s.addFront(ctx, main)

@@ -133,8 +133,13 @@ func (m *nameMatch) inWord(i int) bool {
 }
 
 func (m *nameMatch) startsWord(i int) bool {
+	if i > 0 && isASCIILetter(m.printed[i-1]) { // by far the commonest case
+		return false
+	}
 	return m.inWord(i) && (!m.inWord(i-1) || unicode.IsDigit(m.printed[i-1]))
 }
+
+func isASCIILetter(r rune) bool { return r <= unicode.MaxASCII && unicode.IsLetter(r) }
 
 // matchFrom reports whether printed[i:] spells value[k:].
 func (m *nameMatch) matchFrom(i, k int) bool {

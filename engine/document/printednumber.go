@@ -40,6 +40,9 @@ func hasNumber(text, value string) bool {
 	if len(value) < 6 { // It would be found by chance in any date.
 		return alphanumeric(text) == value
 	}
+	if !strings.Contains(alphanumeric(text), value) {
+		return false
+	}
 	tokens := numberToken.FindAllString(strings.ToUpper(text), -1)
 	for from := range tokens {
 		joined := ""

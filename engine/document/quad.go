@@ -21,11 +21,6 @@ func (q quad) through(t picture.Transform) quad {
 	return q
 }
 
-func (a vec) through(t picture.Transform) vec {
-	x, y := t.Apply(a.x, a.y)
-	return vec{x, y}
-}
-
 func (q quad) side(i int) vec { return q[(i+1)%4].sub(q[i]) }
 func (q quad) centre() vec    { return centre(q[0], q[1], q[2], q[3]) }
 func (q quad) area() float64  { return q[2].sub(q[0]).cross(q[3].sub(q[1])) / 2 }

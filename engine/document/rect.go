@@ -2,20 +2,10 @@ package document
 
 import (
 	"math"
-	"slices"
 	"sort"
+
+	"gatehouse/engine/picture"
 )
-
-type vec struct{ x, y float64 }
-
-func (a vec) add(b vec) vec       { return vec{a.x + b.x, a.y + b.y} }
-func (a vec) sub(b vec) vec       { return vec{a.x - b.x, a.y - b.y} }
-func (a vec) times(k float64) vec { return vec{a.x * k, a.y * k} }
-func (a vec) dot(b vec) float64   { return a.x*b.x + a.y*b.y }
-func (a vec) cross(b vec) float64 { return a.x*b.y - a.y*b.x }
-func (a vec) length() float64     { return math.Hypot(a.x, a.y) }
-func (a vec) normal() vec         { return vec{-a.y, a.x} }
-func centre(a, b, c, d vec) vec   { return a.add(b).add(c).add(d).times(0.25) }
 
 // convexHull returns the convex hull of pts, without collinear points (Andrew 1979).
 func convexHull(pts []vec) []vec {
@@ -117,62 +107,29 @@ func (b box) transform(to func(vec) vec) box {
 	return out
 }
 
-// component is a connected set of pixels, stored as the end points of its rows, which determine its convex
-// hull.
-type component struct{ ends []vec }
-
-// connectedComponents finds the 8-connected sets of true pixels.
-func connectedComponents(mask []bool, w, h int) []component {
-	unvisited := slices.Clone(mask)
-	// Row end points of the current component, which touches every row between its first and last.
-	left, right := make([]int, h), make([]int, h)
-	var found []component
-	var stack []int
-	for start, on := range unvisited {
-		if !on {
-			continue
-		}
-		stack = append(stack[:0], start)
-		top, bottom := start/w, start/w-1
-		for len(stack) > 0 {
-			i := stack[len(stack)-1]
-			if stack = stack[:len(stack)-1]; !unvisited[i] {
-				continue
-			}
-			y := i / w
-			first, last := clearRun(unvisited[y*w:][:w], i%w)
-			for ; bottom < y; bottom++ {
-				left[bottom+1], right[bottom+1] = w, -1
-			}
-			// The scan reaches a component at its top row first, so top needs no update.
-			left[y], right[y] = min(left[y], first), max(right[y], last)
-			for _, ny := range [...]int{max(y-1, 0), min(y+1, h-1)} { // Push one pixel of each run that touches this one.
-				from, to := ny*w+max(first-1, 0), ny*w+min(last+1, w-1)
-				for j := from; j <= to; j++ {
-					if unvisited[j] && (j == from || !unvisited[j-1]) {
-						stack = append(stack, j)
-					}
-				}
-			}
-		}
-		var c component
-		for y := top; y <= bottom; y++ {
-			c.ends = append(c.ends, vec{float64(left[y]), float64(y)}, vec{float64(right[y]), float64(y)})
-		}
-		found = append(found, c)
+// bounds returns the pixel range that the box covers in a w × h picture.
+func (b box) bounds(w, h int) (x0, y0, x1, y1 int) {
+	minX, minY, maxX, maxY := math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)
+	for _, c := range b.corners() {
+		minX, minY, maxX, maxY = min(minX, c.x), min(minY, c.y), max(maxX, c.x), max(maxY, c.y)
 	}
-	return found
+	return max(0, int(math.Floor(minX))), max(0, int(math.Floor(minY))), min(w-1, int(math.Ceil(maxX))), min(h-1, int(math.Ceil(maxY)))
 }
 
-// clearRun clears the run of set pixels around row[x], and returns its ends.
-func clearRun(row []bool, x int) (first, last int) {
-	first, last = x, x
-	for first > 0 && row[first-1] {
-		first--
+// boundingBox returns the axis-aligned bounding box as x, y, w, h in original pixels.
+func (b box) boundingBox(reduction float64) [4]float64 {
+	minX, minY, maxX, maxY := math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)
+	for _, c := range b.corners() {
+		minX, minY, maxX, maxY = min(minX, c.x), min(minY, c.y), max(maxX, c.x), max(maxY, c.y)
 	}
-	for last+1 < len(row) && row[last+1] {
-		last++
-	}
-	clear(row[first : last+1])
-	return first, last
+	round := func(v float64) float64 { return math.Round(10*v*reduction) / 10 }
+	return [4]float64{round(minX), round(minY), round(maxX - minX), round(maxY - minY)}
+}
+
+// isAlong reports whether b is a line of several characters that runs roughly along right.
+func (b box) isAlong(right vec) bool { return b.ratio() > 3 && math.Abs(b.u.dot(right)) > 0.95 }
+
+// through returns the box around the corners that a transform gives.
+func (b box) through(t picture.Transform) box {
+	return b.transform(func(v vec) vec { return v.through(t) })
 }

@@ -23,7 +23,7 @@ type side struct {
 
 // location is what locate has found.
 type location struct {
-	zone    *candidate // nil if there is no MRZ
+	found   *candidate // nil if there is no MRZ
 	others  int
 	quality Quality
 	bill    bill // for the search
@@ -50,7 +50,7 @@ func (s *side) locate(ctx context.Context) (err error) {
 	}
 	s.work.begin(budget, s.location.bill)
 	s.Quality, s.OtherZones = maps.Clone(s.location.quality), s.location.others
-	found := s.location.zone
+	found := s.location.found
 	if found == nil {
 		return nil
 	}
@@ -82,15 +82,15 @@ func (s *side) search(ctx context.Context) *location {
 	if s.whole.isTooSmall() {
 		return l
 	}
-	search := searchZone(ctx, s.work, s.whole)
+	search := findMRZ(ctx, s.work, s.whole)
 	if !search.isLocated() && (search.hasTrace() || !s.clearestPage(ctx).isFront()) {
 		search.tryVariants(ctx)
 		if !search.isLocated() {
 			search.tryLines(ctx, s.whole.view, s.wholeLines(ctx))
 		}
 	}
-	if l.zone = search.result(); l.zone != nil {
-		if l.zone.mirrored {
+	if l.found = search.result(); l.found != nil {
+		if l.found.mirrored {
 			s.readMirrorImage()
 		}
 		l.others = search.countOthers(ctx, s.whole)

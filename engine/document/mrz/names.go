@@ -40,12 +40,14 @@ func TransliterateAll(name string) []string {
 	return []string{long, short}
 }
 
+var capitals = strings.Split("ABCDEFGHIJKLMNOPQRSTUVWXYZ", "")
+
 // Spellings returns every way in which an MRZ may write a printed letter, or nothing if it is
 // not a Latin letter. Issuers choose letter by letter.
 func Spellings(r rune) []string {
 	switch r = unicode.ToUpper(r); {
 	case r >= 'A' && r <= 'Z':
-		return []string{Alphabet[Index(byte(r)):][:1]}
+		return slices.Clip(capitals[r-'A':][:1])
 	case r <= unicode.MaxASCII:
 		return nil
 	}
