@@ -1,6 +1,6 @@
 """Learns zone.onnx, the network that reads lines of machine-readable zones.
 
-It sees only lines that this program draws, in the OCR-B of engine/document/ocrb.png:
+It sees only lines that this program draws, in the OCR-B of engine/document/mrzscan/ocrb.png:
 whole and partly hidden ones, in the light, the distortion and the compression that
 photographs have. A character that something covers is blank in the truth, so that the
 network learns to say nothing instead of guessing.
@@ -88,7 +88,7 @@ def blur(x, sigma):
 
 def characters():
     """The cells of all characters and of paper, in each weight."""
-    image = Image.open(pathlib.Path(__file__).parents[2] / "engine/document/ocrb.png").convert("L")
+    image = Image.open(pathlib.Path(__file__).parents[2] / "engine/document/mrzscan/ocrb.png").convert("L")
     ink = 1 - torch.from_numpy(np.asarray(image, np.float32)) / 255
     ink = F.interpolate(ink[None, None], (CELL, PITCH * PAPER), mode="bilinear", antialias=True, align_corners=False)
     cells = ink[0, 0].reshape(CELL, PAPER, PITCH).permute(1, 0, 2)

@@ -82,7 +82,7 @@ type scannedBarcodes struct {
 
 func (s *side) scanBarcodes(ctx context.Context, uidai []*x509.Certificate) (all []*barcodeData) {
 	if s.barcodes == nil {
-		symbols, err := barcode.Scan(ctx, s.whole.p, func(symbol barcode.Symbol) bool { return parseBarcode(symbol, nil).isFinal() })
+		symbols, err := barcode.Scan(ctx, s.whole.Picture, func(symbol barcode.Symbol) bool { return parseBarcode(symbol, nil).isFinal() })
 		if ctx.Err() != nil {
 			return nil
 		}

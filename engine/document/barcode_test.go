@@ -102,7 +102,7 @@ func TestOnlyAadhaarNumbersAreMasked(t *testing.T) {
 
 func TestLettersReadIntoABarcodeAreNoSpecimenMark(t *testing.T) {
 	d := &Document{Barcode: &Barcode{Format: barcode.QR}}
-	if part, whole := d.overprint().wordIn("ALLI", 25, true), d.overprint().wordIn("SAMPLE", 25, true); part != "" || whole != "SAMPLE" {
+	if part, whole := d.overprint().WordIn("ALLI", 25, true), d.overprint().WordIn("SAMPLE", 25, true); part != "" || whole != "SAMPLE" {
 		t.Errorf("got %q and %q", part, whole)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gatehouse/engine/barcode/aadhaar"
+	"gatehouse/engine/document/ocr"
 )
 
 var (
@@ -34,7 +35,9 @@ func (d *Document) mayBeAadhaar() bool {
 	if d.Layout == standardAadhaar || d.Barcode != nil && d.Barcode.Standard == standardAadhaar {
 		return true
 	}
-	return slices.ContainsFunc(d.Text, func(t Text) bool { return aadhaarWords.MatchString(alphanumeric(t.Text)) || aadhaar.HasNumber(t.Text) })
+	return slices.ContainsFunc(d.Text, func(t Text) bool {
+		return aadhaarWords.MatchString(ocr.Alphanumeric(t.Text)) || aadhaar.HasNumber(t.Text)
+	})
 }
 
 func (d *Document) maskText() {
@@ -70,7 +73,7 @@ func maskValue(field, value string) string {
 	switch {
 	case field != FieldNumber || masked == value:
 		return masked
-	case digitsOf(value[:2]) == "" && !strings.HasPrefix(value, "VID"):
+	case ocr.DigitsOf(value[:2]) == "" && !strings.HasPrefix(value, "VID"):
 		return value
 	}
 	return aadhaar.MaskNumber(value)

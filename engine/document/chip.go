@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/printed"
 )
 
 // ChipAgreement is how a chip's DG1 relates to the pictured MRZ.
@@ -58,7 +59,7 @@ func (d *Document) correctMRZ(signed []string) {
 	d.MRZ, d.Country, d.Type, d.Fields = &r, fields.Issuer, typeOf(r.Format, fields.DocumentCode), map[string]Field{}
 	d.fillFields()
 	d.Trusted = d.isTrusted()
-	for _, name := range PrintedFields() {
+	for _, name := range printed.Fields() {
 		if before[name].Value != d.Fields[name].Value {
 			d.corrected = append(d.corrected, name)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/printed"
 )
 
 // Conflict is a printed value that differs from the MRZ's value for the same field. A document with a
@@ -29,8 +30,8 @@ func (d *Document) fillFields() {
 
 // comparePrinted checks all fields against the printed text, uses that text to resolve ambiguities in the
 // MRZ, and recomputes Trusted. If poor is set, a slight difference is not a conflict.
-func (d *Document) comparePrinted(lines []printedLine, poor bool) {
-	summary, verdicts := d.claim().compare(lines, poor)
+func (d *Document) comparePrinted(lines []printed.Text, poor bool) {
+	summary, verdicts := d.claim().Compare(lines, poor)
 	d.Print, d.Conflicts = summary, []Conflict{}
 	d.fillFields() // A date may have got its century.
 	for _, v := range verdicts {
@@ -70,7 +71,9 @@ func (d *Document) isConfirmed() bool {
 	return d.Fields[FieldSurname].Agreement == Confirmed
 }
 
-func (d *Document) claim() claim { return claim{d.MRZ, d.Type == Visa, d.today} }
+func (d *Document) claim() printed.Claim {
+	return printed.Claim{MRZ: d.MRZ, Visa: d.Type == Visa, Today: d.today}
+}
 
 // typeOf returns the document type for a document code of Doc 9303 parts 4 to 7. The issuer chooses the
 // second letter of a card's code: residence permits have AR in Germany, IR in the United Kingdom, and C1 or
@@ -102,7 +105,7 @@ func (d *Document) checkAccents() {
 	if issuer == "" {
 		return
 	}
-	o := OrthographyOf(issuer, d.Fields[FieldNationality].Value)
+	o := printed.OrthographyOf(issuer, d.Fields[FieldNationality].Value)
 	for _, name := range []string{FieldSurname, FieldGiven} {
 		f, certain := d.Fields[name], true
 		switch {
@@ -117,3 +120,6 @@ func (d *Document) checkAccents() {
 		d.Fields[name] = f
 	}
 }
+
+// PrintedFields returns the names of the fields that are compared with the printed text.
+func PrintedFields() []string { return printed.Fields() }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/printed"
 )
 
 func passport() *Document {
@@ -19,8 +20,8 @@ func passport() *Document {
 }
 
 // column prints texts one below the other; "-" leaves a wide gap.
-func column(texts ...string) []printedLine {
-	var lines []*line
+func column(texts ...string) []printed.Text {
+	var lines []*printed.Line
 	y := 0.0
 	for _, text := range texts {
 		if y += 24; text == "-" {
@@ -124,7 +125,7 @@ func TestSufficientPrint(t *testing.T) {
 func TestOCRErrors(t *testing.T) {
 	d := passport()
 	misread := at(0, 0, "XA0000074")
-	misread.readings[0].alternatives = []string{"XA0000014"}
+	misread.Readings[0].Alternatives = []string{"XA0000014"}
 	if d.comparePrinted(upright(misread), false); d.Fields["number"].Agreement != Similar {
 		t.Errorf("second choice: %+v", d.Fields["number"])
 	}
@@ -200,7 +201,7 @@ func FuzzPrint(f *testing.F) {
 	f.Fuzz(func(t *testing.T, a, b, c string) {
 		d := passport()
 		d.comparePrinted(column(a, b, c), false)
-		d.overprint().wordIn(a, 9, true)
+		d.overprint().WordIn(a, 9, true)
 		if d.Print.Confirmed+len(d.Conflicts) > d.Print.Compared || d.Print.Sufficient && len(d.Conflicts) > 0 {
 			t.Errorf("%+v, conflicts %+v", d.Print, d.Conflicts)
 		}

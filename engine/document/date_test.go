@@ -7,26 +7,30 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/outline"
+	"gatehouse/engine/document/printed"
 	"gatehouse/engine/picture"
 )
 
 // at returns a line of text at a position, ten pixels per letter and twenty high.
-func at(x, y float64, text string) *line {
+func at(x, y float64, text string) *printed.Line {
 	w := 10 * float64(len(text))
-	return lineIn(box{c: vec{x + w/2, y + 10}, u: vec{1, 0}, long: w, short: 20}, vec{1, 0}, text)
+	return lineIn(geom.Box{Centre: geom.XY(x+w/2, y+10), Along: geom.XY(1, 0), Long: w, Short: 20}, geom.XY(1, 0), text)
 }
 
-func lineIn(b box, right vec, text string) *line {
-	return newLine(b, right, reading{text: text, score: 1})
+func lineIn(b geom.Box, right geom.Vec, text string) *printed.Line {
+	return printed.NewLine(b, right, ocr.Reading{Text: text, Score: 1})
 }
 
 // upright returns the lines of an upright sheet.
-func upright(lines ...*line) []printedLine {
-	return (&sheet{view: view{p: picture.New(1, 1)}, right: vec{1, 0}, lines: lines}).printedLines()
+func upright(lines ...*printed.Line) []printed.Text {
+	return (&printed.Sheet{View: outline.View{Picture: picture.New(1, 1)}, Right: geom.XY(1, 0), Lines: lines}).Texts()
 }
 
-// mrzOnly returns a document of which only the MRZ was read, with certainty.
+// MRZ returns a document of which only the MRZ was read, with certainty.
 func mrzOnly(t *testing.T, birth, expiry string) *Document {
 	t.Helper()
 	fields := mrz.Fields{DocumentCode: "I", Issuer: "UTO", Surname: "MUSTER", Number: "C01X00T47", Nationality: "UTO",
@@ -49,20 +53,20 @@ func mrzOnly(t *testing.T, birth, expiry string) *Document {
 func TestPrintSettlesTheCentury(t *testing.T) {
 	for name, c := range map[string]struct {
 		birth string
-		print []*line
+		print []*printed.Line
 		want  string // empty if it stays unknown
 	}{
-		"an old woman":                    {"250812", []*line{at(0, 0, "12 AUG 1925")}, "1925-08-12"},
-		"issued on her birthday":          {"250812", []*line{at(0, 0, "12 AUG 2025"), at(0, 100, "12 AUG 1925")}, "1925-08-12"},
-		"a child":                         {"250812", []*line{at(0, 0, "Date of birth"), at(0, 24, "12 AUG 2025")}, "2025-08-12"},
-		"a child's, caption to the left":  {"250812", []*line{at(0, 0, "Nacimiento"), at(110, 0, "12 08 2025")}, "2025-08-12"},
-		"a date of issue":                 {"250812", []*line{at(0, 0, "Date of issue"), at(0, 24, "12 AUG 2025")}, ""},
-		"perhaps a date of issue":         {"250812", []*line{at(0, 0, "12 AUG 2025")}, ""},
-		"a young man":                     {"060812", []*line{at(0, 0, "12 AUG 2006")}, "2006-08-12"},
-		"a year of two digits":            {"060812", []*line{at(0, 0, "12 AUG 06")}, ""},
-		"another day":                     {"060812", []*line{at(0, 0, "13 AUG 2006")}, ""},
+		"an old woman":                    {"250812", []*printed.Line{at(0, 0, "12 AUG 1925")}, "1925-08-12"},
+		"issued on her birthday":          {"250812", []*printed.Line{at(0, 0, "12 AUG 2025"), at(0, 100, "12 AUG 1925")}, "1925-08-12"},
+		"a child":                         {"250812", []*printed.Line{at(0, 0, "Date of birth"), at(0, 24, "12 AUG 2025")}, "2025-08-12"},
+		"a child's, caption to the left":  {"250812", []*printed.Line{at(0, 0, "Nacimiento"), at(110, 0, "12 08 2025")}, "2025-08-12"},
+		"a date of issue":                 {"250812", []*printed.Line{at(0, 0, "Date of issue"), at(0, 24, "12 AUG 2025")}, ""},
+		"perhaps a date of issue":         {"250812", []*printed.Line{at(0, 0, "12 AUG 2025")}, ""},
+		"a young man":                     {"060812", []*printed.Line{at(0, 0, "12 AUG 2006")}, "2006-08-12"},
+		"a year of two digits":            {"060812", []*printed.Line{at(0, 0, "12 AUG 06")}, ""},
+		"another day":                     {"060812", []*printed.Line{at(0, 0, "13 AUG 2006")}, ""},
 		"nothing":                         {"060812", nil, ""},
-		"the expiry, not a child's birth": {"250812", []*line{at(0, 0, "Date of expiry"), at(0, 24, "12 AUG 2025")}, ""},
+		"the expiry, not a child's birth": {"250812", []*printed.Line{at(0, 0, "Date of expiry"), at(0, 24, "12 AUG 2025")}, ""},
 	} {
 		d := mrzOnly(t, c.birth, "310303")
 		if !d.MRZ.Fields.Birth.Uncertain || d.Trusted {
@@ -102,25 +106,25 @@ func TestPrintSettlesTheExpiry(t *testing.T) {
 // dates on the page do not.
 func TestContradictions(t *testing.T) {
 	for name, c := range map[string]struct {
-		print []*line
+		print []*printed.Line
 		field string
 	}{
-		"another number":               {[]*line{at(0, 0, "Document No"), at(0, 24, "D99X11T47")}, "number"},
-		"another number, one line":     {[]*line{at(0, 0, "Passport No. D99X11T47")}, "number"},
-		"another year of birth":        {[]*line{at(0, 0, "Date of birth"), at(0, 24, "12 AUG 1984")}, "birth"},
-		"the same without a caption":   {[]*line{at(0, 0, "12 AUG 1984")}, "birth"},
-		"another day of birth":         {[]*line{at(0, 0, "Date of birth"), at(0, 24, "28.08.1964")}, "birth"},
-		"a later expiry":               {[]*line{at(0, 0, "03 MAR 2036")}, "expiry"},
-		"an earlier expiry":            {[]*line{at(0, 0, "Fecha de caducidad"), at(0, 24, "03 03 2026")}, "expiry"},
-		"a date of issue":              {[]*line{at(0, 0, "03 MAR 2021")}, ""},
-		"issued on a birthday":         {[]*line{at(0, 0, "Date of issue"), at(0, 24, "12 AUG 2021")}, ""},
-		"the same, no caption":         {[]*line{at(0, 0, "12 AUG 2021")}, ""},
-		"both right, a year apart":     {[]*line{at(0, 0, "Date of birth"), at(0, 24, "12 AUG 1964"), at(0, 48, "12 AUG 1984")}, ""},
-		"a personal number":            {[]*line{at(0, 0, "Personal No"), at(0, 24, "123456789")}, ""},
-		"the MRZ's optional number":    {[]*line{at(0, 0, "Document No"), at(0, 24, "987654321")}, ""},
-		"a number of another length":   {[]*line{at(0, 0, "Document No"), at(0, 24, "1234567")}, "number"},
-		"a name under a number's line": {[]*line{at(0, 0, "Document No"), at(0, 24, "MARGARETE")}, ""},
-		"a telephone":                  {[]*line{at(0, 0, "Tel. 031322111")}, ""},
+		"another number":               {[]*printed.Line{at(0, 0, "Document No"), at(0, 24, "D99X11T47")}, "number"},
+		"another number, one line":     {[]*printed.Line{at(0, 0, "Passport No. D99X11T47")}, "number"},
+		"another year of birth":        {[]*printed.Line{at(0, 0, "Date of birth"), at(0, 24, "12 AUG 1984")}, "birth"},
+		"the same without a caption":   {[]*printed.Line{at(0, 0, "12 AUG 1984")}, "birth"},
+		"another day of birth":         {[]*printed.Line{at(0, 0, "Date of birth"), at(0, 24, "28.08.1964")}, "birth"},
+		"a later expiry":               {[]*printed.Line{at(0, 0, "03 MAR 2036")}, "expiry"},
+		"an earlier expiry":            {[]*printed.Line{at(0, 0, "Fecha de caducidad"), at(0, 24, "03 03 2026")}, "expiry"},
+		"a date of issue":              {[]*printed.Line{at(0, 0, "03 MAR 2021")}, ""},
+		"issued on a birthday":         {[]*printed.Line{at(0, 0, "Date of issue"), at(0, 24, "12 AUG 2021")}, ""},
+		"the same, no caption":         {[]*printed.Line{at(0, 0, "12 AUG 2021")}, ""},
+		"both right, a year apart":     {[]*printed.Line{at(0, 0, "Date of birth"), at(0, 24, "12 AUG 1964"), at(0, 48, "12 AUG 1984")}, ""},
+		"a personal number":            {[]*printed.Line{at(0, 0, "Personal No"), at(0, 24, "123456789")}, ""},
+		"the MRZ's optional number":    {[]*printed.Line{at(0, 0, "Document No"), at(0, 24, "987654321")}, ""},
+		"a number of another length":   {[]*printed.Line{at(0, 0, "Document No"), at(0, 24, "1234567")}, "number"},
+		"a name under a number's line": {[]*printed.Line{at(0, 0, "Document No"), at(0, 24, "MARGARETE")}, ""},
+		"a telephone":                  {[]*printed.Line{at(0, 0, "Tel. 031322111")}, ""},
 	} {
 		d := mrzOnly(t, "640812", "310303")
 		d.comparePrinted(upright(c.print...), false)
@@ -139,7 +143,7 @@ func TestContradictions(t *testing.T) {
 	}
 	d = mrzOnly(t, "640812", "310303")
 	blurred := at(0, 0, "Date of birth 12 AUG 1984")
-	blurred.readings[0].score = 0.7
+	blurred.Readings[0].Score = 0.7
 	if d.comparePrinted(upright(blurred), false); !d.Trusted {
 		t.Errorf("a blurred text contradicts: %+v", d.Conflicts)
 	}
@@ -148,7 +152,7 @@ func TestContradictions(t *testing.T) {
 // An MRZ line that is read upside down is no printed field.
 func TestUpsideDownMRZIsNoPrint(t *testing.T) {
 	if lines := upright(at(0, 0, ">>>>>>>>>>>>>>>NI7A1>>17")); len(lines) != 0 {
-		t.Errorf("%q counts as print", lines[0].text)
+		t.Errorf("%q counts as print", lines[0].Text)
 	}
 }
 
@@ -170,19 +174,19 @@ func TestTwoSides(t *testing.T) {
 	if d.comparePrinted(slices.Concat(back, front), false); d.Trusted || len(d.Conflicts) != 1 || d.Fields["surname"].Agreement != Confirmed {
 		t.Errorf("the sides have two numbers: %+v", d.Fields)
 	}
-	if d.claim().findLink(front) != nil || d.claim().findLink(back) == nil {
-		t.Errorf("linked: front %v, back %v", d.claim().findLink(front), d.claim().findLink(back))
+	if d.claim().FindLink(front) != nil || d.claim().FindLink(back) == nil {
+		t.Errorf("linked: front %v, back %v", d.claim().FindLink(front), d.claim().FindLink(back))
 	}
 }
 
 // Captions are found on a page that lies at any angle.
 func TestCaptionsOfTurnedPages(t *testing.T) {
-	for _, right := range []vec{{1, 0}, {-1, 0}, {0, 1}, {0, -1}, {0.8, 0.6}} {
-		s := &sheet{right: right, lines: []*line{
-			lineIn(box{c: right.times(65), u: right, long: 130, short: 20}, right, "Date of birth"),
-			lineIn(box{c: right.times(55).add(right.normal().times(24)), u: right, long: 110, short: 20}, right, "12 AUG 2025"),
+	for _, right := range []geom.Vec{geom.XY(1, 0), geom.XY(-1, 0), geom.XY(0, 1), geom.XY(0, -1), geom.XY(0.8, 0.6)} {
+		s := &printed.Sheet{Right: right, Lines: []*printed.Line{
+			lineIn(geom.Box{Centre: right.Times(65), Along: right, Long: 130, Short: 20}, right, "Date of birth"),
+			lineIn(geom.Box{Centre: right.Times(55).Add(right.Normal().Times(24)), Along: right, Long: 110, Short: 20}, right, "12 AUG 2025"),
 		}}
-		if got := s.printedLines()[1].caption; got != FieldBirth {
+		if got := s.Texts()[1].Caption; got != FieldBirth {
 			t.Errorf("%v: caption %q", right, got)
 		}
 	}

@@ -7,8 +7,11 @@ package document
 import (
 	"time"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/outline"
+	"gatehouse/engine/document/printed"
 )
 
 // Document is the data read from one picture.
@@ -64,8 +67,8 @@ type Document struct {
 	named bool // the surname is among them
 	// outlines are the possible outlines of the side with the portrait, best first, and others those of other documents.
 	outlines, others []Outline
-	frames           []Outline // whatever else may be the edge of a document or a photograph
-	lines            []box     // all lines of print that were detected, in original pixels
+	frames           []Outline  // whatever else may be the edge of a document or a photograph
+	lines            []geom.Box // all lines of print that were detected, in original pixels
 	cutOff           bool
 	// corrected names the printed fields whose reading a chip has corrected.
 	corrected []string
@@ -85,3 +88,25 @@ type Text struct {
 	Score float64    `json:"score"` // mean probability of its characters
 	Box   [4]float64 `json:"box"`   // x, y, w, h
 }
+
+// These types of a Document's members are defined by the stages that fill them.
+type (
+	Outline          = outline.Outline
+	Agreement        = printed.Agreement
+	PrintCheckResult = printed.Summary
+)
+
+// These are the kinds of document, and the results of a comparison with the print.
+const (
+	Passport        = printed.Passport
+	Visa            = printed.Visa
+	IdentityCard    = printed.IdentityCard
+	CrewCard        = printed.CrewCard
+	DrivingLicence  = printed.DrivingLicence
+	ResidencePermit = printed.ResidencePermit
+	Unknown         = printed.Unknown
+
+	Confirmed = printed.Confirmed
+	Similar   = printed.Similar
+	Conflicts = printed.Conflicts
+)

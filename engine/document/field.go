@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/printed"
 )
 
 // Source is a part of a document that holds field values.
@@ -94,7 +96,7 @@ func (f Field) ValueIn(s Source) string {
 // that every MRZ uses, whereas a wrong one makes another name.
 func (f Field) CertainValue() string {
 	if f.AccentsUnconfirmed && f.Sources[0] == FromPrint {
-		return strings.Map(baseOf, f.Value)
+		return strings.Map(printed.BaseOf, f.Value)
 	}
 	return f.Value
 }
@@ -107,7 +109,7 @@ func (d *Document) SpellName(field string) string {
 		return f.CertainValue()
 	case !f.AccentsUnconfirmed:
 		return f.Visual
-	case d.MRZ != nil && d.MRZ.Fields.NameTruncated && matchName(f.Visual, f.Value, true) != "": // Only the print has all of it.
+	case d.MRZ != nil && d.MRZ.Fields.NameTruncated && printed.MatchName(f.Visual, f.Value, true) != "": // Only the print has all of it.
 		return mrz.Transliterate(f.Visual)
 	default:
 		return f.Value
@@ -215,7 +217,7 @@ func (d *Document) compareValues(name, value, other string, from Source) Agreeme
 		}
 		return Conflicts
 	}
-	a, b := alphanumeric(value), alphanumeric(other)
+	a, b := ocr.Alphanumeric(value), ocr.Alphanumeric(other)
 	if a == b {
 		return Confirmed
 	}
@@ -229,7 +231,7 @@ func (d *Document) compareValues(name, value, other string, from Source) Agreeme
 
 // compareNames compares two spellings of a name. Printed text may have more words than a machine-readable
 // source has room for.
-func compareNames(value, other string, cut, printed bool) Agreement {
+func compareNames(value, other string, cut, inPrint bool) Agreement {
 	if strings.EqualFold(value, other) {
 		return Confirmed
 	}
@@ -237,7 +239,7 @@ func compareNames(value, other string, cut, printed bool) Agreement {
 		if slices.Contains(mrz.TransliterateAll(other), v) && v != "" {
 			return Confirmed
 		}
-		if a := matchName(other, v, cut); a != "" && v != "" && (printed || cut) {
+		if a := printed.MatchName(other, v, cut); a != "" && v != "" && (inPrint || cut) {
 			return a
 		}
 	}

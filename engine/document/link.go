@@ -4,7 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/printed"
 	"gatehouse/engine/picture"
 )
 
@@ -21,31 +23,31 @@ const minStraightCosine = 0.965
 
 // linePlace is where a printed line lies, in original pixels.
 type linePlace struct {
-	centre, down vec
+	centre, down geom.Vec
 	height       float64
 }
 
 // link records whether, and where, the lines of this side repeat the MRZ.
-func (s *side) link(main claim) {
-	lines := linesOf(s.sheets...)
-	for _, m := range main.findLink(lines) {
+func (s *side) link(main printed.Claim) {
+	lines := printed.TextsOf(s.sheets...)
+	for _, m := range main.FindLink(lines) {
 		var places []linePlace
-		for _, l := range m.lines {
-			places = append(places, placeOf(l, l.sheet.toWhole.Then(s.whole.toOriginal())))
+		for _, l := range m.Lines {
+			places = append(places, placeOf(l, l.Sheet.ToWhole.Then(s.whole.ToOriginal())))
 		}
-		s.links, s.named = append(s.links, places), main.findField(FieldSurname, lines).agreement.Agrees()
+		s.links, s.named = append(s.links, places), main.FindField(FieldSurname, lines).Agreement.Agrees()
 	}
 }
 
-// placeOf locates a line in the original picture, into which toOriginal maps its sheet.
-func placeOf(l *printedLine, toOriginal picture.Transform) linePlace {
-	down := l.v().times(l.short)
-	if l.sheet.isFlipped(l.box) {
-		down = down.times(-1)
+// placeOf locates a line in the original picture, into which ToOriginal maps its sheet.
+func placeOf(l *printed.Text, toOriginal picture.Transform) linePlace {
+	down := l.Across().Times(l.Short)
+	if l.Sheet.IsFlipped(l.Box) {
+		down = down.Times(-1)
 	}
-	centre := l.c.through(toOriginal)
-	down = l.c.add(down).through(toOriginal).sub(centre)
-	return linePlace{centre, down.times(1 / down.length()), down.length()}
+	centre := l.Centre.Through(toOriginal)
+	down = l.Centre.Add(down).Through(toOriginal).Sub(centre)
+	return linePlace{centre, down.Times(1 / down.Length()), down.Length()}
 }
 
 // IsLinked reports whether this side's printed text has the names or the number of the document's MRZ.
@@ -58,11 +60,11 @@ func (d *Document) HasName() bool { return d.named }
 // fitting size. IsLinked alone does not prove that, because a picture can also show another document or a person. eyes and mouth
 // are their centres, in original pixels.
 func (d *Document) IsLinkedTo(eyes, mouth [2]float64) bool {
-	at := vec{eyes[0], eyes[1]}
-	down := vec{mouth[0], mouth[1]}.sub(at)
-	size := down.length()
+	at := geom.XY(eyes[0], eyes[1])
+	down := geom.XY(mouth[0], mouth[1]).Sub(at)
+	size := down.Length()
 	beside := func(l linePlace) bool {
-		return l.down.dot(down) >= minLinkCosine*size && l.centre.sub(at).length() <= maxLinkDistance*size && l.height >= minLinkHeight*size
+		return l.down.Dot(down) >= minLinkCosine*size && l.centre.Sub(at).Length() <= maxLinkDistance*size && l.height >= minLinkHeight*size
 	}
 	straight := len(d.outlines) > 0 // One line suffices, because the angle of a short name is imprecise.
 	for _, places := range d.links {
@@ -70,7 +72,7 @@ func (d *Document) IsLinkedTo(eyes, mouth [2]float64) bool {
 		if i < 0 {
 			return false
 		}
-		straight = straight || max(math.Abs(places[i].down.x), math.Abs(places[i].down.y)) >= minStraightCosine
+		straight = straight || max(math.Abs(places[i].down.X), math.Abs(places[i].down.Y)) >= minStraightCosine
 	}
 	return straight
 }
@@ -78,17 +80,17 @@ func (d *Document) IsLinkedTo(eyes, mouth [2]float64) bool {
 // QuarterTurns returns the clockwise quarter turns that make this side's portrait upright, judged by the text that belongs
 // to it. It returns 0 if there is no such text.
 func (d *Document) QuarterTurns() int {
-	down := vec{0, 1}
+	down := geom.XY(0, 1)
 	switch {
 	case d.Place != nil && d.MRZ != nil && d.MRZ.Format != mrz.TD1:
-		down = vec{d.Place[3][0] - d.Place[0][0], d.Place[3][1] - d.Place[0][1]}
+		down = geom.XY(d.Place[3][0]-d.Place[0][0], d.Place[3][1]-d.Place[0][1])
 		if d.Mirrored {
-			down.x = -down.x
+			down.X = -down.X
 		}
 	case len(d.links) > 0 && len(d.links[0]) > 0:
 		down = d.links[0][0].down
 	case d.Outline != nil:
-		down = vec{d.Outline[3][0] - d.Outline[0][0], d.Outline[3][1] - d.Outline[0][1]}
+		down = geom.XY(d.Outline[3][0]-d.Outline[0][0], d.Outline[3][1]-d.Outline[0][1])
 	}
-	return (int(math.Round(math.Atan2(down.x, down.y)/(math.Pi/2))) + 4) % 4
+	return (int(math.Round(math.Atan2(down.X, down.Y)/(math.Pi/2))) + 4) % 4
 }

@@ -42,7 +42,7 @@ func TestAccentsOfDrawnNames(t *testing.T) {
 			if got := d.SpellName(name); got != printed && got != f.Value {
 				t.Errorf("%s is stored as %s", printed, got)
 			}
-			if got, certain := document.OrthographyOf(c.state, "").Check(f.Visual, f.Value, false); certain && got != printed {
+			if got, certain := printed.OrthographyOf(c.state, "").Check(f.Visual, f.Value, false); certain && got != printed {
 				t.Errorf("%s: %s is certain to be %s", c.state, printed, got)
 			}
 		}

@@ -60,7 +60,7 @@ func (d *Document) keepUnmergedPrint() {
 // somebody else's. It can add conflicts, but never confirms a field.
 func readOtherHolder(ctx context.Context, sides []*side, main *side) {
 	isUnconfirmed := func(name string) bool {
-		return main.claim().isComparable(name) && !main.Fields[name].Agreement.Agrees()
+		return main.claim().IsComparable(name) && !main.Fields[name].Agreement.Agrees()
 	}
 	if main.MRZ.Format == mrz.RUIP || !isUnconfirmed(FieldSurname) && !isUnconfirmed(FieldGiven) { // RUIP prints only Cyrillic.
 		return
@@ -70,7 +70,7 @@ func readOtherHolder(ctx context.Context, sides []*side, main *side) {
 			if i > 0 && s != main {
 				break
 			}
-			if read := sh.readByLayout(ctx, s.applyLayouts); read.Outcome == layout.Found {
+			if read := sh.ReadByLayout(ctx, s.applyLayouts); read.Outcome == layout.Found {
 				main.contradictWith(printReading(read))
 			}
 		}
@@ -84,7 +84,7 @@ func (d *Document) contradictWith(r Reading) {
 	d.readings = append(d.readings, r)
 	differs := func(name string) bool {
 		f, value := d.Fields[name], r.Values[name]
-		return value != "" && d.claim().isComparable(name) && !f.Agreement.Agrees() && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
+		return value != "" && d.claim().IsComparable(name) && !f.Agreement.Agrees() && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
 	}
 	if !slices.ContainsFunc([]string{FieldSurname, FieldGiven}, func(name string) bool {
 		printed, value := mrz.Transliterate(r.Values[name]), d.Fields[name].Value
@@ -104,7 +104,7 @@ func (d *Document) contradictWith(r Reading) {
 
 // notePrintedBirth adds a reading for the date in a printed line that contradicts the MRZ's date of birth.
 func (d *Document) notePrintedBirth() {
-	for _, day := range d.claim().pastDates(d.Fields[FieldBirth].Differing[FromPrint]) {
+	for _, day := range d.claim().PastDates(d.Fields[FieldBirth].Differing[FromPrint]) {
 		d.readings = append(d.readings, Reading{Source: FromPrint, Values: map[string]string{FieldBirth: day}})
 	}
 }

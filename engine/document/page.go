@@ -5,6 +5,11 @@ import (
 	"iter"
 	"math"
 	"slices"
+
+	"gatehouse/engine/document/geom"
+	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/outline"
+	"gatehouse/engine/document/printed"
 )
 
 const (
@@ -14,109 +19,109 @@ const (
 
 // page is a place in a picture with its print: rectified, its lines detected, and all of them read once.
 type page struct {
-	*sheet                // nil if the place has no print
-	outlines []scoredQuad // rivals, best first; nil for the whole picture
+	*printed.Sheet                     // nil if the place has no print
+	outlines       []outline.Candidate // rivals, best first; nil for the whole picture
 }
 
 // pageAboveMRZ returns the print above the MRZ.
-func (s *side) pageAboveMRZ(ctx context.Context) *sheet {
+func (s *side) pageAboveMRZ(ctx context.Context) *printed.Sheet {
 	z := s.visualZone()
 	// The margin of the visual zone may cut through the lines of whatever lies next to the page.
-	boxes := slices.DeleteFunc(s.work.detect(ctx, z.p, z.region()), func(b box) bool {
-		holds := func(q scoredQuad) bool { return q.contains(b.c.through(z.toWhole)) }
-		return !z.contains(b) || len(s.candidates) > 0 && !slices.ContainsFunc(s.candidates, holds)
+	boxes := slices.DeleteFunc(s.work.Detect(ctx, z.Picture, z.Region()), func(b geom.Box) bool {
+		holds := func(q outline.Candidate) bool { return q.Contains(b.Centre.Through(z.ToWhole)) }
+		return !z.Contains(b) || len(s.candidates) > 0 && !slices.ContainsFunc(s.candidates, holds)
 	})
-	return newSheet(ctx, s.work, z.view, boxes, z.readingDirection())
+	return printed.NewSheet(ctx, s.work, z.View, boxes, z.ReadingDirection())
 }
 
-// visualZone locates the visual zone of a side with an MRZ, on the rectified page if rotating the picture is not enough.
-func (s *side) visualZone() visualZone {
-	v := s.whole.view
-	if len(s.candidates) > 0 && s.candidates[0].isKeystoned() {
-		v = s.rectify(s.candidates[0].quad, pageWidth(s.candidates[0].quad))
+// VisualZone locates the visual zone of a side with an MRZ, on the rectified page if rotating the picture is not enough.
+func (s *side) visualZone() printed.VisualZone {
+	v := s.whole.View
+	if len(s.candidates) > 0 && s.candidates[0].IsKeystoned() {
+		v = s.rectify(s.candidates[0].Quad, outline.PageWidth(s.candidates[0].Quad))
 	}
-	return newVisualZone(v, s.location.found.place, s.MRZ.Format)
+	return printed.NewVisualZone(v, s.location.found.Place, s.MRZ.Format)
 }
 
 // cardPage returns the print in the best of some outlines, which it turns upright.
-func (s *side) cardPage(ctx context.Context, rivals []scoredQuad) page {
-	v := s.rectify(rivals[0].quad, cardWidth)
-	boxes := slices.DeleteFunc(s.work.detect(ctx, v.p, regionOf(v.p, cardSide)), func(b box) bool { return isInMargin(v.p, b) })
-	along := slices.DeleteFunc(slices.Clone(boxes), func(b box) bool { return !b.isAlong(vec{1, 0}) })
-	if len(along) < fewestLines {
+func (s *side) cardPage(ctx context.Context, rivals []outline.Candidate) page {
+	v := s.rectify(rivals[0].Quad, cardWidth)
+	boxes := slices.DeleteFunc(s.work.Detect(ctx, v.Picture, ocr.RegionOf(v.Picture, cardSide)), func(b geom.Box) bool { return outline.IsInMargin(v.Picture, b) })
+	along := slices.DeleteFunc(slices.Clone(boxes), func(b geom.Box) bool { return !b.IsAlong(geom.XY(1, 0)) })
+	if len(along) < outline.FewestLines {
 		return page{}
 	}
-	sign := math.Copysign(1, findReadingDirection(ctx, s.work, v.p, along).x)
-	p := page{sheet: newSheet(ctx, s.work, v, boxes, vec{sign, 0})}
+	sign := math.Copysign(1, printed.FindReadingDirection(ctx, s.work, v.Picture, along).X)
+	p := page{Sheet: printed.NewSheet(ctx, s.work, v, boxes, geom.XY(sign, 0))}
 	for _, q := range rivals {
-		p.outlines = append(p.outlines, scoredQuad{q.facing(rivals[0].right().times(sign)), q.score})
+		p.outlines = append(p.outlines, outline.Candidate{Quad: q.Facing(rivals[0].Right().Times(sign)), Score: q.Score})
 	}
 	return p
 }
 
 // clearestPage returns the card that edges alone show, if its print fits that outline.
 func (s *side) clearestPage(ctx context.Context) page {
-	rivals := s.whole.clearest()
+	rivals := s.whole.Clearest()
 	if len(rivals) == 0 {
 		return page{}
 	}
 	p := s.cardPage(ctx, rivals)
-	if p.sheet == nil {
+	if p.Sheet == nil {
 		return p
 	}
-	around := s.whole.aroundText(p.boxes(p.toWhole), p.outlines[0].right())
-	if !isSamePlace(around, rivals) {
+	around := s.whole.AroundText(p.Boxes(p.ToWhole), p.outlines[0].Right())
+	if !outline.IsSamePlace(around, rivals) {
 		return page{}
 	}
-	return page{p.sheet, around}
+	return page{p.Sheet, around}
 }
 
 // cardPages yields the places where a card's print may be, likeliest first, and at least one. The caller stops at the one that it
 // understands, which is nearly always the first. But edges also fit a newspaper's frames, and a scan or a tight crop has none.
 func (s *side) cardPages(ctx context.Context) iter.Seq[page] {
 	return func(yield func(page) bool) {
-		var seen [][]scoredQuad
+		var seen [][]outline.Candidate
 		offer := func(p page) bool {
-			if p.sheet == nil {
+			if p.Sheet == nil {
 				return true
 			}
 			seen = append(seen, p.outlines)
-			return yield(p) && !s.work.isHalfSpent()
+			return yield(p) && !s.work.IsHalfSpent()
 		}
 		if !offer(s.clearestPage(ctx)) {
 			return
 		}
 		lines := s.wholeLines(ctx)
-		for _, rivals := range s.whole.cardPlaces(lines) {
-			if (seen == nil || !isSamePlace(seen[0], rivals)) && !offer(s.cardPage(ctx, rivals)) {
+		for _, rivals := range s.whole.CardPlaces(lines) {
+			if (seen == nil || !outline.IsSamePlace(seen[0], rivals)) && !offer(s.cardPage(ctx, rivals)) {
 				return
 			}
 		}
-		if seen == nil || slices.ContainsFunc(lines, func(b box) bool { return !seen[0][0].contains(b.c) }) {
-			yield(page{sheet: uprightSheet(ctx, s.work, s.whole.view, lines)})
+		if seen == nil || slices.ContainsFunc(lines, func(b geom.Box) bool { return !seen[0][0].Contains(b.Centre) }) {
+			yield(page{Sheet: printed.UprightSheet(ctx, s.work, s.whole.View, lines)})
 		}
 	}
 }
 
 // choose makes a page the side's document.
 func (s *side) choose(p page) {
-	s.sheets, s.candidates = []*sheet{p.sheet}, p.outlines
+	s.sheets, s.candidates = []*printed.Sheet{p.Sheet}, p.outlines
 	s.measureOutlined()
 }
 
 // wholeLines returns the lines of text in the whole picture.
-func (s *side) wholeLines(ctx context.Context) []box {
-	if s.whole.isTooSmall() {
+func (s *side) wholeLines(ctx context.Context) []geom.Box {
+	if s.whole.IsTooSmall() {
 		return nil
 	}
-	return s.work.detect(ctx, s.whole.p, regionOf(s.whole.p, textSide))
+	return s.work.Detect(ctx, s.whole.Picture, ocr.RegionOf(s.whole.Picture, printed.TextSide))
 }
 
 // rectify returns the same view for the same outline, by which the work finds what it has read there.
-func (s *side) rectify(q quad, width int) view {
+func (s *side) rectify(q geom.Quad, width int) outline.View {
 	key := viewKey{s.whole, q, width}
 	if _, ok := s.views[key]; !ok {
-		s.views[key] = s.whole.rectify(q, width)
+		s.views[key] = s.whole.Rectify(q, width)
 	}
 	return s.views[key]
 }

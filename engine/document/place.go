@@ -5,28 +5,30 @@ import (
 	"math"
 	"slices"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/outline"
 )
 
 // locateFront finds the outline of a card's front from the printed lines that link it to the MRZ, unless the side's outline holds
 // them. It reports whether the picture shows the back as well.
 func (s *side) locateFront(ctx context.Context, main *side) (both bool) {
-	back, _ := s.whole.toOriginal().Invert()
-	var points []vec
-	var right vec
+	back, _ := s.whole.ToOriginal().Invert()
+	var points []geom.Vec
+	var right geom.Vec
 	for _, places := range s.links {
 		if len(places) > 0 {
-			at := places[0].centre.through(back)
-			points, right = append(points, at), at.sub(places[0].centre.add(places[0].down).through(back)).normal()
+			at := places[0].centre.Through(back)
+			points, right = append(points, at), at.Sub(places[0].centre.Add(places[0].down).Through(back)).Normal()
 		}
 	}
-	holds := func(q scoredQuad) bool {
-		return !slices.ContainsFunc(points, func(p vec) bool { return !q.contains(p) })
+	holds := func(q outline.Candidate) bool {
+		return !slices.ContainsFunc(points, func(p geom.Vec) bool { return !q.Contains(p) })
 	}
 	if len(points) == 0 || main.MRZ.Format != mrz.TD1 || len(s.candidates) > 0 && holds(s.candidates[0]) {
 		return false
 	}
-	s.candidates = s.whole.aroundText(s.wholeLines(ctx), right, points...)
+	s.candidates = s.whole.AroundText(s.wholeLines(ctx), right, points...)
 	return s.MRZ != nil
 }
 
@@ -34,27 +36,27 @@ func (s *side) locateFront(ctx context.Context, main *side) (both bool) {
 // a card, and candidates are then those of the front.
 func (s *side) recordOutlines(both bool) {
 	for _, sh := range s.sheets {
-		s.lines = append(s.lines, sh.boxes(sh.toWhole.Then(s.whole.toOriginal()))...)
+		s.lines = append(s.lines, sh.Boxes(sh.ToWhole.Then(s.whole.ToOriginal()))...)
 	}
-	var own []quad
+	var own []geom.Quad
 	for _, q := range s.candidates {
-		own, s.outlines = append(own, q.quad), append(s.outlines, s.whole.outlineOf(q.quad))
+		own, s.outlines = append(own, q.Quad), append(s.outlines, s.whole.OutlineOf(q.Quad))
 	}
 	if s.MRZ != nil {
-		own = append(own, s.location.found.leastPage())
+		own = append(own, s.location.found.LeastPage())
 	}
 	if len(own) == 0 {
 		return
 	}
-	for _, q := range s.whole.alone(minAlone, own...) {
-		s.others = append(s.others, s.whole.outlineOf(q))
+	for _, q := range s.whole.Alone(outline.MinAlone, own...) {
+		s.others = append(s.others, s.whole.OutlineOf(q))
 	}
 	if len(s.candidates) == 0 {
 		return
 	}
-	for _, q := range s.whole.quads() {
-		if q.score >= minToSearch && !q.contains(own[0].centre()) { // It may lie partly under the document.
-			s.frames = append(s.frames, s.whole.outlineOf(q.quad))
+	for _, q := range s.whole.Quads() {
+		if q.Score >= outline.MinToSearch && !q.Contains(own[0].Centre()) { // It may lie partly under the document.
+			s.frames = append(s.frames, s.whole.OutlineOf(q.Quad))
 		}
 	}
 	if !both {
@@ -63,7 +65,7 @@ func (s *side) recordOutlines(both bool) {
 	s.cutOff = s.isCut()
 }
 
-func (s *side) isCut() bool { return len(s.candidates) > 0 && s.whole.cutsOff(s.candidates[0].quad) }
+func (s *side) isCut() bool { return len(s.candidates) > 0 && s.whole.CutsOff(s.candidates[0].Quad) }
 
 // IsCutOff reports whether the picture lacks a part of the document that may bear print.
 func (d *Document) IsCutOff() bool { return d.cutOff }
@@ -97,8 +99,8 @@ func (d *Document) IsBackground(centre [2]float64, height float64) bool {
 // IsOverprinted reports whether a line of print touches a face, given its centre and its height in original pixels. Many issuers
 // print a date across the ghost portrait.
 func (d *Document) IsOverprinted(centre [2]float64, height float64) bool {
-	return slices.ContainsFunc(d.lines, func(l box) bool {
-		off := vec{centre[0], centre[1]}.sub(l.c)
-		return l.short < 0.8*height && math.Abs(off.dot(l.v())) < height/2 && math.Abs(off.dot(l.u)) < l.long/2+0.55*height
+	return slices.ContainsFunc(d.lines, func(l geom.Box) bool {
+		off := geom.XY(centre[0], centre[1]).Sub(l.Centre)
+		return l.Short < 0.8*height && math.Abs(off.Dot(l.Across())) < height/2 && math.Abs(off.Dot(l.Along)) < l.Long/2+0.55*height
 	})
 }

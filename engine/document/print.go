@@ -5,7 +5,10 @@ import (
 	"math"
 	"slices"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/outline"
+	"gatehouse/engine/document/printed"
 )
 
 // interpretPrint reads as much of the print on all sides as is needed to confirm or contradict the MRZ of the main side.
@@ -17,13 +20,13 @@ func interpretPrint(ctx context.Context, sides []*side, main *side) {
 			s.addFront(ctx, main)
 		}
 	}
-	isResolved := func() bool { return !everything && m.isResolved(ctx, sheetsOf(sides)) }
+	isResolved := func() bool { return !everything && m.IsResolved(ctx, sheetsOf(sides)) }
 	readRest := func() {
 		for _, sh := range sheetsOf(sides) {
 			if everything {
-				sh.readAll(ctx)
+				sh.ReadAll(ctx)
 			} else {
-				sh.readDoubtful(ctx)
+				sh.ReadDoubtful(ctx)
 			}
 		}
 	}
@@ -37,7 +40,7 @@ func interpretPrint(ctx context.Context, sides []*side, main *side) {
 			readRest()
 		}
 	}
-	m.rereadMismatches(ctx, sheetsOf(sides))
+	m.RereadMismatches(ctx, sheetsOf(sides))
 }
 
 // checkPrint compares what was read with the MRZ, and looks for what hides or voids it.
@@ -51,9 +54,9 @@ func checkPrint(ctx context.Context, sides []*side, main *side) {
 	// A poor picture could explain a small difference between the printed text and the MRZ.
 	poor := !main.MRZ.Trusted || main.Quality[Resolution].Value < printResolution ||
 		slices.ContainsFunc(sides, func(s *side) bool { return s.Quality.IsBlurred() })
-	main.comparePrinted(linesOf(sheetsOf(sides)...), poor)
+	main.comparePrinted(printed.TextsOf(sheetsOf(sides)...), poor)
 	checkObstruction(sides, main)
-	main.Print.Overprint = main.overprint().find(ctx, main.work, main.visualZone(), sheetsOf(sides))
+	main.Print.Overprint = main.findOverprint(ctx, main.visualZone(), sides)
 	readOtherHolder(ctx, sides, main)
 	main.notePrintedBirth()
 }
@@ -62,7 +65,7 @@ func checkPrint(ctx context.Context, sides []*side, main *side) {
 // Below it, single characters on public specimens were misread with high confidence.
 const printResolution = 12
 
-func sheetsOf(sides []*side) (all []*sheet) {
+func sheetsOf(sides []*side) (all []*printed.Sheet) {
 	for _, s := range sides {
 		all = append(all, s.sheets...)
 	}
@@ -70,10 +73,10 @@ func sheetsOf(sides []*side) (all []*sheet) {
 }
 
 // addSheet adds a sheet to the print that counts, and reports whether it repeats the MRZ's names or number.
-func (s *side) addSheet(ctx context.Context, m claim, sh *sheet) bool {
+func (s *side) addSheet(ctx context.Context, m printed.Claim, sh *printed.Sheet) bool {
 	s.sheets = append(s.sheets, sh)
-	m.readClaimed(ctx, sh)
-	return m.findLink(sh.printedLines()) != nil
+	m.ReadClaimed(ctx, sh)
+	return m.FindLink(sh.Texts()) != nil
 }
 
 // addFront finds the card in a picture without the MRZ: the first page that repeats the MRZ, or else the likeliest.
@@ -83,11 +86,11 @@ func (s *side) addFront(ctx context.Context, main *side) {
 	}
 	var best page
 	for p := range s.cardPages(ctx) {
-		if best.sheet != nil && p.outlines == nil { // That is left to addSurroundings, which keeps the outline.
+		if best.Sheet != nil && p.outlines == nil { // That is left to addSurroundings, which keeps the outline.
 			break
 		}
-		linked := s.addSheet(ctx, main.claim(), p.sheet)
-		if linked || best.sheet == nil {
+		linked := s.addSheet(ctx, main.claim(), p.Sheet)
+		if linked || best.Sheet == nil {
 			best = p
 		}
 		if linked {
@@ -102,9 +105,9 @@ func (s *side) addFrontBeside(ctx context.Context) bool {
 	if s.MRZ.Format != mrz.TD1 || len(s.candidates) == 0 {
 		return false
 	}
-	for _, q := range s.whole.alone(minAlone, s.candidates[0].quad) {
-		if p := s.cardPage(ctx, []scoredQuad{{quad: q}}); p.sheet != nil {
-			return s.addSheet(ctx, s.claim(), p.sheet)
+	for _, q := range s.whole.Alone(outline.MinAlone, s.candidates[0].Quad) {
+		if p := s.cardPage(ctx, []outline.Candidate{{Quad: q}}); p.Sheet != nil {
+			return s.addSheet(ctx, s.claim(), p.Sheet)
 		}
 	}
 	return false
@@ -113,19 +116,19 @@ func (s *side) addFrontBeside(ctx context.Context) bool {
 // addSurroundings adds the lines that the first sheet has left out. The front of a card may lie beside its back, and an outline
 // may be wrong. But what surrounds a page that has confirmed some of its MRZ is a newspaper or a form, and says nothing about it.
 func (s *side) addSurroundings(ctx context.Context, main *side) {
-	var known func(box) bool
+	var known func(geom.Box) bool
 	switch outlined := len(s.candidates) > 0; {
-	case outlined && (s != main || s.MRZ.Format != mrz.TD1) && main.claim().findLink(s.sheets[0].printedLines()) != nil:
+	case outlined && (s != main || s.MRZ.Format != mrz.TD1) && main.claim().FindLink(s.sheets[0].Texts()) != nil:
 		return
 	case outlined:
-		known = func(b box) bool { return s.candidates[0].contains(b.c) }
+		known = func(b geom.Box) bool { return s.candidates[0].Contains(b.Centre) }
 	case s == main:
-		known = s.visualZone().contains
+		known = s.visualZone().Contains
 	default:
 		return
 	}
 	boxes := slices.DeleteFunc(s.wholeLines(ctx), known)
-	s.addSheet(ctx, main.claim(), newSheet(ctx, s.work, s.whole.view, boxes, findReadingDirection(ctx, s.work, s.whole.p, boxes)))
+	s.addSheet(ctx, main.claim(), printed.NewSheet(ctx, s.work, s.whole.View, boxes, printed.FindReadingDirection(ctx, s.work, s.whole.Picture, boxes)))
 }
 
 // checkObstruction asks for another picture if a field is missing where glare, a finger or the picture's edge may hide it. Such a
@@ -136,8 +139,8 @@ func checkObstruction(sides []*side, main *side) {
 		return
 	}
 	for _, s := range sides {
-		s.Obstructed = slices.ContainsFunc(s.sheets, func(sh *sheet) bool { return sh.obstructed }) || s.isCut() ||
-			s == main && s.visualZone().isObstructed() || s != main && s.isCardObstructed()
+		s.Obstructed = slices.ContainsFunc(s.sheets, func(sh *printed.Sheet) bool { return sh.Obstructed }) || s.isCut() ||
+			s == main && s.visualZone().IsObstructed() || s != main && s.isCardObstructed()
 		if s.Obstructed {
 			p.Sufficient, p.Legible = false, false
 		}
@@ -150,6 +153,6 @@ func (s *side) isCardObstructed() bool {
 		return false
 	}
 	const mm = 5 // pixels
-	card := s.rectify(s.candidates[0].quad, int(math.Round(85.6*mm)))
-	return obstructionIn(card.p, vec{34 * mm, 8 * mm}, vec{mm, 0}, vec{28, 45})
+	card := s.rectify(s.candidates[0].Quad, int(math.Round(85.6*mm)))
+	return printed.ObstructionIn(card.Picture, geom.XY(34*mm, 8*mm), geom.XY(mm, 0), geom.XY(28, 45))
 }

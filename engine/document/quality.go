@@ -51,8 +51,8 @@ func (s *side) measureOutlined() {
 	if len(s.candidates) == 0 || s.Quality[Sharpness].Passed && s.Quality[Brightness].Passed {
 		return
 	}
-	page := s.rectify(s.candidates[0].quad, qualitySide)
-	for name, m := range measureQuality(page.p) {
+	page := s.rectify(s.candidates[0].Quad, qualitySide)
+	for name, m := range measureQuality(page.Picture) {
 		if m.Passed {
 			s.Quality[name] = m
 		}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"gatehouse/engine/document/layout"
+	"gatehouse/engine/document/mrzscan"
+	"gatehouse/engine/document/ocr"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
@@ -14,7 +16,7 @@ import (
 
 // Reader reads documents with the text models of a pack. It is safe for concurrent use.
 type Reader struct {
-	models  *textModels
+	models  *ocr.Models
 	layouts *layout.Catalogue
 }
 
@@ -24,7 +26,7 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	models, err := newTextModels(rt, p)
+	models, err := ocr.New(rt, p)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +34,7 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
 }
 
 // Networks returns the reader's models.
-func (r *Reader) Networks() []*onnx.Network { return r.models.networks() }
+func (r *Reader) Networks() []*onnx.Network { return r.models.Networks() }
 
 // Options control what is read.
 type Options struct {
@@ -110,10 +112,10 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 
 	for _, s := range sides {
 		s.recordOutlines(s.locateFront(ctx, main))
-		if err := s.work.failure(ctx); err != nil {
+		if err := s.work.Failure(ctx); err != nil {
 			return nil, 0, err
 		}
-		if s.work.isExhausted() {
+		if s.work.IsExhausted() {
 			main.leaveUnfinished()
 		}
 	}
@@ -144,9 +146,9 @@ func (d *Document) reliabilityRank() int {
 }
 
 // ReadLine reads a picture of a single MRZ line, using the format that fits best. ok is false if none fits.
-func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (_ Line, ok bool, err error) {
-	w := r.models.newWork()
-	w.begin(pictureBudget, bill{})
-	line, ok := readLine(ctx, w, p)
-	return line, ok, w.failure(ctx)
+func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (_ mrzscan.Line, ok bool, err error) {
+	w := r.models.NewWork()
+	w.Begin(pictureBudget, ocr.Bill{})
+	line, ok := mrzscan.ReadLine(ctx, w, p)
+	return line, ok, w.Failure(ctx)
 }

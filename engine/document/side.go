@@ -7,6 +7,10 @@ import (
 
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/mrzscan"
+	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/outline"
+	"gatehouse/engine/document/printed"
 )
 
 // side is one picture of a document while it is read.
@@ -15,18 +19,18 @@ type side struct {
 	*memo
 	options Options
 	layouts *layout.Catalogue
-	whole   *scene
+	whole   *outline.Scene
 	// candidates are the document's possible outlines in whole, best first, and sheets hold the print that counts.
-	candidates []scoredQuad
-	sheets     []*sheet
+	candidates []outline.Candidate
+	sheets     []*printed.Sheet
 }
 
 // location is what locate has found.
 type location struct {
-	found   *candidate // nil if there is no MRZ
+	found   *mrzscan.Candidate // nil if there is no MRZ
 	others  int
 	quality Quality
-	bill    bill // for the search
+	bill    ocr.Bill // for the search
 }
 
 func (r *Reader) newSide(scan *Scan, o Options) *side {
@@ -37,24 +41,24 @@ func (r *Reader) newSide(scan *Scan, o Options) *side {
 // locate finds the MRZ, if there is one, and the outline around it.
 func (s *side) locate(ctx context.Context) (err error) {
 	if s.location == nil {
-		s.work.begin(pictureBudget, bill{})
+		s.work.Begin(pictureBudget, ocr.Bill{})
 		found := s.search(ctx)
-		if err := s.work.failure(ctx); err != nil {
+		if err := s.work.Failure(ctx); err != nil {
 			return err
 		}
-		s.location, found.bill = found, s.work.bill
+		s.location, found.bill = found, s.work.Bill
 	}
 	budget := float64(pictureBudget)
-	if s.options.Text == TextAlways && s.location.bill.total <= budget {
+	if s.options.Text == TextAlways && s.location.bill.Total <= budget {
 		budget += allTextBudget
 	}
-	s.work.begin(budget, s.location.bill)
+	s.work.Begin(budget, s.location.bill)
 	s.Quality, s.OtherZones = maps.Clone(s.location.quality), s.location.others
 	found := s.location.found
 	if found == nil {
 		return nil
 	}
-	if s.Mirrored = found.mirrored; s.Mirrored {
+	if s.Mirrored = found.Mirrored; s.Mirrored {
 		s.readMirrorImage()
 	}
 	s.MRZ, s.Place = new(found.Reading), &MRZLocation{}
@@ -64,13 +68,13 @@ func (s *side) locate(ctx context.Context) (err error) {
 	s.Country, s.Type = s.MRZ.Fields.Issuer, typeOf(found.Format, s.MRZ.Fields.DocumentCode)
 	s.fillFields()
 	s.Trusted = s.isTrusted()
-	k := s.whole.original.Reduction()
-	for i, corner := range found.place {
-		s.Place[i] = [2]float64{k * corner.x, k * corner.y}
+	k := s.whole.Original.Reduction()
+	for i, corner := range found.Place {
+		s.Place[i] = [2]float64{k * corner.X, k * corner.Y}
 	}
-	pitch := k * found.place.right().length() / float64(found.Format.Length())
+	pitch := k * found.Place.Right().Length() / float64(found.Format.Length())
 	s.Quality[Resolution] = Measurement{pitch, "px/char", pitch >= minResolution}
-	s.candidates = s.whole.aroundMRZ(found.place, found.Format)
+	s.candidates = s.whole.AroundMRZ(found.Place, found.Format)
 	s.measureOutlined()
 	return nil
 }
@@ -78,39 +82,39 @@ func (s *side) locate(ctx context.Context) (err error) {
 // search looks for the MRZ. Most are found as dark bands, and most other pictures are plainly the front of a card. Only the rest is
 // searched everywhere.
 func (s *side) search(ctx context.Context) *location {
-	l := &location{quality: measureQuality(s.whole.p)}
-	if s.whole.isTooSmall() {
+	l := &location{quality: measureQuality(s.whole.Picture)}
+	if s.whole.IsTooSmall() {
 		return l
 	}
-	search := findMRZ(ctx, s.work, s.whole)
-	if !search.isLocated() && (search.hasTrace() || !s.clearestPage(ctx).isFront()) {
-		search.tryVariants(ctx)
-		if !search.isLocated() {
-			search.tryLines(ctx, s.whole.view, s.wholeLines(ctx))
+	search := mrzscan.Find(ctx, s.work, s.whole)
+	if !search.IsLocated() && (search.HasTrace() || !s.clearestPage(ctx).IsFront()) {
+		search.TryVariants(ctx)
+		if !search.IsLocated() {
+			search.TryLines(ctx, s.whole.View, s.wholeLines(ctx))
 		}
 	}
-	if l.found = search.result(); l.found != nil {
-		if l.found.mirrored {
+	if l.found = search.Result(); l.found != nil {
+		if l.found.Mirrored {
 			s.readMirrorImage()
 		}
-		l.others = search.countOthers(ctx, s.whole)
+		l.others = search.CountOthers(ctx, s.whole)
 	}
 	return l
 }
 
 func (s *side) readMirrorImage() {
 	if s.mirror == nil {
-		s.mirror = newScene(s.whole.original, true)
+		s.mirror = outline.NewScene(s.whole.Original, true)
 	}
 	s.whole, s.candidates = s.mirror, nil
 }
 
 // textsOf returns the legible lines of a sheet, for the caller.
-func (s *side) textsOf(sh *sheet) []Text {
+func (s *side) textsOf(sh *printed.Sheet) []Text {
 	out := []Text{}
-	for _, l := range sh.legibleLines() {
-		best := l.readings[0]
-		out = append(out, Text{best.text, math.Round(1000*best.score) / 1000, l.through(sh.toWhole).boundingBox(s.whole.original.Reduction())})
+	for _, l := range sh.LegibleLines() {
+		best := l.Readings[0]
+		out = append(out, Text{best.Text, math.Round(1000*best.Score) / 1000, l.Through(sh.ToWhole).BoundingBox(s.whole.Original.Reduction())})
 	}
 	return out
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/printed"
 )
 
 // Synthesise returns the Document that a perfect picture of an MRZ with these fields would produce.
@@ -29,7 +30,7 @@ func Synthesise(f mrz.Format, fields *mrz.Fields, today time.Time) (*Document, e
 		Quality: Quality{Sharpness: {500, "variance", true}, Brightness: {190, "grey", true}, Resolution: {30, "px/char", true}}}
 	d.fillFields()
 	d.Print = &PrintCheckResult{Sufficient: true, Legible: true}
-	for _, name := range printedFields {
+	for _, name := range printed.PrintedFields {
 		if f, ok := d.Fields[name]; ok {
 			d.Fields[name] = f.withPrint(f.Value, Confirmed)
 			d.Print.Compared++

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/engine/document"
+	"gatehouse/engine/document/printed"
 	"gatehouse/engine/face"
 )
 
@@ -177,7 +177,7 @@ func (v *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 			if v.ghost == nil || m.Score()-m.Threshold < v.ghost.Score()-v.ghost.Threshold {
 				v.ghost = m
 			}
-			if !m.IsSamePerson() && document.IsObstructed(s.picture.Picture, g.Box.Centre(), g.Box.Long()) {
+			if !m.IsSamePerson() && printed.IsObstructed(s.picture.Picture, g.Box.Centre(), g.Box.Long()) {
 				s.hidden = "the ghost portrait"
 			}
 			if on != nil || m.IsSamePerson() { // otherwise it may be the portrait of a second document

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/outline"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 )
@@ -12,13 +13,13 @@ import (
 // shot is a decoded picture, or a rectified part of one, that remembers the costly steps done on it. Each result is filed
 // under all that it depends on, including the models, so it equals a fresh one. Callers must not modify the results.
 type shot struct {
-	document.Page
+	outline.Page
 	scan    *document.Scan // nil for a rectified part
 	results sync.Map       // each step has its own type of key
 }
 
 func newShot(p *picture.Picture) *shot {
-	return &shot{Page: document.Page{Picture: p, ToOriginal: picture.Identity()}, scan: document.NewScan(p)}
+	return &shot{Page: outline.Page{Picture: p, ToOriginal: picture.Identity()}, scan: document.NewScan(p)}
 }
 
 // remember returns the result under key, and computes it if there is none. It keeps no error, which may be a timeout.

@@ -1,0 +1,80 @@
+package mrzscan
+
+import (
+	"context"
+	"slices"
+
+	"gatehouse/engine/document/geom"
+	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/outline"
+)
+
+// sameMRZThreshold is the fraction of equal characters, excluding fillers, at which two MRZs count as the
+// same document. A couple's passports issued on the same day differ in about a third: a given name, the birth
+// date and part of the number.
+const sameMRZThreshold = 0.85
+
+// CountOthers counts the MRZs that differ from the result, in the scene that has it. A picture of two documents shows two people. It
+// looks along the picture's axes, and then in the outlines of documents that may be small or lie diagonally.
+func (s *Search) CountOthers(ctx context.Context, in *outline.Scene) int {
+	areas, known := []*area{s.whole}, []geom.Quad{s.best.Place}
+	if in != s.scene {
+		areas[0] = s.newArea(ctx, in.View, findBands(in.Picture, true)...)
+	}
+	for _, q := range in.Alone(outline.MinAlone, s.best.LeastPage()) {
+		v := in.Rectify(q, outline.PageWidth(q))
+		areas = append(areas, s.newArea(ctx, v, findBands(v.Picture, false)...))
+	}
+	for _, a := range areas {
+		isKnown := func(l geom.Box) bool {
+			return slices.ContainsFunc(known, func(q geom.Quad) bool { return isNear(q, l.Centre.Through(a.toWhole)) })
+		}
+		for _, lines := range a.stacks {
+			if slices.ContainsFunc(lines, isKnown) {
+				continue
+			}
+			if c := a.readOnce(ctx, lines); c != nil && c.isPlausible() && !c.isSameDocument(s.best) {
+				known = append(known, c.location().Through(a.toWhole))
+			}
+		}
+	}
+	return len(known) - 1
+}
+
+// isNear reports whether p is inside the rectangle of an MRZ, or too close to belong to another one.
+func isNear(q geom.Quad, p geom.Vec) bool {
+	down := q.Side(1).Times(0.5)
+	return geom.Quad{q[0].Sub(down), q[1].Sub(down), q[2].Add(down), q[3].Add(down)}.Contains(p)
+}
+
+// readOnce reads a stack with a single crop, which suffices to count an MRZ. It tries the other orientation if an upright reading fails.
+func (s *stackReader) readOnce(ctx context.Context, lines []geom.Box) *Candidate {
+	model := s.work.General
+	flipped := s.isUpsideDown(ctx, model, lines, enoughToOrient)
+	c := s.readStack(ctx, model, lines, ocr.Crop{Flipped: flipped, Stretch: 1})
+	if flipped || c != nil && c.isPlausible() || !s.isUpsideDown(ctx, model, lines, surelyUpright) {
+		return c
+	}
+	return s.readStack(ctx, model, lines, ocr.Crop{Flipped: true, Stretch: 1})
+}
+
+// isSameDocument reports whether two readings are of the same document.
+func (c *Candidate) isSameDocument(o *Candidate) bool {
+	if c.Format != o.Format {
+		return false
+	}
+	equal, all := 0, 0
+	for i, line := range c.Lines {
+		for k := range line {
+			if line[k] == '<' && o.Lines[i][k] == '<' || line[k] == mrz.Unread || o.Lines[i][k] == mrz.Unread {
+				continue
+			}
+			all++
+			if line[k] == o.Lines[i][k] {
+				equal++
+			}
+		}
+	}
+	return float64(equal) >= sameMRZThreshold*float64(all)
+}

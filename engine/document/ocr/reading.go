@@ -1,0 +1,95 @@
+package ocr
+
+import (
+	"context"
+	"strings"
+
+	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/onnx"
+	"gatehouse/engine/picture"
+)
+
+// Reading is one line as a recogniser read it.
+type Reading struct {
+	Text  string
+	Score float64 // mean character probability
+	// Alternatives holds variants of text, each with one uncertain character replaced by the recogniser's
+	// second choice.
+	Alternatives []string
+	// Unknown is the share of the characters that the first reader took for another script, and left out.
+	Unknown float64
+}
+
+const (
+	// secondChoice is the minimum probability of an alternative character or blank.
+	secondChoice = 0.1
+	// maxAlternatives limits the alternatives. A line with more uncertain characters is not worth comparing.
+	maxAlternatives = 6
+)
+
+// Read reads lines with a model's whole alphabet.
+func (w *Work) Read(ctx context.Context, model *Recogniser, p *picture.Picture, cuts []Cut) (all []Reading) {
+	a, lines := w.recognise(ctx, model, p, cuts)
+	for _, steps := range lines {
+		r := a.decode(steps)
+		if model == w.First && r.Text != "" {
+			r.Unknown = float64(strings.Count(r.Text, "?")) / float64(len(r.Text))
+			r.Text = strings.TrimSpace(strings.ReplaceAll(r.Text, "?", ""))
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+func (a *alphabet) decode(steps []onnx.Step) (out Reading) {
+	path, n := make([]int, len(steps)), 0
+	for t, step := range steps {
+		if path[t] = step.Best; path[t] != 0 && (t == 0 || path[t] != path[t-1]) {
+			out.Score += float64(step.BestProbability)
+			n++
+		}
+	}
+	out.Text, out.Score = a.collapsePath(path), out.Score/float64(max(n, 1))
+	for t, step := range steps {
+		if step.SecondProbability < secondChoice || len(out.Alternatives) == maxAlternatives {
+			continue
+		}
+		path[t] = step.Second
+		if other := a.collapsePath(path); Alphanumeric(other) != Alphanumeric(out.Text) {
+			out.Alternatives = append(out.Alternatives, other)
+		}
+		path[t] = step.Best
+	}
+	return out
+}
+
+// collapsePath collapses a CTC path into its text.
+func (a *alphabet) collapsePath(path []int) string {
+	var text strings.Builder
+	for t, class := range path {
+		if t == 0 || class != path[t-1] {
+			text.WriteString(a.classes[class])
+		}
+	}
+	return strings.TrimSpace(text.String())
+}
+
+// Alphanumeric returns the ASCII letters and digits of s, in capitals.
+func Alphanumeric(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r < 128 && mrz.Index(byte(r)) >= 0 && r != '<' {
+			return r
+		}
+		return -1
+	}, strings.ToUpper(s))
+}
+
+// DigitsOf returns the digits of s.
+func DigitsOf(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r < '0' || r > '9' {
+			return -1
+		}
+		return r
+	}, s)
+}

@@ -1,0 +1,119 @@
+package printed
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/agnivade/levenshtein"
+
+	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/ocr"
+)
+
+var (
+	numberToken = regexp.MustCompile(`[0-9A-Z]+`)
+	// sameGlyph normalises characters that look alike in many fonts.
+	sameGlyph = strings.NewReplacer("O", "0", "I", "1")
+)
+
+// findNumber looks for the document number.
+func findNumber(value string, lines []Text) (f fieldMatch) {
+	value = ocr.Alphanumeric(value)
+	for i := range lines {
+		l := &lines[i]
+		f.addMatch(l, l.Text, l.agreement(func(text string) Agreement {
+			if hasNumber(text, value) {
+				return Confirmed
+			}
+			if hasNumber(sameGlyph.Replace(strings.ToUpper(text)), sameGlyph.Replace(value)) {
+				return Similar
+			}
+			return ""
+		}))
+	}
+	return f
+}
+
+// hasNumber reports whether a text has the number. Issuers group its characters, put a caption
+// before it, and print the check digit after it.
+func hasNumber(text, value string) bool {
+	if len(value) < 6 { // It would be found by chance in any date.
+		return ocr.Alphanumeric(text) == value
+	}
+	if !strings.Contains(ocr.Alphanumeric(text), value) {
+		return false
+	}
+	tokens := numberToken.FindAllString(strings.ToUpper(text), -1)
+	for from := range tokens {
+		joined := ""
+		for _, t := range tokens[from:] {
+			joined += t
+			for _, want := range []string{value, value + string(mrz.CheckDigit(value))} {
+				if before, ok := strings.CutSuffix(joined, want); ok && (before == "" || isNumberSign(before)) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+func isNumberSign(s string) bool {
+	return s == "N" || strings.HasSuffix(s, "NO") || strings.HasSuffix(s, "NR")
+}
+
+// findNumberCandidate returns the part of a line that is shaped like the document number and is not another
+// MRZ value, or "".
+func (m Claim) findNumberCandidate(l Text) string {
+	value := ocr.Alphanumeric(m.value(fieldNumber))
+	if len(value) < 6 || len(m.datesIn(l.Text)) > 0 {
+		return ""
+	}
+	for _, t := range append(strings.Fields(l.Text), l.Text) {
+		t = ocr.Alphanumeric(t)
+		if n := len(t) - len(value); n >= -1 && n <= 1 && ocr.DigitsOf(t) != "" && !m.inOptionalData(t) {
+			return t
+		}
+	}
+	return ""
+}
+
+func (m Claim) inOptionalData(text string) bool {
+	return strings.Contains(ocr.Alphanumeric(m.MRZ.Fields.Optional+m.MRZ.Fields.Optional2), text)
+}
+
+// findNumberMismatch looks for a different document number under the field's caption or, if the MRZ's number
+// was not found, for one that is almost the same.
+func (m Claim) findNumberMismatch(f *fieldMatch, lines []Text) {
+	value := ocr.Alphanumeric(m.value(fieldNumber))
+	found := f.Agreement.Agrees()
+	for i := range lines {
+		l := &lines[i]
+		// A visa has a number of its own beside the passport's.
+		captioned := l.Caption == fieldNumber && !m.Visa
+		if m.matchesField(*l) {
+			continue
+		}
+		other := m.findNumberCandidate(*l)
+		if other == "" {
+			text := ocr.Alphanumeric(l.Text)
+			// A card access number has six digits and nothing else.
+			anyNumber := ocr.DigitsOf(text) != "" && len(text) > 6 && len(text) <= 20 && len(m.datesIn(l.Text)) == 0
+			if !found && !l.isCaption && !m.inOptionalData(text) &&
+				(captioned || l.Caption == "" && anyNumber && !strings.ContainsFunc(l.Text, unicode.IsLower)) {
+				f.addMismatch(l, captioned && anyNumber, false)
+			}
+			continue
+		}
+		distance := levenshtein.ComputeDistance(other, value)
+		switch {
+		case !found:
+			if l.Caption == "" || l.Caption == fieldNumber {
+				f.addMismatch(l, captioned || distance <= 2, distance <= 2)
+			}
+		case captioned && len(other) == len(value) && !f.isCaptioned(fieldNumber):
+			f.addMismatch(l, true, distance <= 2)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+// Package printed interprets the print of a document: it compares it with an MRZ, or hands it to a layout. It chooses the lines
+// that are worth the general recogniser, and takes no value from any other.
+package printed
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"gatehouse/engine/document/geom"
+	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/outline"
+	"gatehouse/engine/picture"
+)
+
+const (
+	// minTextScore filters out lines that are more likely background pattern than text.
+	minTextScore = 0.5
+	// sidewaysCosine is the cosine of the angle to the page's direction below which a line's reading
+	// direction is ambiguous.
+	sidewaysCosine = 0.5
+	// narrowStretch squeezes a line for the general recogniser, which cuts the cost by a third. Values remain
+	// readable, but not small captions.
+	narrowStretch = 0.65
+)
+
+// rereadCrops are the crops with which a line is read again before it may contradict the MRZ.
+var rereadCrops = []ocr.Crop{{Stretch: 1, Widen: 0.6}, {Stretch: 1.2, Grow: -0.15}}
+
+// Sheet holds the lines of text in one view of a picture, and what has been read of them.
+type Sheet struct {
+	outline.View
+	work  *ocr.Work
+	Right geom.Vec // reading direction
+	Lines []*Line  // the largest first
+	// Obstructed is true if a part of a field's line is hidden.
+	Obstructed bool
+}
+
+// Line is one detected line of a sheet.
+type Line struct {
+	geom.Box
+	frame pageRect
+	// first is what the first reader saw.
+	first ocr.Reading
+	// Readings has one entry for each crop that the general recogniser has read, the best first. Until then the line is rough, and
+	// first is its only entry.
+	Readings      []ocr.Reading
+	rough, reread bool
+	names         string // the field whose caption the line holds, if any
+}
+
+// maxSheetLines bounds the lines of a sheet. The busiest of 45 public specimens has about 60.
+const maxSheetLines = 120
+
+// NewSheet reads all lines with the first reader, in one batch.
+func NewSheet(ctx context.Context, w *ocr.Work, v outline.View, boxes []geom.Box, right geom.Vec) *Sheet {
+	s := &Sheet{View: v, work: w, Right: right}
+	var cuts []ocr.Cut
+	for _, b := range largestFirst(boxes) {
+		if b.Ratio() < squareRatio && math.Abs(b.Along.Dot(right)) < sidewaysCosine {
+			b.Along, b.Long, b.Short = b.Across(), b.Short, b.Long
+		}
+		cuts = append(cuts, ocr.Cut{Box: b, Crop: ocr.Crop{Flipped: s.IsFlipped(b), Stretch: ocr.FirstStretch}})
+	}
+	for i, got := range w.Read(ctx, w.First, s.Picture, cuts) {
+		s.Lines = append(s.Lines, NewLine(cuts[i].Box, right, got))
+	}
+	return s
+}
+
+// NewLine returns a line with its first reading, on a page that is read along right.
+func NewLine(b geom.Box, right geom.Vec, first ocr.Reading) *Line {
+	l := &Line{Box: b, frame: pageRectOf(b, right), first: first, rough: true}
+	l.addReading(first)
+	return l
+}
+
+func largestFirst(boxes []geom.Box) []geom.Box {
+	boxes = slices.SortedStableFunc(slices.Values(boxes), func(a, b geom.Box) int { return cmp.Compare(b.Short, a.Short) })
+	return boxes[:min(len(boxes), maxSheetLines)]
+}
+
+func (l *Line) addReading(r ocr.Reading) {
+	l.Readings, l.names = append(l.Readings, r), cmp.Or(captionOf(r.Text), l.names)
+	slices.SortStableFunc(l.Readings, func(a, b ocr.Reading) int { return cmp.Compare(b.Score, a.Score) })
+}
+
+// IsFlipped reports whether a line is read against the direction of its box.
+func (s *Sheet) IsFlipped(l geom.Box) bool { return l.Along.Dot(s.Right) < -sidewaysCosine }
+
+func (s *Sheet) cuts(lines []*Line, c ocr.Crop) (cuts []ocr.Cut) {
+	for _, l := range lines {
+		c.Flipped = s.IsFlipped(l.Box)
+		cuts = append(cuts, ocr.Cut{Box: l.Box, Crop: c})
+	}
+	return cuts
+}
+
+// read gives the rough lines that are wanted to the general recogniser, in one batch. It reports whether there were any.
+func (s *Sheet) read(ctx context.Context, stretch float64, wanted func(*Line) bool) bool {
+	lines := slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool { return !l.rough || !wanted(l) })
+	s.readWithCrop(ctx, lines, ocr.Crop{Stretch: stretch})
+	return len(lines) > 0
+}
+
+// ReadAll leaves no line rough.
+func (s *Sheet) ReadAll(ctx context.Context) { s.read(ctx, 1, func(*Line) bool { return true }) }
+
+// rereadLines reads lines with further crops, so that a single OCR error is not taken for the printed text.
+func (s *Sheet) rereadLines(ctx context.Context, lines ...*Line) {
+	lines = slices.DeleteFunc(slices.Clone(lines), func(l *Line) bool { return l.reread })
+	for _, c := range rereadCrops {
+		s.readWithCrop(ctx, lines, c)
+	}
+	for _, l := range lines {
+		l.reread = true
+	}
+}
+
+func (s *Sheet) readWithCrop(ctx context.Context, lines []*Line, c ocr.Crop) {
+	for i, got := range s.work.Read(ctx, s.work.General, s.Picture, s.cuts(lines, c)) {
+		if lines[i].rough {
+			lines[i].Readings, lines[i].rough = nil, false
+		}
+		lines[i].addReading(got)
+	}
+}
+
+// isDoubtful reports whether the general recogniser may well read a line otherwise than the first reader did.
+func (l *Line) isDoubtful() bool {
+	const sure = 0.95
+	return l.first.Score < sure || l.first.Unknown > 0
+}
+
+// Boxes returns the boxes of all lines, mapped by a transform.
+func (s *Sheet) Boxes(t picture.Transform) (all []geom.Box) {
+	for _, l := range s.Lines {
+		all = append(all, l.Through(t))
+	}
+	return all
+}
+
+// LegibleLines returns the lines that were read, from top to bottom, except those that score below
+// minTextScore.
+func (s *Sheet) LegibleLines() []*Line {
+	read := slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool {
+		return l.Readings[0].Text == "" || l.Readings[0].Score < minTextScore
+	})
+	down := s.Right.Normal()
+	slices.SortStableFunc(read, func(a, b *Line) int { return cmp.Compare(a.Centre.Dot(down), b.Centre.Dot(down)) })
+	return read
+}
