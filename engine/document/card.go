@@ -48,11 +48,11 @@ func (s *side) readCard(ctx context.Context) {
 	var read layout.Reading
 	for p := range s.cardPages(ctx) {
 		found, fragment := s.readLayout(ctx, p.Sheet)
-		understood := found.Outcome == layout.Found || (&Document{Type: found.Type, fragment: fragment}).ShouldHaveMRZ()
+		understood := found.Outcome == layout.Found || shouldHaveMRZ(found.Type, fragment)
 		if understood || best.Sheet == nil {
 			best, read, s.fragment = p, found, fragment
 		}
-		if understood {
+		if understood || found.Outcome == layout.UnsupportedScript && p.IsFront() {
 			break
 		}
 	}

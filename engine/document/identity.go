@@ -77,5 +77,9 @@ func (d *Document) Values() map[string]string {
 // ShouldHaveMRZ reports whether a document in which no MRZ was found is known to have one: it is a passport or a
 // visa, or a part of the MRZ is in the picture. The one line of a licence is not needed.
 func (d *Document) ShouldHaveMRZ() bool {
-	return d.Type == Passport || d.Type == Visa || d.fragment && d.Type != DrivingLicence
+	return shouldHaveMRZ(d.Type, d.fragment)
+}
+
+func shouldHaveMRZ(kind string, fragment bool) bool {
+	return kind == Passport || kind == Visa || fragment && kind != DrivingLicence
 }

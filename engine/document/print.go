@@ -21,24 +21,22 @@ func interpretPrint(ctx context.Context, sides []*side, main *side) {
 		}
 	}
 	isResolved := func() bool { return !everything && m.IsResolved(ctx, sheetsOf(sides)) }
-	readRest := func() {
-		for _, sh := range sheetsOf(sides) {
-			if everything {
-				sh.ReadAll(ctx)
-			} else {
-				sh.ReadDoubtful(ctx)
-			}
+	// Names on a card's back, outside their place, do not speak for a front beside it.
+	mayLackFront := len(sides) == 1 && main.MRZ.Format == mrz.TD1 && !m.HasNamesInPlace(printed.TextsOf(sheetsOf(sides)...))
+	if (mayLackFront || !isResolved()) && (len(sides) > 1 || !main.addFrontBeside(ctx)) {
+		for _, s := range sides {
+			s.addSurroundings(ctx, main)
 		}
 	}
-	if !isResolved() {
-		if len(sides) > 1 || !main.addFrontBeside(ctx) {
-			for _, s := range sides {
-				s.addSurroundings(ctx, main)
-			}
+	m.RereadMismatches(ctx, sheetsOf(sides))
+	if isResolved() {
+		return
+	}
+	for _, sh := range sheetsOf(sides) {
+		if everything {
+			sh.ReadAll(ctx)
 		}
-		if !isResolved() {
-			readRest()
-		}
+		sh.ReadDoubtful(ctx)
 	}
 	m.RereadMismatches(ctx, sheetsOf(sides))
 }

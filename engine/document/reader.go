@@ -61,7 +61,8 @@ const (
 
 // Budgets of one picture, in the units of package ocr.
 const (
-	pictureBudget = 2000
+	// pictureBudget leaves a sixth more than the costliest tuning picture that passes has needed. A usual one needs 300 to 600.
+	pictureBudget = 1800
 	// allTextBudget is added for TextAlways. It reads a page of 60 full lines.
 	allTextBudget = 10000
 )

@@ -87,7 +87,11 @@ func (s *side) search(ctx context.Context) *location {
 		return l
 	}
 	search := mrzscan.Find(ctx, s.work, s.whole)
-	if !search.IsLocated() && (search.HasTrace() || !s.clearestPage(ctx).IsFront()) {
+	isLoneFront := func() bool {
+		p := s.clearestPage(ctx)
+		return p.IsFront() && p.outlines[0].Score >= outline.MinAlone && !search.HasTextBeside(p.outlines[0].Quad)
+	}
+	if !search.IsLocated() && (search.HasTrace() || !isLoneFront()) {
 		search.TryVariants(ctx)
 		if !search.IsLocated() {
 			search.TryLines(ctx, s.whole.View, s.wholeLines(ctx))

@@ -30,7 +30,7 @@ func Synthesise(f mrz.Format, fields *mrz.Fields, today time.Time) (*Document, e
 		Quality: Quality{Sharpness: {500, "variance", true}, Brightness: {190, "grey", true}, Resolution: {30, "px/char", true}}}
 	d.fillFields()
 	d.Print = &PrintCheckResult{Sufficient: true, Legible: true}
-	for _, name := range printed.PrintedFields {
+	for _, name := range printed.Fields() {
 		if f, ok := d.Fields[name]; ok {
 			d.Fields[name] = f.withPrint(f.Value, Confirmed)
 			d.Print.Compared++

@@ -36,9 +36,14 @@ func FindLicenceLine(ctx context.Context, w *ocr.Work, p *picture.Picture, boxes
 
 // readAsLicenceLine reads a line in one direction. The fast model rules out ordinary text first.
 func (s *stackReader) readAsLicenceLine(ctx context.Context, l geom.Box, flipped bool) (best *Candidate) {
+	const likeOCRB = 0.75 // The headings of the tuning cards reach 0.72.
 	for _, model := range []*ocr.Recogniser{s.work.MRZ, s.work.General} {
-		found := decodeAs(mrz.IDL, s.emissions(ctx, model, ocr.Crop{Flipped: flipped, Stretch: 1}, l))
-		if found == nil || !found.Listed || found.Score < 3*minLicenceScore {
+		e := s.emissions(ctx, model, ocr.Crop{Flipped: flipped, Stretch: 1}, l)
+		if _, confidence := e[0].decodeGreedy(); confidence < likeOCRB {
+			break
+		}
+		found := decodeAs(mrz.IDL, e)
+		if found == nil || !found.Listed {
 			break
 		}
 		found.lines, found.flipped = []geom.Box{l}, flipped

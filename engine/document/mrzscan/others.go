@@ -18,6 +18,7 @@ const sameMRZThreshold = 0.85
 // CountOthers counts the MRZs that differ from the result, in the scene that has it. A picture of two documents shows two people. It
 // looks along the picture's axes, and then in the outlines of documents that may be small or lie diagonally.
 func (s *Search) CountOthers(ctx context.Context, in *outline.Scene) int {
+	const enough = 3 // A flatbed scanner has room for four passports.
 	areas, known := []*area{s.whole}, []geom.Quad{s.best.Place}
 	if in != s.scene {
 		areas[0] = s.newArea(ctx, in.View, findBands(in.Picture, true)...)
@@ -31,7 +32,7 @@ func (s *Search) CountOthers(ctx context.Context, in *outline.Scene) int {
 			return slices.ContainsFunc(known, func(q geom.Quad) bool { return isNear(q, l.Centre.Through(a.toWhole)) })
 		}
 		for _, lines := range a.stacks {
-			if slices.ContainsFunc(lines, isKnown) {
+			if slices.ContainsFunc(lines, isKnown) || len(known) > enough {
 				continue
 			}
 			if c := a.readOnce(ctx, lines); c != nil && c.isPlausible() && !c.isSameDocument(s.best) {
@@ -50,6 +51,9 @@ func isNear(q geom.Quad, p geom.Vec) bool {
 
 // readOnce reads a stack with a single crop, which suffices to count an MRZ. It tries the other orientation if an upright reading fails.
 func (s *stackReader) readOnce(ctx context.Context, lines []geom.Box) *Candidate {
+	if c := s.readQuickly(ctx, lines); c != nil && c.Valid && c.isPlausible() {
+		return c
+	}
 	model := s.work.General
 	flipped := s.isUpsideDown(ctx, model, lines, enoughToOrient)
 	c := s.readStack(ctx, model, lines, ocr.Crop{Flipped: flipped, Stretch: 1})

@@ -53,7 +53,7 @@ func (s *stackReader) mayBeMRZ(ctx context.Context, lines []geom.Box) bool {
 		for _, e := range s.emissions(ctx, s.work.MRZ, ocr.Crop{Flipped: flipped, Stretch: 1}, lines...) {
 			text, confidence := e.decodeGreedy()
 			long := len(text) >= minGreedy && confidence >= sure
-			if strings.Contains(text, "<<<") || long && (strings.Contains(text, "<<") || len(ocr.DigitsOf(text)) >= twoDates) {
+			if strings.Contains(text, "<<<") && len(text) >= minGreedy/2 || long && (strings.Contains(text, "<<") || len(ocr.DigitsOf(text)) >= twoDates) {
 				return true
 			}
 		}

@@ -18,6 +18,8 @@ type Search struct {
 	scene *outline.Scene
 	whole *area
 	best  *Candidate
+	// located is true if the lines of an MRZ were found in the picture as it lies.
+	located bool
 }
 
 // area is a view of the picture, with the stacks of lines in it that may be an MRZ.
@@ -26,6 +28,7 @@ type area struct {
 	toWhole  picture.Transform
 	mirrored bool
 	stacks   [][]geom.Box
+	others   []geom.Vec // where the other stacks are
 }
 
 // Find searches the dark bands of a picture, which needs no detector. The fast model tries the picture as it is, and then each
@@ -119,11 +122,16 @@ func (s *Search) Result() *Candidate {
 // IsLocated reports whether the MRZ's lines have been found, so that searching on would only find them again.
 func (s *Search) IsLocated() bool {
 	c := s.Result()
-	return c != nil && (c.Trusted || c.gridFound && c.ValidFraction() >= 0.5)
+	return c != nil && (c.Trusted || s.located)
 }
 
 // HasTrace reports whether anything has looked like an MRZ.
 func (s *Search) HasTrace() bool { return s.best != nil || len(s.whole.stacks) > 0 }
+
+// HasTextBeside reports whether the picture has long lines outside an outline, which may be an MRZ that is too small for the fast model.
+func (s *Search) HasTextBeside(q geom.Quad) bool {
+	return slices.ContainsFunc(s.whole.others, func(at geom.Vec) bool { return !q.Contains(at) })
+}
 
 func (s *Search) isOver(ctx context.Context) bool {
 	return s.work.IsOver(ctx) || s.best != nil && s.best.Trusted
@@ -136,6 +144,8 @@ func (s *Search) newArea(ctx context.Context, v outline.View, lists ...[]geom.Bo
 		for _, lines := range findStacks(joinIntoLines(boxes)) {
 			if a.mayBeMRZ(ctx, lines) {
 				a.stacks = append(a.stacks, lines)
+			} else {
+				a.others = append(a.others, longestLine(lines).Centre)
 			}
 		}
 	}
@@ -160,6 +170,7 @@ func (s *Search) readThoroughly(ctx context.Context, a *area, crops []ocr.Crop) 
 		a.best = newStackReader(s.work, removeColouredInk(a.p)).rereadHidden(ctx, a.best)
 	}
 	s.keep(a, a.best)
+	s.located = s.located || a.toWhole == s.scene.ToWhole && a.best != nil && a.best.gridFound && a.best.ValidFraction() >= 0.5
 }
 
 func (s *Search) keep(a *area, c *Candidate) {

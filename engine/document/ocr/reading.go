@@ -2,6 +2,7 @@ package ocr
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"gatehouse/engine/document/mrz"
@@ -31,14 +32,31 @@ const (
 func (w *Work) Read(ctx context.Context, model *Recogniser, p *picture.Picture, cuts []Cut) (all []Reading) {
 	a, lines := w.recognise(ctx, model, p, cuts)
 	for _, steps := range lines {
-		r := a.decode(steps)
-		if model == w.First && r.Text != "" {
-			r.Unknown = float64(strings.Count(r.Text, "?")) / float64(len(r.Text))
-			r.Text = strings.TrimSpace(strings.ReplaceAll(r.Text, "?", ""))
+		if model == w.First {
+			all = append(all, a.decodeFirst(steps))
+		} else {
+			all = append(all, a.decode(steps))
 		}
-		all = append(all, r)
 	}
 	return all
+}
+
+// decodeFirst decodes the output of the first reader, whose "?" stands for another script or for text that is upside down. Letters
+// such as N and O may be that too, so in a line that is mostly known, it takes the second choice.
+func (a *alphabet) decodeFirst(steps []onnx.Step) Reading {
+	r := a.decode(steps)
+	if unknown := strings.Count(r.Text, "?"); unknown > 0 && 3*unknown <= len(r.Text) {
+		steps = slices.Clone(steps)
+		for t, s := range steps {
+			if a.classes[s.Best] == "?" && s.Second != 0 {
+				steps[t] = onnx.Step{Best: s.Second, BestProbability: s.SecondProbability}
+			}
+		}
+		r = a.decode(steps)
+	}
+	r.Unknown = float64(strings.Count(r.Text, "?")) / float64(max(len(r.Text), 1))
+	r.Text, r.Alternatives = strings.TrimSpace(strings.ReplaceAll(r.Text, "?", "")), nil
+	return r
 }
 
 func (a *alphabet) decode(steps []onnx.Step) (out Reading) {

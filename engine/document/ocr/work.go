@@ -15,7 +15,7 @@ import (
 const (
 	detectorCost   = 0.00035 // for each pixel
 	generalCost    = 0.09    // for each column of a line
-	smallModelCost = 0.004
+	smallModelCost = 0.0035
 )
 
 // Work runs the models on one picture and its parts, within one budget. Once that is exhausted, or a model has failed, it finds and

@@ -30,7 +30,7 @@ const (
 	fieldExpiry  = "expiry"
 )
 
-var PrintedFields = []string{fieldSurname, fieldGiven, fieldBirth, fieldNumber, fieldExpiry}
+var comparedFields = []string{fieldSurname, fieldGiven, fieldBirth, fieldNumber, fieldExpiry}
 
 // Claim is what an MRZ says, for the print to confirm or contradict.
 type Claim struct {
@@ -127,15 +127,12 @@ func (m Claim) checkField(field string, lines []Text) fieldMatch {
 }
 
 func (m Claim) matchesField(l Text) bool {
-	return slices.ContainsFunc(PrintedFields, func(name string) bool { return m.FindField(name, []Text{l}).Agreement.Agrees() })
+	return slices.ContainsFunc(comparedFields, func(name string) bool { return m.FindField(name, []Text{l}).Agreement.Agrees() })
 }
 
 // needsCaption reports whether a line's caption must be read to interpret it. That is the case if the line
-// contains the surname or given names, or looks like a date or document number that differs from the MRZ's.
+// looks like a date or document number that differs from the MRZ's.
 func (m Claim) needsCaption(l Text) bool {
-	if m.mayHoldName(&l, fieldSurname) || m.mayHoldName(&l, fieldGiven) {
-		return true
-	}
 	if m.matchesField(l) {
 		return false
 	}
@@ -192,4 +189,4 @@ func (m Claim) FindLink(lines []Text) []fieldMatch {
 }
 
 // Fields returns the names of the fields that are compared with the printed text.
-func Fields() []string { return slices.Clone(PrintedFields) }
+func Fields() []string { return slices.Clone(comparedFields) }

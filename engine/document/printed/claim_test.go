@@ -106,7 +106,7 @@ func TestNamesInPlace(t *testing.T) {
 		"Surname|MUSTER|Signature|JANSEN|Given names|ERIKA": false,
 	} {
 		m := Claim{MRZ: &mrz.Reading{Fields: mrz.Fields{Surname: "JANSEN", GivenNames: "ERIKA", Birth: mrz.Date{ISO: "1971-10-09"}}}}
-		if got := m.hasNamesInPlace(printColumn(strings.Split(print+"|-|XA0000014|09.10.1971|12.04.2031", "|")...)); got != want {
+		if got := m.HasNamesInPlace(printColumn(strings.Split(print+"|-|XA0000014|09.10.1971|12.04.2031", "|")...)); got != want {
 			t.Errorf("%s: %v, want %v", print, got, want)
 		}
 	}

@@ -13,39 +13,42 @@ import (
 	"gatehouse/engine/document/ocr"
 )
 
-// ReadByLayout returns the fields that interpret finds on a sheet without an MRZ. The general recogniser reads the doubtful lines in
-// the type of values, every line that gives a value, and the small print only while a field is missing.
+// ReadByLayout returns the fields that interpret finds on a sheet without an MRZ. The general recogniser reads the numbers, the doubtful
+// lines in their type, and every line that gives a value. It reads the other doubtful lines only if something is then missing.
 func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
 	small := smallType * s.valueHeight()
-	s.read(ctx, 1, func(l *Line) bool { return l.isDoubtful() && l.Short >= small && l.Ratio() <= longRatio })
+	s.read(ctx, func(l *Line) bool {
+		return l.Ratio() <= longRatio && !l.isProse() && (l.hasNumber() || l.isDoubtful() && l.Short >= small)
+	})
 	read := s.readValues(ctx, interpret)
-	if slices.ContainsFunc([]string{layout.Surname, layout.Birth, layout.Number}, func(f string) bool { return read.Fields[f].Value == "" }) {
+	if len(read.Fields) > 0 && (read.Type == "" || read.Issuer == "") { // A heading may say them.
+		s.read(ctx, func(l *Line) bool {
+			return l.isDoubtful() && !l.isProse() && l.Short >= small && !looksLikeMRZ(l.first.Text)
+		})
+		read = s.readValues(ctx, interpret)
+	}
+	lacks := func(field string) bool { return read.Fields[field].Value == "" }
+	if lacks(layout.Surname) || lacks(layout.GivenNames) || lacks(layout.Birth) || lacks(layout.Number) || lacks(layout.Expiry) && !read.Lifelong ||
+		read.Type == "" {
+		s.read(ctx, func(l *Line) bool { return lacks(layout.Surname) && l.names != "" }) // The first reader lacks signs such as the [a] of a caption.
 		s.ReadDoubtful(ctx)
 		read = s.readValues(ctx, interpret)
 	}
 	return read
 }
 
-const (
-	// longRatio is about how many times as wide as it is high a value of 20 capitals is.
-	longRatio = 12
-	// smallType is the height of a box, relative to that of the dates, below which it holds a caption.
-	smallType = 0.8
-)
-
-// valueHeight returns the median height of the dates and numbers, which are values in any language, or 0.
-func (s *Sheet) valueHeight() float64 {
-	numeric := slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool { return !l.isNumeric() })
-	if len(numeric) == 0 {
-		return 0
-	}
-	return numeric[len(numeric)/2].Short
-}
-
-// ReadDoubtful reads all that the first reader is not sure of. It squeezes the long lines, which are mostly headings or captions.
+// ReadDoubtful reads the numbers and what the first reader is not sure of. It leaves out prose, unless that may be a value's caption, and
+// lines that are too long for a document's field.
 func (s *Sheet) ReadDoubtful(ctx context.Context) {
-	s.read(ctx, 1, func(l *Line) bool { return l.isDoubtful() && l.Ratio() <= longRatio })
-	s.read(ctx, narrowStretch, func(l *Line) bool { return l.isDoubtful() && !looksLikeMRZ(l.first.Text) })
+	captions := map[*Line]bool{}
+	for _, l := range s.Lines {
+		if !l.isProse() {
+			captions[s.captionLine(l)] = true
+		}
+	}
+	s.read(ctx, func(l *Line) bool {
+		return (captions[l] || !l.isProse()) && l.Ratio() < 2*longRatio && (l.hasNumber() || l.isDoubtful() && !looksLikeMRZ(l.first.Text))
+	})
 }
 
 // readValues interprets the sheet until no value comes from a rough or a contested line.
@@ -53,7 +56,7 @@ func (s *Sheet) readValues(ctx context.Context, interpret func([]layout.Line) la
 	for {
 		read := interpret(s.uprightLines())
 		isValue := func(l *Line) bool { return l.holds(slices.Collect(maps.Values(read.Fields))...) }
-		if !s.read(ctx, 1, isValue) && !s.voteOnValues(ctx, read) {
+		if !s.read(ctx, isValue) && !s.voteOnValues(ctx, read) {
 			return read
 		}
 	}
@@ -73,12 +76,8 @@ func (l *Line) holds(values ...layout.Value) bool {
 // voteOnValues reads names and uncertain numbers again unless both recognisers agree on them, and lets the readings vote. No check digit
 // will catch an error in them, and a name can lose a letter without any doubt. It reports whether there were any.
 func (s *Sheet) voteOnValues(ctx context.Context, read layout.Reading) bool {
-	const fewDigits = 5 // of a date that has lost one
 	contested := slices.DeleteFunc(s.LegibleLines(), func(l *Line) bool {
-		best := l.Readings[0]
-		uncertain := len(best.Alternatives) > 0 && (len(ocr.DigitsOf(best.Text)) >= fewDigits || l.holds(read.Fields[layout.Number]))
-		disputed := l.holds(read.Fields[layout.Surname], read.Fields[layout.GivenNames]) && (len(best.Alternatives) > 0 || !isSameName(best.Text, l.first.Text))
-		return l.rough || l.reread || len(read.Fields) == 0 || !uncertain && !disputed
+		return l.rough || l.reread || len(read.Fields) == 0 || !l.isContested(read)
 	})
 	s.rereadLines(ctx, contested...)
 	for _, l := range contested {
@@ -90,9 +89,18 @@ func (s *Sheet) voteOnValues(ctx context.Context, read layout.Reading) bool {
 	return len(contested) > 0
 }
 
-// isSameName reports whether two texts have the same words, accents aside.
-func isSameName(a, b string) bool {
-	return slices.Contains(mrz.TransliterateAll(a), mrz.Transliterate(b))
+func (l *Line) isContested(read layout.Reading) bool {
+	const fewDigits = 5 // of a date that has lost one
+	best := l.Readings[0]
+	if l.holds(read.Fields[layout.Surname], read.Fields[layout.GivenNames]) {
+		return len(best.Alternatives) > 0 || !slices.Contains(mrz.TransliterateAll(best.Text), mrz.Transliterate(l.first.Text))
+	}
+	if len(ocr.DigitsOf(best.Text)) < fewDigits && !l.holds(read.Fields[layout.Number]) {
+		return false
+	}
+	// Squeezing a line can cost it a separator or a repeated digit.
+	return len(best.Alternatives) > 0 && ocr.Alphanumeric(best.Text) != ocr.Alphanumeric(l.first.Text) ||
+		len(ocr.Alphanumeric(best.Text)) < len(ocr.Alphanumeric(l.first.Text)) || len(datesIn(best.Text, true)) < len(datesIn(l.first.Text, true))
 }
 
 // votesFor weighs the readings of a line that have the letters and digits of r. One sure reading outweighs two unsure ones.
@@ -132,9 +140,19 @@ func (s *Sheet) uprightLines() []layout.Line {
 		if math.Abs(l.Along.Dot(s.Right)) > sidewaysCosine {
 			x, y := l.Centre.Dot(s.Right)-l.Long/2, l.Centre.Dot(s.Right.Normal())-l.Short/2
 			best := l.Readings[0]
-			out = append(out, layout.Line{Text: best.Text, Score: best.Score, Rivals: l.rivals(),
+			out = append(out, layout.Line{Text: best.Text, Score: l.latinScore(), Rivals: l.rivals(),
 				X: k * x, Y: k * y, W: k * l.Long, H: k * l.Short})
 		}
 	}
 	return out
+}
+
+// latinScore returns the score of a line's best reading, lowered if its Latin letters may be another script or an ornament.
+func (l *Line) latinScore() float64 {
+	const sure = 0.95
+	best := l.Readings[0]
+	if l.first.Unknown == 1 && l.first.Score > sure && len(best.Text) > 1 && best.Text == mrz.Transliterate(best.Text) {
+		return min(best.Score, minTextScore)
+	}
+	return best.Score * (1 - best.Unknown)
 }

@@ -197,9 +197,9 @@ func (m *nameMatch) spellings(r rune) []string {
 	return all
 }
 
-// hasNamesInPlace reports whether the names are under their captions, in type as large as the dates. If not,
-// the match may be a signature, a parent's name or a forger's note, and the rest of the page must be read.
-func (m Claim) hasNamesInPlace(lines []Text) bool {
+// HasNamesInPlace reports whether the names are under their captions, in type as large as the dates. If not,
+// the match may be a signature, a parent's name or a forger's note, and their captions must be looked for.
+func (m Claim) HasNamesInPlace(lines []Text) bool {
 	const leastSize = 0.7 // fraction of a date's height
 	dates := slices.Concat(m.FindField(fieldBirth, lines).Lines, m.FindField(fieldExpiry, lines).Lines)
 	inPlace := func(field string) bool {
@@ -267,7 +267,10 @@ func (m Claim) findNameMismatch(f *fieldMatch, field string, lines []Text) {
 			oppose(l)
 		}
 	}
-	if l := m.findBesideOtherName(field, rivals, lines); l != nil && !found {
+	isRest := func(l *Text) bool {
+		return 2*len(spelling(l)) > len(value) && strings.HasSuffix(value, spelling(l)) && distance(l) > 1
+	}
+	if l := m.findBesideOtherName(field, rivals, lines); l != nil && !found && !slices.ContainsFunc(rivals, isRest) {
 		oppose(l)
 	}
 }

@@ -90,9 +90,11 @@ func (o OverprintSearch) findOnSheet(ctx context.Context, s *Sheet, mm float64) 
 	wanted := map[*Line]bool{}
 	for _, k := range s.rankLines(slices.Concat(SpecimenWords, ambiguousWords)...) {
 		large := k.line.Short >= largePrint*mm && k.line.Ratio() > 1.5
-		wanted[k.line] = large && (k.line.isDoubtful() || k.line.Short >= hugePrint*mm) || k.similarity >= closeResemblance || wordIn(k.line) != ""
+		turned := k.line.first.Unknown > 0.75 && k.line.Ratio() > 3 && k.line.Ratio() < 8 // or in another script
+		wanted[k.line] = turned || large && (k.line.isDoubtful() || k.line.Short >= hugePrint*mm) ||
+			k.similarity >= closeResemblance || wordIn(k.line) != ""
 	}
-	s.read(ctx, narrowStretch, func(l *Line) bool { return wanted[l] })
+	s.read(ctx, func(l *Line) bool { return wanted[l] })
 	for _, l := range s.Texts() {
 		if !l.rough {
 			word = cmp.Or(wordIn(l.Line), word)

@@ -20,8 +20,7 @@ const (
 	// sidewaysCosine is the cosine of the angle to the page's direction below which a line's reading
 	// direction is ambiguous.
 	sidewaysCosine = 0.5
-	// narrowStretch squeezes a line for the general recogniser, which cuts the cost by a third. Values remain
-	// readable, but not small captions.
+	// narrowStretch squeezes a line for the general recogniser, which cuts the cost by a third.
 	narrowStretch = 0.65
 )
 
@@ -90,48 +89,50 @@ func (l *Line) addReading(r ocr.Reading) {
 // IsFlipped reports whether a line is read against the direction of its box.
 func (s *Sheet) IsFlipped(l geom.Box) bool { return l.Along.Dot(s.Right) < -sidewaysCosine }
 
-func (s *Sheet) cuts(lines []*Line, c ocr.Crop) (cuts []ocr.Cut) {
-	for _, l := range lines {
-		c.Flipped = s.IsFlipped(l.Box)
-		cuts = append(cuts, ocr.Cut{Box: l.Box, Crop: c})
-	}
-	return cuts
-}
-
 // read gives the rough lines that are wanted to the general recogniser, in one batch. It reports whether there were any.
-func (s *Sheet) read(ctx context.Context, stretch float64, wanted func(*Line) bool) bool {
+func (s *Sheet) read(ctx context.Context, wanted func(*Line) bool) bool {
 	lines := slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool { return !l.rough || !wanted(l) })
-	s.readWithCrop(ctx, lines, ocr.Crop{Stretch: stretch})
+	s.readCrops(ctx, lines, (*Line).usualCrop)
 	return len(lines) > 0
 }
 
 // ReadAll leaves no line rough.
-func (s *Sheet) ReadAll(ctx context.Context) { s.read(ctx, 1, func(*Line) bool { return true }) }
+func (s *Sheet) ReadAll(ctx context.Context) {
+	s.readCrops(ctx, slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool { return !l.rough }), func(*Line) ocr.Crop { return ocr.Crop{Stretch: 1} })
+}
+
+// usualCrop squeezes numbers and headings. Names would lose their accents, and captions their letters.
+func (l *Line) usualCrop() ocr.Crop {
+	if !l.isProse() && (l.hasNumber() || l.Ratio() > longRatio) {
+		return ocr.Crop{Stretch: narrowStretch}
+	}
+	return ocr.Crop{Stretch: 1}
+}
 
 // rereadLines reads lines with further crops, so that a single OCR error is not taken for the printed text.
 func (s *Sheet) rereadLines(ctx context.Context, lines ...*Line) {
 	lines = slices.DeleteFunc(slices.Clone(lines), func(l *Line) bool { return l.reread })
 	for _, c := range rereadCrops {
-		s.readWithCrop(ctx, lines, c)
+		s.readCrops(ctx, lines, func(*Line) ocr.Crop { return c })
 	}
 	for _, l := range lines {
 		l.reread = true
 	}
 }
 
-func (s *Sheet) readWithCrop(ctx context.Context, lines []*Line, c ocr.Crop) {
-	for i, got := range s.work.Read(ctx, s.work.General, s.Picture, s.cuts(lines, c)) {
+func (s *Sheet) readCrops(ctx context.Context, lines []*Line, cropOf func(*Line) ocr.Crop) {
+	var cuts []ocr.Cut
+	for _, l := range lines {
+		c := cropOf(l)
+		c.Flipped = s.IsFlipped(l.Box)
+		cuts = append(cuts, ocr.Cut{Box: l.Box, Crop: c})
+	}
+	for i, got := range s.work.Read(ctx, s.work.General, s.Picture, cuts) {
 		if lines[i].rough {
 			lines[i].Readings, lines[i].rough = nil, false
 		}
 		lines[i].addReading(got)
 	}
-}
-
-// isDoubtful reports whether the general recogniser may well read a line otherwise than the first reader did.
-func (l *Line) isDoubtful() bool {
-	const sure = 0.95
-	return l.first.Score < sure || l.first.Unknown > 0
 }
 
 // Boxes returns the boxes of all lines, mapped by a transform.

@@ -43,7 +43,7 @@ func (m Claim) Compare(lines []Text, poor bool) (sum *Summary, all []Verdict) {
 	m.resolveDates(lines)
 	sum = &Summary{Legible: !poor, Issued: m.findIssueDate(lines)}
 	excused, hidden := 0, 0
-	for _, name := range PrintedFields {
+	for _, name := range comparedFields {
 		if !m.IsComparable(name) {
 			continue
 		}
