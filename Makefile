@@ -32,7 +32,7 @@ MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench 
 
 # Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
 gatehouse: assets manual
-	go build -tags embed -ldflags='-s -w' -o $@ ./cmd/gatehouse
+	go build -tags embed -ldflags='-s -w -funcalign=16' -o $@ ./cmd/gatehouse
 	@./$@ version
 
 run: gatehouse

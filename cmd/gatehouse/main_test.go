@@ -115,7 +115,7 @@ func prepareFixtures(dir string) error {
 // build builds the program as make does, under another release name if one is given. It trusts the tests'
 // release key.
 func build(to, release string, tags ...string) error {
-	link := "-s -w -X main.releaseKeys=1," + releaseKey().public
+	link := "-s -w -funcalign=16 -X main.releaseKeys=1," + releaseKey().public
 	if release != "" {
 		link += " -X main.version=" + release
 	}

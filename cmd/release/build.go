@@ -78,7 +78,7 @@ func (r release) compile(sources, program string, env ...string) error {
 			return fmt.Errorf("reading the release keys: %w", err)
 		}
 	}
-	link := "-s -w -buildid= -X main.releaseKeys=" + strings.Join(strings.Fields(string(keys)), ",")
+	link := "-s -w -funcalign=16 -buildid= -X main.releaseKeys=" + strings.Join(strings.Fields(string(keys)), ",")
 	if r.version != "" {
 		link += " -X main.version=" + r.version
 	}

@@ -93,6 +93,9 @@ func (s *side) cardPages(ctx context.Context) iter.Seq[page] {
 		}
 		lines := s.wholeLines(ctx)
 		for _, rivals := range s.whole.CardPlaces(lines) {
+			if isFullOfText(rivals[0].Quad, lines) {
+				continue
+			}
 			if (seen == nil || !outline.IsSamePlace(seen[0], rivals)) && !offer(s.cardPage(ctx, rivals)) {
 				return
 			}
@@ -101,6 +104,12 @@ func (s *side) cardPages(ctx context.Context) iter.Seq[page] {
 			yield(page{Sheet: printed.UprightSheet(ctx, s.work, s.whole.View, lines)})
 		}
 	}
+}
+
+// isFullOfText reports whether an outline holds more long lines than a card has room for, as a letter or a newspaper's column does.
+func isFullOfText(q geom.Quad, lines []geom.Box) bool {
+	const long, most = 25, 15 // a length in heights, and a number of lines
+	return len(slices.DeleteFunc(slices.Clone(lines), func(b geom.Box) bool { return b.Ratio() < long || !q.Contains(b.Centre) })) > most
 }
 
 // choose makes a page the side's document.

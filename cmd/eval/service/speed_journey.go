@@ -25,8 +25,8 @@ func (s *speedRun) journeys(ctx context.Context, n *rig.Node) error {
 	if s.lacksCamera() {
 		return nil
 	}
-	passport, err1 := os.ReadFile(s.cameraPath(cameraPassports()[1].file))
-	licence, err2 := os.ReadFile(s.cameraPath(cameraCards()[0].file))
+	passport, err1 := os.ReadFile(s.cameraPath(rig.CameraPassports()[1].File))
+	licence, err2 := os.ReadFile(s.cameraPath(rig.CameraCards()[0].File))
 	card, err3 := rig.DrawDocument(ctx, s.one, mrz.TD1)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err

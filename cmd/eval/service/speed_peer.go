@@ -24,30 +24,6 @@ func peerFigures() []figure.Figure {
 	}
 }
 
-// cameraShot is a real picture, with a model-labelled surname that shows whether the peer has read it.
-type cameraShot struct{ file, surname string }
-
-func cameraPassports() []cameraShot {
-	return []cameraShot{
-		{"colour/41-1.jpg", "TEST"},
-		{"copies/aze_passport-00.cg0001-000021.jpg", "ABDULLAYEV"},
-		{"copies/aze_passport-02.cg0002-000011.jpg", "AGALAROV"},
-		{"copies/srb_passport-00.cg0002-000037.jpg", "VELIMIROVIC"},
-		{"copies/srb_passport-03.cg0001-000613.jpg", "NESTOROVSKI"},
-	}
-}
-
-// cameraCards returns card fronts, of which the first is a driving licence.
-func cameraCards() []cameraShot {
-	return []cameraShot{
-		{"colour/02-4.jpg", "MUSTERFRAU"},
-		{"colour/04-3.jpg", "MUSTERFRAU"},
-		{"colour/14-1.jpg", "MUSTERMANN"},
-		{"colour/26-3.jpg", "UZORAK"},
-		{"colour/43-5.jpg", "ACAR"},
-	}
-}
-
 // peerEnvironment has OpenCV 4, because 5.1 cannot run the SFace file.
 func peerEnvironment() *rig.Python {
 	return &rig.Python{Name: "verification", Packages: []string{"rapidocr==3.10.0", "onnxruntime==1.28.0", "opencv-python-headless==4.13.0.92"}}
@@ -69,7 +45,7 @@ func (s *speedRun) peer(ctx context.Context, n *rig.Node) error {
 		return err
 	}
 	defer p.Close()
-	if _, err := s.askPeer(p, cameraCards()[0]); err != nil { // a warm-up
+	if _, err := s.askPeer(p, rig.CameraCards()[0]); err != nil { // a warm-up
 		fmt.Fprintf(s.Out, "The Python program does not run: %v\n\n", err)
 		s.Skip("no-peer")
 		return nil
@@ -82,8 +58,8 @@ func (s *speedRun) peer(ctx context.Context, n *rig.Node) error {
 	var ours, theirs float64
 	for _, kind := range []struct {
 		row   string
-		shots []cameraShot
-	}{{"5 passports", cameraPassports()}, {"5 card fronts", cameraCards()}} {
+		shots []rig.CameraShot
+	}{{"5 passports", rig.CameraPassports()}, {"5 card fronts", rig.CameraCards()}} {
 		own, other, err := s.takeTurns(ctx, n, p, slices.Repeat(kind.shots, s.IfQuick(1, 2)))
 		if err != nil {
 			return err
@@ -102,9 +78,9 @@ func (s *speedRun) peer(ctx context.Context, n *rig.Node) error {
 
 // takeTurns returns the mean CPU milliseconds of the node and the peer. They alternate, so that a change in the machine's
 // speed affects both.
-func (s *speedRun) takeTurns(ctx context.Context, n *rig.Node, p *rig.Peer, shots []cameraShot) (ours, theirs float64, err error) {
+func (s *speedRun) takeTurns(ctx context.Context, n *rig.Node, p *rig.Peer, shots []rig.CameraShot) (ours, theirs float64, err error) {
 	for _, shot := range shots {
-		front, err := os.ReadFile(s.cameraPath(shot.file))
+		front, err := os.ReadFile(s.cameraPath(shot.File))
 		if err != nil {
 			return 0, 0, err
 		}
@@ -120,16 +96,16 @@ func (s *speedRun) takeTurns(ctx context.Context, n *rig.Node, p *rig.Peer, shot
 }
 
 // askPeer returns the CPU milliseconds of one verification by speed.py.
-func (s *speedRun) askPeer(p *rig.Peer, shot cameraShot) (float64, error) {
+func (s *speedRun) askPeer(p *rig.Peer, shot rig.CameraShot) (float64, error) {
 	var result struct {
 		CPU  float64  `json:"cpu_ms"`
 		Text []string `json:"text"`
 	}
-	if err := p.Ask([]string{s.cameraPath(shot.file), rig.SamplePath(selfieSample)}, &result); err != nil {
+	if err := p.Ask([]string{s.cameraPath(shot.File), rig.SamplePath(selfieSample)}, &result); err != nil {
 		return 0, err
 	}
-	if !strings.Contains(strings.ToUpper(strings.Join(result.Text, "")), shot.surname) {
-		return 0, fmt.Errorf("the Python program did not read %s in %s, so its time would mean nothing", shot.surname, shot.file)
+	if !strings.Contains(strings.ToUpper(strings.Join(result.Text, "")), shot.Surname) {
+		return 0, fmt.Errorf("the Python program did not read %s in %s, so its time would mean nothing", shot.Surname, shot.File)
 	}
 	return result.CPU, nil
 }

@@ -66,10 +66,9 @@ func GPUShare(ctx context.Context, r *figure.Report, o rig.Options) (err error) 
 		return err
 	}
 	clear(m.spent)
-	files := []string{
-		"colour/41-1.jpg", "copies/aze_passport-00.cg0001-000021.jpg", "copies/aze_passport-02.cg0002-000011.jpg",
-		"copies/srb_passport-00.cg0002-000037.jpg", "copies/srb_passport-03.cg0001-000613.jpg",
-		"colour/02-4.jpg", "colour/04-3.jpg", "colour/14-1.jpg", "colour/26-3.jpg", "colour/43-5.jpg",
+	var files []string
+	for _, shot := range append(rig.CameraPassports(), rig.CameraCards()...) {
+		files = append(files, shot.File)
 	}
 	total, err := rig.Cost(func() error { return verify(files...) })
 	if err == nil {

@@ -182,12 +182,19 @@ func (p *page) joinNameLines() {
 			continue
 		case isInCapitals(s.text()) != isInCapitals(c.Printed):
 			continue
-		case field == fullName && p.labels["1,2"] != "" && !strings.Contains(c.Value.Value, ","):
+		case field == fullName && (p.labels["1,2"] != "" || isSurnameFirst(c.in.owner)) && !strings.Contains(c.Value.Value, ","):
 			c.Value.Value += ","
 		}
 		c.Value = Value{c.Value.Value + " " + more[0].Value.Value, c.Printed + " " + more[0].Printed, true}
 		p.found[field] = c
 	}
+}
+
+var surnameFirstCaption = regexp.MustCompile(`(?i)^(su(rn|m)ame ?and|name ?und|nom ?et)`)
+
+// isSurnameFirst reports whether a caption, which may be nil, announces the surname and then the given names.
+func isSurnameFirst(caption *segment) bool {
+	return caption != nil && surnameFirstCaption.MatchString(caption.line.Text)
 }
 
 func (p *page) isGivenMissing() bool { return p.found[GivenNames].in == nil && p.hasMark(GivenNames) }

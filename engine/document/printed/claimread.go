@@ -90,7 +90,7 @@ func (m Claim) searchField(ctx context.Context, s *Sheet, field string) {
 		}
 		s.read(ctx, func(l *Line) bool { return l == k.line })
 		if k.similarity >= closeResemblance && !m.matchesField(newPrintedLine(s, k.line)) && !isFound() {
-			s.rereadLines(ctx, k.line)
+			s.reread(ctx, k.line)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (m Claim) RereadMismatches(ctx context.Context, sheets []*Sheet) {
 			if rival == nil || rival.Line.reread {
 				break
 			}
-			rival.Sheet.rereadLines(ctx, rival.Line)
+			rival.Sheet.reread(ctx, rival.Line)
 			m.readDeciding(ctx, sheets...)
 			lines = TextsOf(sheets...)
 		}

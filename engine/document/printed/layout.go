@@ -21,34 +21,41 @@ func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) 
 		return l.Ratio() <= longRatio && !l.isProse() && (l.hasNumber() || l.isDoubtful() && l.Short >= small)
 	})
 	read := s.readValues(ctx, interpret)
+	readMore := func(wanted func(*Line) bool) {
+		if s.read(ctx, wanted) {
+			read = s.readValues(ctx, interpret)
+		}
+	}
 	if len(read.Fields) > 0 && (read.Type == "" || read.Issuer == "") { // A heading may say them.
-		s.read(ctx, func(l *Line) bool {
+		readMore(func(l *Line) bool {
 			return l.isDoubtful() && !l.isProse() && l.Short >= small && !looksLikeMRZ(l.first.Text)
 		})
-		read = s.readValues(ctx, interpret)
 	}
 	lacks := func(field string) bool { return read.Fields[field].Value == "" }
-	if lacks(layout.Surname) || lacks(layout.GivenNames) || lacks(layout.Birth) || lacks(layout.Number) || lacks(layout.Expiry) && !read.Lifelong ||
-		read.Type == "" {
-		s.read(ctx, func(l *Line) bool { return lacks(layout.Surname) && l.names != "" }) // The first reader lacks signs such as the [a] of a caption.
-		s.ReadDoubtful(ctx)
-		read = s.readValues(ctx, interpret)
+	if slices.ContainsFunc([]string{layout.Surname, layout.GivenNames, layout.Birth, layout.Number}, lacks) ||
+		lacks(layout.Expiry) && !read.Lifelong || read.Type == "" {
+		readMore(s.doubtfulLines())
+	}
+	if lacks(layout.Surname) { // The first reader lacks signs, such as those of the caption "[a] Name".
+		readMore(func(l *Line) bool { return l.names != "" })
 	}
 	return read
 }
 
 // ReadDoubtful reads the numbers and what the first reader is not sure of. It leaves out prose, unless that may be a value's caption, and
 // lines that are too long for a document's field.
-func (s *Sheet) ReadDoubtful(ctx context.Context) {
+func (s *Sheet) ReadDoubtful(ctx context.Context) { s.read(ctx, s.doubtfulLines()) }
+
+func (s *Sheet) doubtfulLines() func(*Line) bool {
 	captions := map[*Line]bool{}
 	for _, l := range s.Lines {
 		if !l.isProse() {
 			captions[s.captionLine(l)] = true
 		}
 	}
-	s.read(ctx, func(l *Line) bool {
+	return func(l *Line) bool {
 		return (captions[l] || !l.isProse()) && l.Ratio() < 2*longRatio && (l.hasNumber() || l.isDoubtful() && !looksLikeMRZ(l.first.Text))
-	})
+	}
 }
 
 // readValues interprets the sheet until no value comes from a rough or a contested line.
@@ -79,8 +86,15 @@ func (s *Sheet) voteOnValues(ctx context.Context, read layout.Reading) bool {
 	contested := slices.DeleteFunc(s.LegibleLines(), func(l *Line) bool {
 		return l.rough || l.reread || len(read.Fields) == 0 || !l.isContested(read)
 	})
-	s.rereadLines(ctx, contested...)
+	open := slices.Clone(contested)
+	for _, c := range rereadCrops {
+		s.readCrops(ctx, open, func(*Line) ocr.Crop { return c })
+		open = slices.DeleteFunc(open, func(l *Line) bool {
+			return l.Readings[0].Text == l.Readings[1].Text && len(l.Readings[0].Alternatives) == 0
+		})
+	}
 	for _, l := range contested {
+		l.reread = true
 		votes := &Line{Readings: slices.Clone(l.Readings)}
 		slices.SortStableFunc(l.Readings, func(a, b ocr.Reading) int { // The recogniser drops spaces, and rarely invents them.
 			return cmp.Or(cmp.Compare(votes.votesFor(b), votes.votesFor(a)), strings.Count(b.Text, " ")-strings.Count(a.Text, " "))
@@ -137,22 +151,25 @@ func (s *Sheet) uprightLines() []layout.Line {
 	var out []layout.Line
 	k := s.Picture.Reduction()
 	for _, l := range s.Lines {
-		if math.Abs(l.Along.Dot(s.Right)) > sidewaysCosine {
+		if isSentence := l.isProse() && l.Ratio() > 3*longRatio; !isSentence && math.Abs(l.Along.Dot(s.Right)) > sidewaysCosine {
 			x, y := l.Centre.Dot(s.Right)-l.Long/2, l.Centre.Dot(s.Right.Normal())-l.Short/2
-			best := l.Readings[0]
-			out = append(out, layout.Line{Text: best.Text, Score: l.latinScore(), Rivals: l.rivals(),
+			text, score := l.forLayout()
+			out = append(out, layout.Line{Text: text, Score: score, Rivals: l.rivals(),
 				X: k * x, Y: k * y, W: k * l.Long, H: k * l.Short})
 		}
 	}
 	return out
 }
 
-// latinScore returns the score of a line's best reading, lowered if its Latin letters may be another script or an ornament.
-func (l *Line) latinScore() float64 {
-	const sure = 0.95
-	best := l.Readings[0]
-	if l.first.Unknown == 1 && l.first.Score > sure && len(best.Text) > 1 && best.Text == mrz.Transliterate(best.Text) {
-		return min(best.Score, minTextScore)
+// forLayout returns a line's text and score. The first reader may lower the score, and may supply a blurred caption, but never a value.
+func (l *Line) forLayout() (text string, score float64) {
+	const sure, noValue = 0.95, 0.79 // Layouts take values from 0.8.
+	switch best := l.Readings[0]; {
+	case l.first.Unknown == 1 && l.first.Score > sure && len(best.Text) > 1 && best.Text == mrz.Transliterate(best.Text):
+		return best.Text, min(best.Score, minTextScore) // another script or an ornament, read as Latin letters
+	case l.isProse() && l.first.Unknown == 0 && best.Score < min(l.first.Score, noValue) && captionOf(best.Text) == "":
+		return l.first.Text, min(l.first.Score, noValue)
+	default:
+		return best.Text, best.Score * (1 - best.Unknown)
 	}
-	return best.Score * (1 - best.Unknown)
 }

@@ -109,14 +109,14 @@ func (l *Line) usualCrop() ocr.Crop {
 	return ocr.Crop{Stretch: 1}
 }
 
-// rereadLines reads lines with further crops, so that a single OCR error is not taken for the printed text.
-func (s *Sheet) rereadLines(ctx context.Context, lines ...*Line) {
-	lines = slices.DeleteFunc(slices.Clone(lines), func(l *Line) bool { return l.reread })
-	for _, c := range rereadCrops {
-		s.readCrops(ctx, lines, func(*Line) ocr.Crop { return c })
+// reread reads a line with further crops, so that a single OCR error is not taken for the printed text.
+func (s *Sheet) reread(ctx context.Context, l *Line) {
+	if l.reread {
+		return
 	}
-	for _, l := range lines {
-		l.reread = true
+	l.reread = true
+	for _, c := range rereadCrops {
+		s.readCrops(ctx, []*Line{l}, func(*Line) ocr.Crop { return c })
 	}
 }
 
