@@ -3,7 +3,7 @@
 It sees only lines that this program draws: the layouts' captions, place names, dates and numbers. It drops accents, and
 answers "?" for another script and for text that is upside down.
 
-    python cmd/assets/first.py train /usr/share first.pt     an hour of one core
+    python cmd/assets/first.py train /usr/share first.pt     35 minutes of one core
     python cmd/assets/first.py export first.pt engine/document/ocr/first.onnx
 
 It needs torch, numpy, pillow and onnx, and Debian's iso-codes and the fonts in FAMILIES, whose licences allow any use of

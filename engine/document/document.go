@@ -1,5 +1,6 @@
-// Package document reads identity documents. It locates, reads and corrects the machine-readable zone (MRZ),
-// reads the printed text, and compares the two.
+// Package document reads identity documents. Reader.ReadScans has the stages, and each has a package: outline locates and rectifies,
+// mrzscan reads the machine-readable zone (MRZ), ocr detects and recognises text, and printed and layout interpret it. This package
+// checks the sources against each other.
 //
 // It must never trust a reading on check digits alone, and never guess the document type.
 package document

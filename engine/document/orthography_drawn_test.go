@@ -6,6 +6,7 @@ import (
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/printed"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/testtier"
@@ -37,13 +38,13 @@ func TestAccentsOfDrawnNames(t *testing.T) {
 		if !d.Trusted || !d.Print.Sufficient {
 			t.Errorf("%s: trusted %t, %+v", c.surname, d.Trusted, d.Print)
 		}
-		for name, printed := range map[string]string{document.FieldSurname: c.surname, document.FieldGiven: c.given} {
+		for name, drawn := range map[string]string{document.FieldSurname: c.surname, document.FieldGiven: c.given} {
 			f := d.Fields[name]
-			if got := d.SpellName(name); got != printed && got != f.Value {
-				t.Errorf("%s is stored as %s", printed, got)
+			if got := d.SpellName(name); got != drawn && got != f.Value {
+				t.Errorf("%s is stored as %s", drawn, got)
 			}
-			if got, certain := printed.OrthographyOf(c.state, "").Check(f.Visual, f.Value, false); certain && got != printed {
-				t.Errorf("%s: %s is certain to be %s", c.state, printed, got)
+			if got, certain := printed.OrthographyOf(c.state, "").Check(f.Visual, f.Value, false); certain && got != drawn {
+				t.Errorf("%s: %s is certain to be %s", c.state, drawn, got)
 			}
 		}
 	}

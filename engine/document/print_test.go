@@ -108,8 +108,8 @@ func TestForgeries(t *testing.T) {
 		}
 		return d
 	}
-	if d := read(draw(t, mrz.TD3, 3, true).Image); d.Print.Confirmed != 5 || !d.Print.Sufficient || d.Print.Overprint != "SPECIMEN" || len(d.Text) > 11 {
-		t.Errorf("genuine: %+v from %d lines", d.Print, len(d.Text))
+	if d := read(draw(t, mrz.TD3, 3, true).Image); d.Print.Confirmed != 5 || !d.Print.Sufficient || d.Print.Overprint != "SPECIMEN" {
+		t.Errorf("genuine: %+v, want all fields confirmed and the overprint", d.Print)
 	}
 	for i, kind := range forgery.Kinds() {
 		if kind == forgery.Ghost {

@@ -18,6 +18,7 @@ import (
 type Reader struct {
 	models  *ocr.Models
 	layouts *layout.Catalogue
+	budget  float64
 }
 
 // New returns a Reader for the text models of a pack. Models are loaded on first use.
@@ -30,7 +31,7 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{models, layouts}, nil
+	return &Reader{models, layouts, pictureBudget}, nil
 }
 
 // Networks returns the reader's models.
@@ -61,8 +62,8 @@ const (
 
 // Budgets of one picture, in the units of package ocr.
 const (
-	// pictureBudget leaves a sixth more than the costliest tuning picture that passes has needed. A usual one needs 300 to 600.
-	pictureBudget = 1800
+	// pictureBudget leaves a quarter more than the costliest tuning picture that passes has needed. A usual one needs 300 to 600.
+	pictureBudget = 2000
 	// allTextBudget is added for TextAlways. It reads a page of 60 full lines.
 	allTextBudget = 10000
 )
@@ -88,11 +89,12 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 // ReadScans reads the pictures of one document. It returns a reading for each picture, and the index of the one that speaks for
 // the document: it has the most reliable MRZ or else the most fields, and holds what the print of all sides says.
 func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read []*Document, best int, err error) {
+	// Locate each side's MRZ and outline.
 	var sides []*side
 	for _, scan := range scans {
 		s := r.newSide(scan, o)
 		defer scan.putBack(s.memo)
-		if err := s.locate(ctx); err != nil {
+		if err := s.locate(ctx, r.budget); err != nil {
 			return nil, 0, err
 		}
 		s.Sides = len(scans)
@@ -101,6 +103,7 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 	main := slices.MaxFunc(sides, func(a, b *side) int { return a.reliabilityRank() - b.reliabilityRank() })
 	main.correctMRZ(o.Chip)
 
+	// Interpret the print, and check it. A side's page is rectified, detected and recognised once, in page.go.
 	switch {
 	case o.Text == TextNever:
 	case main.MRZ == nil:
@@ -149,7 +152,7 @@ func (d *Document) reliabilityRank() int {
 // ReadLine reads a picture of a single MRZ line, using the format that fits best. ok is false if none fits.
 func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (_ mrzscan.Line, ok bool, err error) {
 	w := r.models.NewWork()
-	w.Begin(pictureBudget, ocr.Bill{})
+	w.Begin(r.budget, ocr.Bill{})
 	line, ok := mrzscan.ReadLine(ctx, w, p)
 	return line, ok, w.Failure(ctx)
 }

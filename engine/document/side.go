@@ -39,16 +39,15 @@ func (r *Reader) newSide(scan *Scan, o Options) *side {
 }
 
 // locate finds the MRZ, if there is one, and the outline around it.
-func (s *side) locate(ctx context.Context) (err error) {
+func (s *side) locate(ctx context.Context, budget float64) (err error) {
 	if s.location == nil {
-		s.work.Begin(pictureBudget, ocr.Bill{})
+		s.work.Begin(budget, ocr.Bill{})
 		found := s.search(ctx)
 		if err := s.work.Failure(ctx); err != nil {
 			return err
 		}
 		s.location, found.bill = found, s.work.Bill
 	}
-	budget := float64(pictureBudget)
 	if s.options.Text == TextAlways && s.location.bill.Total <= budget {
 		budget += allTextBudget
 	}

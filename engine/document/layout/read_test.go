@@ -65,6 +65,13 @@ var cards = []struct{ name, card, want string }{
 		SPECIMEN
 		Date of birth
 		09.09.1971`, "captions||SPECIMEN||1971-09-09||"},
+	{"one caption for both names", `
+		IDENTITY CARD
+		Surname and first name
+		VAN SPECIMEN
+		ANNA MARIA
+		Date of birth
+		09.09.1971`, "captions||VAN SPECIMEN|ANNA MARIA|1971-09-09||"},
 	{"numbers joined to the values", `
 		PATENTE DI GUIDA  REPUBBLICA ITALIANA
 		1.BIANCHI

@@ -47,7 +47,10 @@ func (s *stackReader) readAsLicenceLine(ctx context.Context, l geom.Box, flipped
 			break
 		}
 		found.lines, found.flipped = []geom.Box{l}, flipped
-		if found = found.verifyGlyphs(s.p); found.Trusted {
+		if found = found.verifyGlyphs(s.p); model == s.work.First {
+			continue
+		}
+		if found.Trusted {
 			return found
 		}
 		if best == nil || found.rank > best.rank {

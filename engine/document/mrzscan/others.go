@@ -35,7 +35,7 @@ func (s *Search) CountOthers(ctx context.Context, in *outline.Scene) int {
 			if slices.ContainsFunc(lines, isKnown) || len(known) > enough {
 				continue
 			}
-			if c := a.readOnce(ctx, lines); c != nil && c.isPlausible() && !c.isSameDocument(s.best) {
+			if c := a.readOnce(ctx, lines); c != nil && !c.isSameDocument(s.best) {
 				known = append(known, c.location().Through(a.toWhole))
 			}
 		}
@@ -49,18 +49,17 @@ func isNear(q geom.Quad, p geom.Vec) bool {
 	return geom.Quad{q[0].Sub(down), q[1].Sub(down), q[2].Add(down), q[3].Add(down)}.Contains(p)
 }
 
-// readOnce reads a stack with a single crop, which suffices to count an MRZ. It tries the other orientation if an upright reading fails.
+// readOnce reads a stack with a single crop, which suffices to count an MRZ. It returns nil if the stack is none.
 func (s *stackReader) readOnce(ctx context.Context, lines []geom.Box) *Candidate {
 	if c := s.readQuickly(ctx, lines); c != nil && c.Valid && c.isPlausible() {
 		return c
 	}
-	model := s.work.General
-	flipped := s.isUpsideDown(ctx, model, lines, enoughToOrient)
-	c := s.readStack(ctx, model, lines, ocr.Crop{Flipped: flipped, Stretch: 1})
-	if flipped || c != nil && c.isPlausible() || !s.isUpsideDown(ctx, model, lines, surelyUpright) {
-		return c
+	for _, flipped := range s.directions(ctx, lines) {
+		if c := s.readStack(ctx, s.work.General, lines, ocr.Crop{Flipped: flipped, Stretch: 1}); c != nil && c.isPlausible() {
+			return c
+		}
 	}
-	return s.readStack(ctx, model, lines, ocr.Crop{Flipped: true, Stretch: 1})
+	return nil
 }
 
 // isSameDocument reports whether two readings are of the same document.

@@ -3,6 +3,7 @@ package mrzscan
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -16,8 +17,6 @@ import (
 const (
 	minGreedy      = 24   // minimum characters in the longest line of an MRZ
 	minConfidence  = 0.35 // minimum confidence of that line
-	enoughToOrient = 0.75 // confidence × min(length, minGreedy)/minGreedy that decides the orientation
-	surelyUpright  = 0.95 // the same measure, above which lines that gave no MRZ are not tried upside down
 	agreeScore     = -0.02
 	lengthSlack    = 0.2 // tolerance for the greedy reading, as a fraction of the format's length
 	lengthSlackMin = 4
@@ -43,14 +42,8 @@ func newStackReader(w *ocr.Work, p *picture.Picture) *stackReader {
 func (s *stackReader) mayBeMRZ(ctx context.Context, lines []geom.Box) bool {
 	const sure = 0.9    // The fast model reads other typefaces with less confidence.
 	const twoDates = 12 // digits
-	if s.work.MRZ == s.work.General {
-		return true
-	}
-	if len(lines) > 4 {
-		lines = slices.Concat(lines[:2], lines[len(lines)-2:])
-	}
 	for _, flipped := range []bool{false, true} {
-		for _, e := range s.emissions(ctx, s.work.MRZ, ocr.Crop{Flipped: flipped, Stretch: 1}, lines...) {
+		for _, e := range s.emissions(ctx, s.work.MRZ, ocr.Crop{Flipped: flipped, Stretch: 1}, outerLines(lines)...) {
 			text, confidence := e.decodeGreedy()
 			long := len(text) >= minGreedy && confidence >= sure
 			if strings.Contains(text, "<<<") && len(text) >= minGreedy/2 || long && (strings.Contains(text, "<<") || len(ocr.DigitsOf(text)) >= twoDates) {
@@ -63,9 +56,10 @@ func (s *stackReader) mayBeMRZ(ctx context.Context, lines []geom.Box) bool {
 
 // readQuickly reads a stack with the fast model. It returns nil if the stack is no MRZ.
 func (s *stackReader) readQuickly(ctx context.Context, lines []geom.Box) *Candidate {
-	found := s.readStack(ctx, s.work.MRZ, lines, ocr.Crop{Flipped: s.isUpsideDown(ctx, s.work.MRZ, lines, enoughToOrient), Stretch: 1})
+	found := s.readStack(ctx, s.work.MRZ, lines, ocr.Crop{Flipped: s.directions(ctx, lines)[0], Stretch: 1})
 	if found != nil {
 		found = found.verifyGlyphs(s.p)
+		found.Trusted = found.Trusted && s.work.MRZ != s.work.First // That was not trained on hidden characters.
 		found.hasty = !found.Trusted
 	}
 	return found
@@ -73,12 +67,12 @@ func (s *stackReader) readQuickly(ctx context.Context, lines []geom.Box) *Candid
 
 // readThoroughly reads a stack with the general model, and keeps the best reading. done says that other stacks need not be read.
 func (s *stackReader) readThoroughly(ctx context.Context, lines []geom.Box, crops []ocr.Crop) (done bool) {
-	flipped := s.isUpsideDown(ctx, s.work.General, lines, enoughToOrient)
-	if done := s.tryCrops(ctx, lines, crops, flipped); done || flipped || s.best != nil && s.best.isPlausible() {
-		return done
+	for _, flipped := range s.directions(ctx, lines) {
+		if done := s.tryCrops(ctx, lines, crops, flipped); done || s.best != nil && s.best.isPlausible() {
+			return done
+		}
 	}
-	// Upside down, many digits look like other digits, so a fair reading does not prove the orientation.
-	return s.isUpsideDown(ctx, s.work.General, lines, surelyUpright) && s.tryCrops(ctx, lines, crops, true)
+	return false
 }
 
 func (s *stackReader) tryCrops(ctx context.Context, lines []geom.Box, crops []ocr.Crop, flipped bool) (done bool) {
@@ -126,14 +120,30 @@ func longestLine(lines []geom.Box) geom.Box {
 	return best
 }
 
-// isUpsideDown reports whether lines are upside down. It reads the longest line, which is needed anyway, and
-// also reads it rotated unless the quality of the result exceeds enough.
-func (s *stackReader) isUpsideDown(ctx context.Context, model *ocr.Recogniser, lines []geom.Box, enough float64) bool {
-	quality := func(flipped bool) float64 {
-		text, confidence := s.emissions(ctx, model, ocr.Crop{Flipped: flipped, Stretch: 1}, longestLine(lines))[0].decodeGreedy()
-		return confidence * min(float64(len(text)), minGreedy) / minGreedy
+// directions returns whether a stack is upside down, the likelier answer first, and the other only if it is possible too. Upside
+// down, many digits look like other digits, but no filler looks like a filler.
+func (s *stackReader) directions(ctx context.Context, lines []geom.Box) []bool {
+	const clear = 1.5
+	weight := func(flipped bool) (sum float64) {
+		for _, e := range s.emissions(ctx, s.work.MRZ, ocr.Crop{Flipped: flipped, Stretch: 1}, outerLines(lines)...) {
+			text, confidence := e.decodeGreedy()
+			sum += math.Pow(confidence, 4) * float64(len(text)+2*strings.Count(text, "<<"))
+		}
+		return sum
 	}
-	return quality(false) <= enough && quality(true) > quality(false)
+	upright, flipped := weight(false), weight(true)
+	if max(upright, flipped) > clear*min(upright, flipped) {
+		return []bool{flipped > upright}
+	}
+	return []bool{flipped > upright, flipped <= upright}
+}
+
+// outerLines returns the first and the last two lines of a stack, one pair of which belongs to its MRZ.
+func outerLines(lines []geom.Box) []geom.Box {
+	if len(lines) <= 4 {
+		return lines
+	}
+	return slices.Concat(lines[:2], lines[len(lines)-2:])
 }
 
 // readStack reads a stack with one crop, and returns the best run of three or two lines in any format. It

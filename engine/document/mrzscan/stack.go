@@ -162,6 +162,7 @@ func neighbouringLines(l geom.Box, others []geom.Box) []geom.Box {
 		}
 		switch {
 		case math.Abs(o.Long/l.Long-1) <= stackLength && math.Abs(along) < stackShift*l.Long:
+			o.Along = o.Along.Times(math.Copysign(1, o.Along.Dot(u))) // Of two vertical lines, one may point up and the other down.
 			found = append(found, candidate{across, o})
 		case math.Abs(across) < snapDistance*l.Short && o.Long < l.Long &&
 			math.Abs(along)+o.Long/2 < snapInside*l.Long && o.Long > snapLength*l.Long:

@@ -22,9 +22,9 @@ type Models struct {
 	detector *onnx.Network
 	// First reads Latin print without its accents. It tells the lines apart, but no value is taken on its word.
 	First *Recogniser
-	// General is the pack's recogniser. It takes forty times as long as the other two.
+	// General is the pack's recogniser. It takes about thirty times as long as the other two.
 	General *Recogniser
-	// MRZ reads only MRZs. It is general if the pack has no such model.
+	// MRZ reads only MRZs. It is First if the pack has no such model.
 	MRZ *Recogniser
 }
 
@@ -45,7 +45,8 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Models, error) {
 		First:    newRecogniser(rt, first, firstFile, smallModelCost),
 		General:  newRecogniser(rt, general, p.Bytes(general), generalCost),
 	}
-	m.MRZ = m.General
+	m.First.stretch = 1.4
+	m.MRZ = m.First
 	if len(p.Find(pack.MRZRecognise)) > 0 {
 		mrzOnly, err := findModel(p, pack.MRZRecognise)
 		if err != nil {
@@ -70,7 +71,7 @@ func findModel(p *pack.Pack, task pack.Task) (*pack.Model, error) {
 
 // Networks returns each model once.
 func (m *Models) Networks() []*onnx.Network {
-	return slices.Compact([]*onnx.Network{m.detector, m.First.Network, m.General.Network, m.MRZ.Network})
+	return slices.Compact([]*onnx.Network{m.detector, m.General.Network, m.First.Network, m.MRZ.Network})
 }
 
 // ErrUnsuitable is returned for a model that the document reader cannot use.

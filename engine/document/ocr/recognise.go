@@ -21,15 +21,13 @@ const (
 	minWidth  = 16   // minimum input width
 	widthStep = 8    // pixels per output step; rounding to it reuses widths and stretches by at most 1 %
 	MaxWidth  = 4096 // bounds one inference: 85 heights, twice the longest line
-
-	// FirstStretch is the stretch for which the first reader is trained.
-	FirstStretch = 1.4
 )
 
 // Recogniser is a model that reads lines of text.
 type Recogniser struct {
 	*onnx.LineNetwork
 	cost     float64 // of a column
+	stretch  float64 // at which it was trained
 	alphabet func() (*alphabet, error)
 }
 
@@ -41,7 +39,7 @@ func newRecogniser(rt *onnx.Runtime, m *pack.Model, file []byte, cost float64) *
 		}
 		return slices.Concat(a.columns[:]...), nil
 	})
-	return &Recogniser{n, cost, sync.OnceValues(func() (*alphabet, error) {
+	return &Recogniser{n, cost, 1, sync.OnceValues(func() (*alphabet, error) {
 		dictionary, err := n.Metadata(onnx.DictionaryKey)
 		if err != nil {
 			return nil, err
@@ -103,15 +101,16 @@ type Cut struct {
 	Crop Crop
 }
 
-// transform returns the line's width at a height in pixels, and the transform from those pixels to the picture.
-func (c Cut) transform(height int) (width int, _ picture.Transform) {
+// transform returns the line's width in a model's pixels, and the transform from those pixels to the picture.
+func (c Cut) transform(model *Recogniser) (width int, _ picture.Transform) {
+	height := model.Target.Height
 	b, u := c.Box, c.Box.Along
 	if c.Crop.Flipped {
 		u = u.Times(-1)
 	}
 	v := u.Normal()
 	long, short := max(b.Long+b.Short*c.Crop.Widen, 1), max(b.Short*(1+c.Crop.Grow), 1)
-	width = max(minWidth, min(MaxWidth, widthStep*int(math.Ceil(float64(height)*long/short*c.Crop.Stretch/widthStep))))
+	width = max(minWidth, min(MaxWidth, widthStep*int(math.Ceil(float64(height)*long/short*c.Crop.Stretch*model.stretch/widthStep))))
 	du, dv := u.Times(long/float64(width)), v.Times(short/float64(height))
 	origin := b.Centre.Sub(u.Times(long / 2)).Sub(v.Times(short / 2)).Add(du.Add(dv).Times(0.5)).Sub(geom.XY(0.5, 0.5))
 	return width, picture.Affine(du.X, dv.X, origin.X, du.Y, dv.Y, origin.Y)
@@ -125,7 +124,7 @@ func (w *Work) recognise(ctx context.Context, model *Recogniser, p *picture.Pict
 	lines := make([][]onnx.Step, len(cuts))
 	var fresh, widths []int
 	for i, c := range cuts {
-		width, _ := c.transform(model.Target.Height)
+		width, _ := c.transform(model)
 		if !w.charge(ctx, keyOf(i), model.cost*float64(width)) {
 			continue
 		}
@@ -134,7 +133,7 @@ func (w *Work) recognise(ctx context.Context, model *Recogniser, p *picture.Pict
 		}
 	}
 	read, err := model.Read(ctx, widths, func(k int, t *picture.Target, dst []float32) {
-		_, toPicture := cuts[fresh[k]].transform(t.Height)
+		_, toPicture := cuts[fresh[k]].transform(model)
 		p.Warp(dst, t, toPicture, picture.Replicate)
 	})
 	w.err = cmp.Or(w.err, err)

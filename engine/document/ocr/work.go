@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"weak"
 
 	"gatehouse/engine/document/geom"
@@ -19,7 +20,7 @@ const (
 )
 
 // Work runs the models on one picture and its parts, within one budget. Once that is exhausted, or a model has failed, it finds and
-// reads nothing more. The caller must therefore ask IsExhausted and failure before it believes that something is absent.
+// reads nothing more. The caller must therefore ask IsExhausted and Failure before it believes that something is absent.
 //
 // It remembers its results, but charges each reading once for those that it uses,
 // so that a second reading of a picture ends as a first one would.
@@ -50,7 +51,7 @@ type lineKey struct {
 	cut   Cut
 }
 
-// NewWork returns the work on a new picture. It has no budget before begin.
+// NewWork returns the work on a new picture. It has no budget before Begin.
 func (m *Models) NewWork() *Work {
 	return &Work{Models: m, detected: map[detectionKey][]geom.Box{}, recognised: map[lineKey][]onnx.Step{}}
 }
@@ -69,6 +70,9 @@ func (w *Work) charge(ctx context.Context, key any, cost float64) bool {
 	}
 	return w.Bill.items[key] && w.err == nil
 }
+
+// Exhaust records that the caller leaves something unread, because there is too much of it.
+func (w *Work) Exhaust() { w.Bill.Total = math.Inf(1) }
 
 // IsHalfSpent reports whether a search should stop, to leave enough for the checks.
 func (w *Work) IsHalfSpent() bool { return 2*w.Bill.Total > w.budget }

@@ -18,7 +18,7 @@ import (
 func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
 	small := smallType * s.valueHeight()
 	s.read(ctx, func(l *Line) bool {
-		return l.Ratio() <= longRatio && !l.isProse() && (l.hasNumber() || l.isDoubtful() && l.Short >= small)
+		return l.hasNumber() || l.Ratio() <= longRatio && !l.isProse() && l.isDoubtful() && l.Short >= small
 	})
 	read := s.readValues(ctx, interpret)
 	readMore := func(wanted func(*Line) bool) {

@@ -120,6 +120,8 @@ func (l *Line) isProse() bool {
 	}))
 }
 
+// hasNumber reports whether a line may hold a date, a number or a group of its digits. A blurred caption has a few digits by chance.
 func (l *Line) hasNumber() bool {
-	return len(ocr.DigitsOf(l.first.Text)) >= 3 && len(l.first.Text) >= 6 && !looksLikeMRZ(l.first.Text)
+	n := len(ocr.DigitsOf(l.first.Text))
+	return (n >= 6 || n >= 3 && !l.isProse()) && !looksLikeMRZ(l.first.Text)
 }

@@ -50,18 +50,21 @@ type Line struct {
 	names         string // the field whose caption the line holds, if any
 }
 
-// maxSheetLines bounds the lines of a sheet. The busiest of 45 public specimens has about 60.
-const maxSheetLines = 120
+// maxSheetLines bounds the lines of a sheet, which are compared in pairs. The busiest of 45 public specimens has about 60.
+const maxSheetLines = 200
 
 // NewSheet reads all lines with the first reader, in one batch.
 func NewSheet(ctx context.Context, w *ocr.Work, v outline.View, boxes []geom.Box, right geom.Vec) *Sheet {
 	s := &Sheet{View: v, work: w, Right: right}
+	if len(boxes) > maxSheetLines {
+		w.Exhaust()
+	}
 	var cuts []ocr.Cut
 	for _, b := range largestFirst(boxes) {
 		if b.Ratio() < squareRatio && math.Abs(b.Along.Dot(right)) < sidewaysCosine {
 			b.Along, b.Long, b.Short = b.Across(), b.Short, b.Long
 		}
-		cuts = append(cuts, ocr.Cut{Box: b, Crop: ocr.Crop{Flipped: s.IsFlipped(b), Stretch: ocr.FirstStretch}})
+		cuts = append(cuts, ocr.Cut{Box: b, Crop: ocr.Crop{Flipped: s.IsFlipped(b), Stretch: 1}})
 	}
 	for i, got := range w.Read(ctx, w.First, s.Picture, cuts) {
 		s.Lines = append(s.Lines, NewLine(cuts[i].Box, right, got))

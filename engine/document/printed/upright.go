@@ -56,7 +56,7 @@ func FindReadingDirection(ctx context.Context, w *ocr.Work, p *picture.Picture, 
 		}
 		return better
 	}
-	better := margin(w.First, ocr.FirstStretch, words) / 2
+	better := margin(w.First, 1, words) / 2
 	for pair := range slices.Chunk(words, 2) {
 		if math.Abs(better) <= sure {
 			better += margin(w.General, narrowStretch, pair)

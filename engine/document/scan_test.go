@@ -1,0 +1,67 @@
+package document_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/engine/document"
+	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/pack"
+)
+
+// Wherever the work runs out, the document is either not relied on, or read as with any larger budget.
+func TestExhaustedBudgetPassesNothing(t *testing.T) {
+	p, reader := draw(t, mrz.TD3, 3, true).Image, enginetest.Cached(t).Documents
+	o := document.Options{Today: today, Text: document.TextCompared}
+	whole, err := reader.Read(t.Context(), p, o)
+	require.NoError(t, err)
+	require.True(t, whole.Trusted && whole.Print.Sufficient, "the passport passes with the usual budget")
+	for budget := 0.0; ; budget += 30 {
+		d, err := reader.WithBudget(budget).Read(t.Context(), p, o)
+		require.NoError(t, err)
+		if !d.Unfinished {
+			assert.Positive(t, budget, "the budget that is enough")
+			assert.Less(t, budget, 500.0, "the work on a genuine passport, most of whose print needs no second reading")
+			assert.Equal(t, whole, d, "the reading with a budget of %v", budget)
+			return
+		}
+		assert.False(t, d.Trusted, "trusted with a budget of %v", budget)
+		assert.False(t, d.Print != nil && d.Print.Sufficient, "sufficient print with a budget of %v", budget)
+		assert.Empty(t, d.Conflicts, "conflicts with a budget of %v", budget)
+	}
+}
+
+func TestScanIsReadAsIfItWereNew(t *testing.T) {
+	reader, ctx := enginetest.Cached(t).Documents, t.Context()
+	p, o := draw(t, mrz.TD3, 3, true).Image, document.Options{Today: today, Text: document.TextCompared}
+	fresh, err := reader.Read(ctx, p, o)
+	require.NoError(t, err)
+
+	scans := []*document.Scan{document.NewScan(p)}
+	cancelled, cancel := context.WithCancel(ctx)
+	cancel()
+	_, _, err = reader.ReadScans(cancelled, scans, o)
+	require.ErrorIs(t, err, context.Canceled, "a cancelled reading")
+	_, _, err = reader.ReadScans(ctx, scans, document.Options{Today: today.AddDate(-60, 0, 0), Text: document.TextAlways})
+	require.NoError(t, err)
+	again, _, err := reader.ReadScans(ctx, scans, o)
+	require.NoError(t, err)
+	assert.Equal(t, fresh, again[0], "the reading after others with other options")
+}
+
+func TestPackWithoutAnMRZModel(t *testing.T) {
+	e := enginetest.Cached(t)
+	lacking := *e.Pack()
+	lacking.Models = slices.DeleteFunc(slices.Clone(lacking.Models), func(m pack.Model) bool { return m.Task == pack.MRZRecognise })
+	e, err := e.WithPack(&lacking)
+	require.NoError(t, err)
+	defer e.Close()
+	d, err := e.Documents.Read(t.Context(), draw(t, mrz.TD3, 3, true).Image, document.Options{Today: today, Text: document.TextCompared})
+	require.NoError(t, err)
+	assert.True(t, d.Trusted && d.Print.Sufficient, "the passport passes")
+}
