@@ -99,7 +99,9 @@ func TestRolledBackClusterStopsOnAllNodes(t *testing.T) {
 	})
 
 	for _, n := range c.Nodes {
-		testwait.Until(t, func() bool { return strings.Contains(string(n.At(op).Do(t, "GET", "/v1/sessions", nil).Body), rollbackRefusal) }, n.Log)
+		testwait.Until(t, func() bool {
+			return strings.Contains(string(n.At(op).Do(t, "GET", "/v1/sessions", nil).Body), rollbackRefusal)
+		}, n.Log)
 		testwait.Until(t, func() bool { return strings.Contains(n.Log(), "rolled_back") }, n.Log)
 	}
 	c.Followers(t)[0].At(home.Admin).Do(t, "POST", "/v1/backup/continue", nil).Want(t, 200)

@@ -34,7 +34,7 @@ func (s *side) pageAboveMRZ(ctx context.Context) *printed.Sheet {
 	return printed.NewSheet(ctx, s.work, z.View, boxes, z.ReadingDirection())
 }
 
-// VisualZone locates the visual zone of a side with an MRZ, on the rectified page if rotating the picture is not enough.
+// visualZone locates the visual zone of a side with an MRZ, on the rectified page if rotating the picture is not enough.
 func (s *side) visualZone() printed.VisualZone {
 	v := s.whole.View
 	if len(s.candidates) > 0 && s.candidates[0].IsKeystoned() {
@@ -46,7 +46,8 @@ func (s *side) visualZone() printed.VisualZone {
 // cardPage returns the print in the best of some outlines, which it turns upright.
 func (s *side) cardPage(ctx context.Context, rivals []outline.Candidate) page {
 	v := s.rectify(rivals[0].Quad, cardWidth)
-	boxes := slices.DeleteFunc(s.work.Detect(ctx, v.Picture, ocr.RegionOf(v.Picture, cardSide)), func(b geom.Box) bool { return outline.IsInMargin(v.Picture, b) })
+	boxes := s.work.Detect(ctx, v.Picture, ocr.RegionOf(v.Picture, cardSide))
+	boxes = slices.DeleteFunc(boxes, func(b geom.Box) bool { return outline.IsInMargin(v.Picture, b) })
 	along := slices.DeleteFunc(slices.Clone(boxes), func(b geom.Box) bool { return !b.IsAlong(geom.XY(1, 0)) })
 	if len(along) < outline.FewestLines {
 		return page{}

@@ -49,9 +49,9 @@ func checkPrint(ctx context.Context, sides []*side, main *side) {
 		}
 		s.link(main.claim())
 	}
-	// A poor picture could explain a small difference between the printed text and the MRZ.
+	// A poor picture, or a line that was not read again, could explain a small difference between the printed text and the MRZ.
 	poor := !main.MRZ.Trusted || main.Quality[Resolution].Value < printResolution ||
-		slices.ContainsFunc(sides, func(s *side) bool { return s.Quality.IsBlurred() })
+		slices.ContainsFunc(sides, func(s *side) bool { return s.Quality.IsBlurred() || s.work.IsExhausted() })
 	main.comparePrinted(printed.TextsOf(sheetsOf(sides)...), poor)
 	checkObstruction(sides, main)
 	main.Print.Overprint = main.findOverprint(ctx, main.visualZone(), sides)

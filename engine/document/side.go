@@ -91,10 +91,7 @@ func (s *side) search(ctx context.Context) *location {
 		return p.IsFront() && p.outlines[0].Score >= outline.MinAlone && !search.HasTextBeside(p.outlines[0].Quad)
 	}
 	if !search.IsLocated() && (search.HasTrace() || !isLoneFront()) {
-		search.TryVariants(ctx)
-		if !search.IsLocated() {
-			search.TryLines(ctx, s.whole.View, s.wholeLines(ctx))
-		}
+		search.Widen(ctx, s.wholeLines)
 	}
 	if l.found = search.Result(); l.found != nil {
 		if l.found.Mirrored {

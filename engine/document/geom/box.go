@@ -30,7 +30,7 @@ func convexHull(pts []Vec) []Vec {
 	return h[:len(h)-1]
 }
 
-// Box is a rotated rectangle: a line of text, or a part of one. u is the unit
+// Box is a rotated rectangle: a line of text, or a part of one. Along is the unit
 // vector along its longer side, pointing right (down where it is vertical).
 type Box struct {
 	Centre Vec
@@ -48,7 +48,7 @@ func (b Box) Across() Vec { return b.Along.Normal() }
 // Ratio returns the length as a multiple of the height.
 func (b Box) Ratio() float64 { return b.Long / b.Short }
 
-// Corners returns the corners in order: along u, then along v.
+// Corners returns the corners in order: first along the box, then across it.
 func (b Box) Corners() [4]Vec {
 	l, s := b.Along.Times(b.Long/2), b.Across().Times(b.Short/2)
 	return [4]Vec{b.Centre.Sub(l).Sub(s), b.Centre.Add(l).Sub(s), b.Centre.Add(l).Add(s), b.Centre.Sub(l).Add(s)}

@@ -14,7 +14,7 @@ type Candidate struct {
 	mrz.Reading
 	rank          float64
 	lines         []geom.Box
-	flipped       bool // the lines run against their boxes' u
+	flipped       bool // the lines run against their boxes' direction
 	read          []decodedLine
 	glyphsChecked bool // verifyGlyphs has run
 	gridFound     bool // the characters fit a fixed-pitch grid
@@ -72,7 +72,7 @@ func (c *Candidate) hasMarksOfMRZ() bool {
 	return fillers && (country || checks) || country && checks && dates == 2
 }
 
-// ReadingDirection returns the unit vector along which the MRZ is read.
+// readingDirection returns the unit vector along which the MRZ is read.
 func (c *Candidate) readingDirection() geom.Vec {
 	if c.flipped {
 		return c.lines[0].Along.Times(-1)

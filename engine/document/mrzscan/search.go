@@ -85,30 +85,36 @@ func (s *Search) outlinesToSearch() (areas []geom.Quad) {
 	return areas
 }
 
-// TryVariants searches the picture without its coloured ink, such as a stamp, and its mirror image, which webcam programs often save.
-func (s *Search) TryVariants(ctx context.Context) {
-	for _, mirrored := range []bool{true, false} {
-		if s.IsLocated() || s.isOver(ctx) || mirrored && len(s.whole.stacks) == 0 {
-			continue
-		}
-		v := s.scene.View
-		if mirrored {
-			v.Picture = v.Picture.Mirror()
-		} else {
-			v.Picture = removeColouredInk(v.Picture)
-		}
-		a := s.newArea(ctx, v, findBands(v.Picture, true)...)
+// Widen searches the mirror image, which webcam programs often save, the picture without coloured ink, such as a stamp, and the
+// lines that detect finds. The general model goes first where the fast one has seen something.
+func (s *Search) Widen(ctx context.Context, detect func(context.Context) []geom.Box) {
+	isOpen := func() bool { return !s.IsLocated() && !s.isOver(ctx) }
+	var unlikely []*area
+	tryVariant := func(p *picture.Picture, mirrored bool) {
+		a, before := s.newArea(ctx, outline.View{Picture: p, ToWhole: s.scene.ToWhole}, findBands(p, true)...), s.best
 		a.mirrored = mirrored
-		s.readQuickly(ctx, a)
-		s.readThoroughly(ctx, a, cropVariants[:1])
+		if s.readQuickly(ctx, a); s.best != before {
+			s.readThoroughly(ctx, a, cropVariants[:1])
+		} else {
+			unlikely = append(unlikely, a)
+		}
 	}
-}
-
-// TryLines searches the lines that the text detector has found in a view.
-func (s *Search) TryLines(ctx context.Context, v outline.View, lines []geom.Box) {
-	a := s.newArea(ctx, v, lines)
-	s.readQuickly(ctx, a)
-	s.readThoroughly(ctx, a, cropVariants)
+	if isOpen() && len(s.whole.stacks) > 0 {
+		tryVariant(s.scene.Picture.Mirror(), true)
+	}
+	if isOpen() {
+		tryVariant(removeColouredInk(s.scene.Picture), false)
+	}
+	if isOpen() {
+		a := s.newArea(ctx, s.scene.View, detect(ctx))
+		s.readQuickly(ctx, a)
+		s.readThoroughly(ctx, a, cropVariants)
+	}
+	for _, a := range slices.Backward(unlikely) {
+		if isOpen() {
+			s.readThoroughly(ctx, a, cropVariants[:1])
+		}
+	}
 }
 
 // Result returns the best reading, or nil if there is none.
@@ -160,9 +166,11 @@ func (s *Search) readQuickly(ctx context.Context, a *area) {
 	}
 }
 
+// readThoroughly stops at half the budget if there is an MRZ to check. Without one it goes on, because a stack that was left unread
+// must not pass for the absence of an MRZ.
 func (s *Search) readThoroughly(ctx context.Context, a *area, crops []ocr.Crop) {
 	for _, lines := range a.stacks {
-		if s.isOver(ctx) || s.work.IsHalfSpent() || a.readThoroughly(ctx, lines, crops) {
+		if s.isOver(ctx) || s.work.IsHalfSpent() && (s.Result() != nil || a.best != nil && a.best.isPlausible()) || a.readThoroughly(ctx, lines, crops) {
 			break
 		}
 	}
