@@ -39,7 +39,7 @@ FAMILIES = {  # file patterns, and how often each is drawn
     "DejaVuSans*": 2, "Lato-*": 1, "PT[SNM]*": 1, "OCRB.otf": 2,
 }
 FOREIGN = "БГДЖЗИЛПФЦЧШЫЮЯАЕОРΔΛΣΩΘ"
-MONTHS = "JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC FÉV AVR MAI JUIN JUIL AOÛT DÉC ENE AGO DIC OKT".split()
+MONTHS = "JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC FÉV AVR MAI JUIN JUIL AOÛT DÉC ENE AGO DIC OKT"
 
 # Each convolution's outputs, kernel and stride. The rest add context along the line, at these dilations.
 LAYERS = [(24, 3, (2, 2)), (48, 3, (2, 2)), (64, 3, (1, 1)), (96, 3, (2, 1)), (128, 3, (1, 1))]
@@ -110,7 +110,7 @@ class Printer:
             return text.upper() if chance(0.65) else text
         if kind == "date":
             day = datetime.date(1930, 1, 1) + datetime.timedelta(random.randrange(44000))
-            month = "/".join(random.choices(MONTHS, k=random.choice([1, 1, 2])))
+            month = "/".join(random.choices(MONTHS.split(), k=random.choice([1, 1, 2])))
             form = random.choice(["%d.%m.%Y"] * 3 + ["%m.%d.%Y", "%Y.%m.%d", "%d.%m.%y", f"%d {month} %Y", f"%d {month} %y"])
             return day.strftime(form).replace(".", random.choice("...//- "))
         if kind == "foreign":

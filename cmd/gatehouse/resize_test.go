@@ -61,3 +61,15 @@ func TestEarlierReleaseGetsAdviceToUpgrade(t *testing.T) {
 		assert.Contains(t, o.stderr, "upgrade all nodes", line)
 	}
 }
+
+func TestNodeWithALostCUDAPackServesOnTheCPU(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	s := startNode(t)
+	s.stop(t)
+	s.Flags = []string{"--device", "cuda:0", "--runtime", filepath.Join(t.TempDir(), "lost.pack")}
+	s.start(t)
+	testwait.Until(t, func() bool { return strings.Contains(s.log.String(), "device_failed") }, s.log.String)
+	assert.Contains(t, s.log.String(), "copy the CUDA pack again", "the remedy in the log")
+	s.stop(t)
+}

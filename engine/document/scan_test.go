@@ -12,6 +12,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
+	"gatehouse/engine/picture"
 )
 
 // Wherever the work runs out, the document is either not relied on, or read as with any larger budget.
@@ -64,4 +65,12 @@ func TestPackWithoutAnMRZModel(t *testing.T) {
 	d, err := e.Documents.Read(t.Context(), draw(t, mrz.TD3, 3, true).Image, document.Options{Today: today, Text: document.TextCompared})
 	require.NoError(t, err)
 	assert.True(t, d.Trusted && d.Print.Sufficient, "the passport passes")
+}
+
+func TestMRZOfAPassportThatLiesUnderAnother(t *testing.T) {
+	upper, lower := draw(t, mrz.TD3, 3, false).Image, draw(t, mrz.TD3, 4, false).Image
+	shown, rows := lower.Height/4, 3*upper.Width
+	both := picture.New(upper.Width, upper.Height+shown)
+	copy(both.Pix, slices.Concat(upper.Pix, lower.Pix[(lower.Height-shown)*rows:]))
+	assert.Equal(t, 1, read(t, both).OtherZones, "other MRZs")
 }

@@ -70,7 +70,7 @@ func (s *speedRun) drawCostly(ctx context.Context) ([]scene, error) {
 	words := strings.Fields("the account holder agrees that payments are due within thirty days of each statement and fees may change with notice")
 	letter, err1 := drawSheet(goregular.TTF, 24, words, " ")
 	table, err2 := drawSheet(goregular.TTF, 16, words, "          ")
-	zones, err3 := drawSheet(ocrb, 30, d.Lines, "")
+	mrzLines, err3 := drawSheet(ocrb, 30, d.Lines, "")
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (s *speedRun) drawCostly(ctx context.Context) ([]scene, error) {
 	return []scene{
 		{"a letter of 40 lines", onTable(letter, 1, 1)},
 		{"a table in small print", onTable(table, 1, 1)},
-		{"a sheet of MRZ lines", onTable(zones, 1, 1)},
+		{"a sheet of MRZ lines", onTable(mrzLines, 1, 1)},
 		{"8 passports", onTable(d.Image, 2, 4)},
 		{"25 portraits", onTable(portrait, 5, 5)},
 		{"noise", encodeJPEG(specimen.AddNoise(specimen.Table(sceneWidth, sceneHeight, 1), 60))},

@@ -29,10 +29,12 @@ func (s *Search) CountOthers(ctx context.Context, in *outline.Scene) int {
 	}
 	for _, a := range areas {
 		isKnown := func(l geom.Box) bool {
-			return slices.ContainsFunc(known, func(q geom.Quad) bool { return isNear(q, l.Centre.Through(a.toWhole)) })
+			return slices.ContainsFunc(known, func(q geom.Quad) bool { return q.Contains(l.Centre.Through(a.toWhole)) })
 		}
 		for _, lines := range a.stacks {
-			if slices.ContainsFunc(lines, isKnown) || len(known) > enough {
+			// The MRZ of a document that lies under the first can be in the same stack.
+			lines = slices.DeleteFunc(slices.Clone(lines), isKnown)
+			if len(lines) < 2 || !a.mayBeMRZ(ctx, lines) || len(known) > enough {
 				continue
 			}
 			if c := a.readOnce(ctx, lines); c != nil && !c.isSameDocument(s.best) {
@@ -41,12 +43,6 @@ func (s *Search) CountOthers(ctx context.Context, in *outline.Scene) int {
 		}
 	}
 	return len(known) - 1
-}
-
-// isNear reports whether p is inside the rectangle of an MRZ, or too close to belong to another one.
-func isNear(q geom.Quad, p geom.Vec) bool {
-	down := q.Side(1).Times(0.5)
-	return geom.Quad{q[0].Sub(down), q[1].Sub(down), q[2].Add(down), q[3].Add(down)}.Contains(p)
 }
 
 // readOnce reads a stack with a single crop, which suffices to count an MRZ. It returns nil if the stack is none.

@@ -166,7 +166,8 @@ func neighbouringLines(l geom.Box, others []geom.Box) []geom.Box {
 			found = append(found, candidate{across, o})
 		case math.Abs(across) < snapDistance*l.Short && o.Long < l.Long &&
 			math.Abs(along)+o.Long/2 < snapInside*l.Long && o.Long > snapLength*l.Long:
-			found = append(found, candidate{across, geom.Box{Centre: l.Centre.Add(v.Times(across)), Along: u, Long: l.Long, Short: l.Short, Score: o.Score, Snapped: true}})
+			extended := geom.Box{Centre: l.Centre.Add(v.Times(across)), Along: u, Long: l.Long, Short: l.Short, Score: o.Score, Snapped: true}
+			found = append(found, candidate{across, extended})
 		}
 	}
 	// Keep one line at each height, preferring whole lines.

@@ -121,7 +121,8 @@ func printColumn(texts ...string) []Text {
 			continue
 		}
 		width := 10 * float64(len(text))
-		s.Lines = append(s.Lines, NewLine(geom.Box{Centre: geom.XY(width/2, y), Along: s.Right, Long: width, Short: 20}, s.Right, ocr.Reading{Text: text, Score: 1}))
+		box := geom.Box{Centre: geom.XY(width/2, y), Along: s.Right, Long: width, Short: 20}
+		s.Lines = append(s.Lines, NewLine(box, s.Right, ocr.Reading{Text: text, Score: 1}))
 	}
 	return s.Texts()
 }

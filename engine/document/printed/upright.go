@@ -28,7 +28,8 @@ const (
 func UprightSheet(ctx context.Context, w *ocr.Work, v outline.View, boxes []geom.Box) *Sheet {
 	right := meanDirection(boxes, FindReadingDirection(ctx, w, v.Picture, boxes))
 	origin, size := textExtent(boxes, right)
-	if long := max(size.X, size.Y); long > 0 && (long < fillsFrame*float64(max(v.Picture.Width, v.Picture.Height)) || right.X < 0 || math.Abs(right.Y) > levelSine) {
+	long := max(size.X, size.Y)
+	if long > 0 && (long < fillsFrame*float64(max(v.Picture.Width, v.Picture.Height)) || right.X < 0 || math.Abs(right.Y) > levelSine) {
 		boxes = w.Detect(ctx, v.Picture, ocr.Region{Origin: origin, Pixel: right.Times(long / TextSide), Size: size.Times(TextSide / long)})
 		right = meanDirection(boxes, right)
 	}

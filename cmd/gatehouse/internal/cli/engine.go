@@ -40,9 +40,17 @@ func (c *Call) OpenEngine() (*engine.Engine, error) {
 	return e, err
 }
 
-func (c *Call) EngineConfig() (engine.Config, error) { return c.engineConfig(c.OpenPack) }
+// EngineConfig returns the engine that the flags describe. With a GPU, it may restart the process.
+func (c *Call) EngineConfig() (engine.Config, error) {
+	config, err := c.engineConfig(c.OpenPack)
+	if err == nil && len(config.Runtime.Devices) > 0 {
+		err = c.PrepareForGPUs(&config)
+	}
+	return config, err
+}
 
 // NodeEngineConfig is like EngineConfig, but also returns the built-in packs, among which a node's cluster chooses.
+// It leaves PrepareForGPUs to the node, which outlives its failure.
 func (c *Call) NodeEngineConfig() (config engine.Config, builtin []*pack.Pack, err error) {
 	config, err = c.engineConfig(func() (_ *pack.Pack, err error) {
 		if builtin, err = builtinPacks(); err != nil {
@@ -56,8 +64,7 @@ func (c *Call) NodeEngineConfig() (config engine.Config, builtin []*pack.Pack, e
 	return config, builtin, err
 }
 
-// PrepareForGPUs makes config use the runtime of the CUDA pack although it has no GPU, so that one can be added later.
-// It may restart the process.
+// PrepareForGPUs makes config use the runtime of the CUDA pack. It may restart the process.
 func (c *Call) PrepareForGPUs(config *engine.Config) error {
 	library, err := c.cudaRuntime()
 	if err == nil {
@@ -89,11 +96,6 @@ func (c *Call) engineConfig(openPack func() (*pack.Pack, error)) (none engine.Co
 		return none, err
 	}
 	runtime.Devices, runtime.Both = devices, both
-	if len(devices) > 0 {
-		if runtime.Runtime, err = c.cudaRuntime(); err != nil {
-			return none, err
-		}
-	}
 	return engine.Config{Runtime: runtime, Pack: p, Decoders: assets.Library}, nil
 }
 

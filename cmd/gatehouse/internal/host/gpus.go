@@ -3,6 +3,7 @@ package host
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -91,4 +92,15 @@ func (l *gpuFaultLog) save() error {
 		return err
 	}
 	return disk.WriteFile(l.path, append(b, '\n'), 0o600)
+}
+
+// gpuWithoutPack is a GPU whose libraries are lost or damaged. It refuses every model, which moves them to the CPU and raises the alarm.
+type gpuWithoutPack struct {
+	onnx.Device
+	cause error
+}
+
+// Load implements onnx.Device.
+func (g gpuWithoutPack) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) {
+	return nil, fmt.Errorf("%w: %w; copy the CUDA pack again, and restart the node", onnx.ErrUnusable, g.cause)
 }

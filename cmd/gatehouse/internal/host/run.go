@@ -243,10 +243,16 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 		return err
 	}
 	hasCUDA := c.CUDA.Pack != ""
-	if hasCUDA && len(r.config.Engine.Runtime.Devices) == 0 {
-		if err := c.PrepareForGPUs(&r.config.Engine); err != nil { // the CPU does not need the pack
+	if devices := r.config.Engine.Runtime.Devices; hasCUDA || len(devices) > 0 {
+		if err := c.PrepareForGPUs(&r.config.Engine); err != nil {
+			if !hasCUDA { // a mistake in the flags, not a fault of the server
+				return err
+			}
 			hasCUDA, r.config.CUDAError = false, err
-			log.Error("no GPU can be added until the node restarts with a usable CUDA pack", "error", err)
+			log.Error("no GPU can be used until the node restarts with a usable CUDA pack", "error", err)
+			for i, d := range devices {
+				devices[i] = gpuWithoutPack{d, err}
+			}
 		}
 	}
 	r.config.Font = assets.Font
