@@ -96,9 +96,10 @@ class Printer:
         layouts = sorted((pathlib.Path(__file__).parents[2] / "engine/document/layout/builtin").glob("*.yaml"))
         lists = re.findall(r"\[([^\[\]\\{]+)\]", re.sub("#.*", "", "".join(f.read_text() for f in layouts)))
         phrases = [[p.strip(" \n'") for p in each.split(",") if p.strip(" \n'")] for each in lists]
-        self.captions = [p for each in phrases for p in each]
-        self.common = [p for each in phrases if len(each) > 25 for p in each[:3] * 3 + each[3:12]]
-        self.names = [row["name"] for part in ("3166-2", "639-3") for row in json.loads((share / f"iso-codes/json/iso_{part}.json").read_text())[part]]
+        self.captions: list[str] = [p for each in phrases for p in each]
+        self.common: list[str] = [p for each in phrases if len(each) > 25 for p in each[:3] * 3 + each[3:12]]
+        parts = [json.loads((share / f"iso-codes/json/iso_{part}.json").read_text())[part] for part in ("3166-2", "639-3")]
+        self.names: list[str] = [row["name"] for part in parts for row in part]
         self.noise = np.random.default_rng(SEED).standard_normal((1024, 1024), np.float32)
 
     def phrase(self, kind: str) -> str:
