@@ -27,7 +27,7 @@ product() { lines $longest; packages ./... | grep -vxFf <(lines $longest; packag
 # testtier.Sequential. It would make loops over pixels take ten times as long, so their packages are compiled without it.
 race() {
 	concurrent=$(grep -rlE --include='*.go' '^\s*go |\.Go\W|AfterFunc|"sync|synctest|httptest|appliancetest' ./appliance ./cluster ./engine ./store | xargs dirname)
-	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document,face,recapture,specimen/...} image/... golang.org/x/image/...)
+	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document/{geom,grey,outline,mrzscan},face,recapture,specimen/...} image/... golang.org/x/image/...)
 	gotest -json -short -race -p $atonce -parallel 2 $pixels $(product | grep -xFf <(lines $concurrent) | grep -vxFf <(lines $slow))
 }
 
