@@ -87,7 +87,7 @@ func (p *page) read() Reading {
 			r.Lifelong = r.Lifelong || field == Expiry && p.lifelong
 			continue
 		case c.Value.Value == lifelong:
-			r.Lifelong = true
+			r.Lifelong, r.LifelongText = true, c.Printed
 			continue
 		case isName(field):
 			c.Value.Value = strings.Join(strings.FieldsFunc(c.Value.Value, func(r rune) bool { return strings.ContainsRune(" ,.", r) }), " ")

@@ -423,3 +423,8 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestLifelongNamesItsText(t *testing.T) {
+	r := newCatalogue(t).Read(linesOf("Surname\nSPECIMEN\nDate of birth\n09.09.1971\nDate of expiry\nPERMANENT"), nil, today)
+	assert.Equal(t, "PERMANENT", r.LifelongText, "the text that must be read with care")
+}

@@ -45,6 +45,8 @@ type Reading struct {
 	Fields map[string]Value
 	// Lifelong is true if the document says that it does not expire, or is of a kind that never does.
 	Lifelong bool
+	// LifelongText is the text that says so, if any.
+	LifelongText string
 	// Script names the script if Outcome is UnsupportedScript and the recogniser knows it, such as Han.
 	Script string
 	// OneSided is true if this kind of document has no MRZ on its back.

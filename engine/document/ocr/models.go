@@ -20,7 +20,7 @@ var firstFile []byte
 // Models holds the models that find and read text. It is safe for concurrent use.
 type Models struct {
 	detector *onnx.Network
-	// First reads Latin print without its accents. It tells the lines apart, but no value is taken on its word.
+	// First reads Latin print without its accents. It tells the lines apart, but no name, date or number is taken on its word.
 	First *Recogniser
 	// General is the pack's recogniser. It takes about thirty times as long as the other two.
 	General *Recogniser

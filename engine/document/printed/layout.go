@@ -62,7 +62,8 @@ func (s *Sheet) doubtfulLines() func(*Line) bool {
 func (s *Sheet) readValues(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
 	for {
 		read := interpret(s.uprightLines())
-		isValue := func(l *Line) bool { return l.holds(slices.Collect(maps.Values(read.Fields))...) }
+		values := append(slices.Collect(maps.Values(read.Fields)), layout.Value{Printed: read.LifelongText})
+		isValue := func(l *Line) bool { return l.holds(values...) }
 		if !s.read(ctx, isValue) && !s.voteOnValues(ctx, read) {
 			return read
 		}

@@ -1,5 +1,5 @@
 // Package printed interprets the print of a document: it compares it with an MRZ, or hands it to a layout. It chooses the lines
-// that are worth the general recogniser, and takes no value from any other.
+// that are worth the general recogniser, and takes no name, date or number from any other.
 package printed
 
 import (
