@@ -9,6 +9,7 @@ import (
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrzscan"
 	"gatehouse/engine/document/ocr"
+	"gatehouse/engine/document/printed"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
@@ -112,6 +113,7 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 	case len(main.MRZ.Hidden) == 0 || o.Text == TextAlways: // Printed text cannot replace hidden characters.
 		interpretPrint(ctx, sides, main)
 		checkPrint(ctx, sides, main)
+		main.completeNumber(printed.TextsOf(sheetsOf(sides)...))
 	}
 
 	for _, s := range sides {

@@ -35,11 +35,15 @@ type Applicant struct {
 }
 
 // CertainIdentity returns a document's fields if its number tells it from all others. That is not so if an MRZ is hidden or not
-// trusted, nor for a masked number, which many people share. d may be nil.
+// trusted, nor for a masked number, which many people share. The number is the MRZ's even if a longer one is printed, so that
+// every reading of a document, by any release, gives the same index. d may be nil.
 func CertainIdentity(d *document.Document) *mrz.Fields {
 	f := d.UsableIdentity()
 	if f == nil || f.Number == "" || aadhaar.IsMasked(f.Number) || d.MRZ != nil && !d.Trusted && !d.MRZ.Trusted || d.MRZ == nil && d.ShouldHaveMRZ() {
 		return nil
+	}
+	if d.MRZ != nil {
+		f.Number = d.MRZ.Fields.Number
 	}
 	return f
 }

@@ -114,6 +114,10 @@ func Evaluate(f Format, raw []string, alternatives [][]Probabilities, score floa
 	return r
 }
 
+// IsUsable reports whether anything about the holder may be concluded from the reading. Check digits do not cover the names or the
+// issuer, so a valid reading may still lack them.
+func (r *Reading) IsUsable() bool { return r.Valid && len(r.Hidden) == 0 }
+
 // MayBeCutOff reports whether the MRZ may be the left part of a longer one whose right end is covered or
 // outside the picture. A cut-off large visa is a valid small visa, check digits included, and nearly the same
 // applies to passports. Three fillers prove that the names have ended, as one or two may separate names; for

@@ -2,6 +2,7 @@ package printed
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -17,7 +18,39 @@ var (
 	sameGlyph = strings.NewReplacer("O", "0", "I", "1")
 )
 
-// findNumber looks for the document number.
+// minNumberLength is the length below which a number would be found by chance in any date.
+const minNumberLength = 6
+
+// numberForms returns the MRZ's number, and then the optional data that contains it, if any. An issuer whose numbers do not fit the
+// field may put a part there, and the whole into the optional data.
+func (m Claim) numberForms() []string {
+	short, whole := m.value(fieldNumber), m.MRZ.PersonalNumber()
+	if len(short) < minNumberLength || whole == short || !strings.Contains(whole, short) || whole == short+string(mrz.CheckDigit(short)) {
+		return []string{short}
+	}
+	return []string{short, whole}
+}
+
+// PrintedNumber returns the form of the document number that the lines show. All its characters are the MRZ's, so that no letter of a
+// caption can join it. If the short form has a line of its own, the long one is another number.
+func (m Claim) PrintedNumber(lines []Text) string {
+	forms := m.numberForms()
+	if len(forms) == 1 {
+		return forms[0]
+	}
+	short, whole := findNumber(forms[0], lines).Lines, findNumber(forms[1], lines).Lines
+	if len(whole) == 0 || slices.ContainsFunc(short, func(l *Text) bool { return !slices.Contains(whole, l) }) {
+		return forms[0]
+	}
+	return forms[1]
+}
+
+// findShortOrWholeNumber looks for the document number in either form.
+func (m Claim) findShortOrWholeNumber(lines []Text) fieldMatch {
+	return findNumber(m.PrintedNumber(lines), lines)
+}
+
+// findNumber looks for one form of the document number.
 func findNumber(value string, lines []Text) (f fieldMatch) {
 	value = ocr.Alphanumeric(value)
 	for i := range lines {
@@ -38,7 +71,7 @@ func findNumber(value string, lines []Text) (f fieldMatch) {
 // hasNumber reports whether a text has the number. Issuers group its characters, put a caption
 // before it, and print the check digit after it.
 func hasNumber(text, value string) bool {
-	if len(value) < 6 { // It would be found by chance in any date.
+	if len(value) < minNumberLength {
 		return ocr.Alphanumeric(text) == value
 	}
 	if !strings.Contains(ocr.Alphanumeric(text), value) {
@@ -66,17 +99,26 @@ func isNumberSign(s string) bool {
 // findNumberCandidate returns the part of a line that is shaped like the document number and is not another
 // MRZ value, or "".
 func (m Claim) findNumberCandidate(l Text) string {
-	value := ocr.Alphanumeric(m.value(fieldNumber))
-	if len(value) < 6 || len(m.datesIn(l.Text)) > 0 {
+	if len(ocr.Alphanumeric(m.value(fieldNumber))) < minNumberLength || len(m.datesIn(l.Text)) > 0 {
 		return ""
 	}
 	for _, t := range append(strings.Fields(l.Text), l.Text) {
 		t = ocr.Alphanumeric(t)
-		if n := len(t) - len(value); n >= -1 && n <= 1 && ocr.DigitsOf(t) != "" && !m.inOptionalData(t) {
+		if n := len(t) - len(m.numberAsLongAs(t)); n >= -1 && n <= 1 && ocr.DigitsOf(t) != "" && !m.inOptionalData(t) {
 			return t
 		}
 	}
 	return ""
+}
+
+// numberAsLongAs returns the form of the document number that a text is to be compared with.
+func (m Claim) numberAsLongAs(text string) string {
+	forms := m.numberForms()
+	short, whole := forms[0], forms[len(forms)-1]
+	if 2*len(text) > len(short)+len(whole) {
+		return ocr.Alphanumeric(whole)
+	}
+	return ocr.Alphanumeric(short)
 }
 
 func (m Claim) inOptionalData(text string) bool {
@@ -86,7 +128,6 @@ func (m Claim) inOptionalData(text string) bool {
 // findNumberMismatch looks for a different document number under the field's caption or, if the MRZ's number
 // was not found, for one that is almost the same.
 func (m Claim) findNumberMismatch(f *fieldMatch, lines []Text) {
-	value := ocr.Alphanumeric(m.value(fieldNumber))
 	found := f.Agreement.Agrees()
 	for i := range lines {
 		l := &lines[i]
@@ -106,6 +147,7 @@ func (m Claim) findNumberMismatch(f *fieldMatch, lines []Text) {
 			}
 			continue
 		}
+		value := m.numberAsLongAs(other)
 		distance := levenshtein.ComputeDistance(other, value)
 		switch {
 		case !found:
