@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"strings"
 
 	"gatehouse/engine/document/layout"
@@ -18,6 +19,7 @@ func (d *Document) Identity() *mrz.Fields {
 		if printed := mrz.Transliterate(given.Visual); f.NameTruncated && given.Agreement.Agrees() && strings.HasPrefix(printed, f.GivenNames) {
 			f.GivenNames = printed
 		}
+		f.Number = cmp.Or(d.Fields[FieldNumber].Value, f.Number)
 		return &f
 	}
 	value := func(name string) string { return d.Fields[name].Value }
@@ -54,9 +56,9 @@ func (d *Document) dropDoubtfulName() {
 	}
 }
 
-// UsableIdentity is like Identity, but returns nil if a check digit shows that the MRZ was misread.
+// UsableIdentity is like Identity, but returns nil if a check digit shows that the MRZ was misread, or a part of it was not seen.
 func (d *Document) UsableIdentity() *mrz.Fields {
-	if d != nil && d.MRZ != nil && !d.MRZ.Valid {
+	if d != nil && d.MRZ != nil && !d.MRZ.IsUsable() {
 		return nil
 	}
 	return d.Identity()

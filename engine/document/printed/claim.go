@@ -99,14 +99,13 @@ func (m Claim) IsComparable(field string) bool {
 
 // FindField searches the printed text for a field's value.
 func (m Claim) FindField(field string, lines []Text) fieldMatch {
-	value := m.value(field)
 	switch {
 	case !m.IsComparable(field):
 		return fieldMatch{}
 	case field == fieldBirth || field == fieldExpiry:
 		return m.findDate(field, lines)
 	case field == fieldNumber:
-		return findNumber(value, lines)
+		return m.findShortOrWholeNumber(lines)
 	}
 	return m.findName(field, lines)
 }
@@ -165,6 +164,8 @@ func (m Claim) printedForms(field string) []string {
 			return []string{value}
 		}
 		return day.printedForms()
+	case fieldNumber:
+		return m.numberForms()
 	case fieldSurname, fieldGiven: // A long name may take two lines.
 		return append(slices.DeleteFunc(strings.Fields(value), func(word string) bool { return len(word) < minSubstringLen }), value)
 	}

@@ -56,7 +56,7 @@ func HolderQuery(d *document.Document) match.Query {
 		q.Nationalities = []string{code}
 	}
 	if f.Number != "" && !aadhaar.IsMasked(f.Number) {
-		q.Documents = []string{f.Number}
+		q.Documents = slices.Compact([]string{d.Identity().Number, f.Number})
 	}
 	return q
 }
