@@ -108,6 +108,9 @@ func (t Text) touchesEdge(p *picture.Picture) bool {
 // line does not name the holder, so it does not become the document's MRZ.
 func (s *side) readLicenceLine(ctx context.Context) {
 	const minLicenceNumber = 6 // A shorter printed number may be found in the line by chance.
+	if s.Type == IdentityCard || s.Type == ResidencePermit {
+		return // One row of print in ten passes the line's only check digit.
+	}
 	found := mrzscan.FindLicenceLine(ctx, s.work, s.whole.Picture, s.sheets[0].Boxes(s.sheets[0].ToWhole))
 	if found == nil {
 		return

@@ -3,7 +3,11 @@ package document_test
 import (
 	"context"
 	"math"
+	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine"
 	"gatehouse/engine/document"
@@ -66,6 +70,35 @@ func TestReadsCardsInAnyPosition(t *testing.T) {
 			if d.Type != c.kind || d.Outcome != layout.Found || d.Trusted {
 				t.Errorf("type %s, outcome %s, trusted %t", d.Type, d.Outcome, d.Trusted)
 			}
+		})
+	}
+}
+
+func TestReadsNationalCardsFromOnePicture(t *testing.T) {
+	testtier.Full(t)
+	code := `<PrintLetterBarcodeData uid="234567890124" name="Anna Eriksson" dob="12/08/1974" loc="` + strings.Repeat("x", 1300) + `"/>` // as dense as a signed one
+	for _, c := range []struct {
+		card             specimen.Card
+		number, qr, want string
+	}{
+		{specimen.KTP, "3201015208740001", "", "IDN|ANNA ERIKSSON||1974-08-12|3201015208740001"},
+		{specimen.NINSlip, "70123456789", "", "NGA|ERIKSSON|ANNA|1974-08-12|70123456789"},
+		{specimen.Aadhaar, "234567890124", code, "IND|ANNA ERIKSSON||1974-08-12|XXXXXXXX0124"},
+	} {
+		t.Run(string(c.card), func(t *testing.T) {
+			holder := &mrz.Fields{Issuer: "UTO", Surname: "Eriksson", GivenNames: "Anna", Number: c.number, Birth: mrz.Date{Raw: "740812"}}
+			o := specimen.Options{Fields: holder, QR: c.qr, Portrait: picture.New(1, 1), Today: today, Font: enginetest.Asset(t, "OCRB.otf")}
+			s, err := specimen.DrawCard(c.card, o)
+			require.NoError(t, err)
+			d, err := enginetest.Shared(t).Documents.Read(t.Context(), s.Image, document.Options{Today: today, Text: document.TextCompared})
+			require.NoError(t, err)
+			id := d.Identity()
+			require.NotNil(t, id, "the identity in %v", d.Text)
+			assert.Equal(t, c.want, strings.ToUpper(strings.Join([]string{id.Issuer, id.Surname, id.GivenNames, id.Birth.ISO, id.Number}, "|")), "identity")
+			assert.Equal(t, document.IdentityCard, d.Type, "type")
+			assert.True(t, id.Expiry.Unlimited, "valid for life")
+			assert.True(t, d.OneSided, "needs no back")
+			assert.Equal(t, c.qr != "", d.Barcode != nil, "has a code")
 		})
 	}
 }

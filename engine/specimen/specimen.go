@@ -33,6 +33,8 @@ type Options struct {
 	Fields *mrz.Fields
 	// Alter changes the fields in the visual zone but not the MRZ, as a forger would.
 	Alter func(*mrz.Fields)
+	// QR is the text of the QR code on a card that has a place for one. If it is empty, none is drawn.
+	QR string
 	// Today is the reference date, on which the holder is an adult and the document is valid for one to nine
 	// years.
 	Today time.Time

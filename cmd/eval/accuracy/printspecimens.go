@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/internal/assets"
+	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
@@ -151,6 +152,9 @@ func (e *evaluation) readDrawnCards(ctx context.Context, t *printTally) error {
 			return err
 		}
 		f := s.Fields
+		if card == specimen.Aadhaar {
+			f.Number = aadhaar.MaskNumber(f.Number)
+		}
 		truth := []string{f.Surname, f.GivenNames, f.Birth.ISO, f.Number, cmp.Or(f.Expiry.ISO, document.NoExpiry)}
 		e.printFaults(fmt.Sprint(card, " ", o.Seed), t.add(d, truth))
 	}

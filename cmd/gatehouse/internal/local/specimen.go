@@ -34,6 +34,8 @@ The file extension of --out selects the format: .png, .jpg or .jpeg.
 
 --type draws the front of a document without an MRZ instead: eu-licence, us-licence,
 plain-licence, bilingual-card, spanish-card, polish-card, cyrillic-card or table-card.
+The types ktp, nin-slip and aadhaar look Utopian too, but have the captions of those
+documents, and are read as them.
 
 --chip also writes the files of a matching chip, signed under the test CSCA, which counts
 only where specimens are accepted. --chip-nonce writes the chip's response to a challenge
