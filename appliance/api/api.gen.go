@@ -1231,6 +1231,11 @@ type Assurance struct {
 	// Example: photo
 	Presence string `json:"presence"`
 
+	// Proof What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it once the session is approved
+	//
+	// Example: mrz
+	Proof *string `json:"proof,omitempty"`
+
 	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA
 	Waived *[]string `json:"waived,omitempty"`
 }

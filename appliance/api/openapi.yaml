@@ -7528,6 +7528,7 @@ components:
       required: [document, presence]
       properties:
         document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication", example: visual}
+        proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}

@@ -81,13 +81,12 @@ func Match(ctx context.Context, samples []Sample, dataSet string) (*pack.MatchCa
 // to count rare false matches. It takes the similarities within groups to be normally distributed, with a margin for that.
 // The review threshold stays, because it protects honest customers from a rejection.
 func Include(m *pack.MatchCalibration, within *Distribution) error {
-	const minPairs, margin = 1000, 1.5
+	const minPairs = 1000
 	if within.Pairs < minPairs {
 		return fmt.Errorf("%w: %d pairs of different people of the same group and sex, but %d are needed", ErrData, within.Pairs, minPairs)
 	}
-	mean, deviation := within.meanAndDeviation()
 	for i, p := range m.FMR {
-		m.FMR[i].Score = max(p.Score, roundScore(mean+deviation*probit(p.Rate/margin)))
+		m.FMR[i].Score = max(p.Score, within.NormalThreshold(p.Rate))
 	}
 	m.ImpostorPairs, m.MeasuredTo = m.ImpostorPairs+within.Pairs, min(m.MeasuredTo, within.Threshold(minCount/float64(within.Pairs)))
 	m.Match = roundScore(m.MatchThreshold(MatchFMR))

@@ -50,6 +50,14 @@ func (d *Distribution) Threshold(rate float64) float64 {
 	return -1
 }
 
+// NormalThreshold is like Threshold for pairs that are too few to count such a share. It takes them to be normally distributed,
+// with a margin for that.
+func (d *Distribution) NormalThreshold(rate float64) float64 {
+	const margin = 1.5
+	mean, deviation := d.meanAndDeviation()
+	return roundScore(mean + deviation*probit(rate/margin))
+}
+
 // meanAndDeviation returns the mean and the standard deviation of the similarities.
 func (d *Distribution) meanAndDeviation() (mean, deviation float64) {
 	var squares float64

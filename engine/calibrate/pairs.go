@@ -20,6 +20,22 @@ func WithinGroups(ctx context.Context, samples []Sample) (*Distribution, error) 
 	return impostors(ctx, byGroupAndSex(samples), blockSize(samples))
 }
 
+// Across compares each picture of one kind with those of another kind that have its group and sex. It returns the similarities of
+// different people, and those of the same person. It compares all pairs, so it is for a few thousand pictures.
+func Across(one, other []Sample) (different, same *Distribution) {
+	different, same = newDistribution(), newDistribution()
+	for _, a := range one {
+		for _, b := range other {
+			if a.Person == b.Person {
+				same.add(dot(a.Vector, b.Vector))
+			} else if a.Group == b.Group && a.Sex == b.Sex {
+				different.add(dot(a.Vector, b.Vector))
+			}
+		}
+	}
+	return different, same
+}
+
 // AllImpostors returns the similarities of different people of any group.
 func AllImpostors(ctx context.Context, samples []Sample) (*Distribution, error) {
 	if err := checkSamples(samples); err != nil {

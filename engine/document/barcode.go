@@ -9,8 +9,8 @@ import (
 
 	"gatehouse/engine/barcode"
 	"gatehouse/engine/barcode/aadhaar"
-
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/picture"
 )
 
 // Barcode describes the barcode that a document's fields were read from, or why they could not be.
@@ -22,7 +22,13 @@ type Barcode struct {
 	Signature aadhaar.Signature `json:"signature,omitempty"`
 	// Problem says why a barcode gave no fields. It contains no personal data.
 	Problem string `json:"problem,omitempty"`
+	// Portrait and Digest are as in aadhaar.Card. They are not stored.
+	Portrait []byte `json:"-"`
+	Digest   []byte `json:"-"`
 }
+
+// IsSigned reports whether the issuer's signature of the barcode was verified.
+func (b *Barcode) IsSigned() bool { return b != nil && b.Signature == aadhaar.Valid }
 
 // IsAltered reports whether the barcode's data was changed after the issuer signed it.
 func (b *Barcode) IsAltered() bool { return b != nil && b.Signature == aadhaar.Invalid }
@@ -82,7 +88,7 @@ type scannedBarcodes struct {
 
 func (s *side) scanBarcodes(ctx context.Context, uidai []*x509.Certificate) (all []*barcodeData) {
 	if s.barcodes == nil {
-		symbols, err := barcode.Scan(ctx, s.whole.Picture, func(symbol barcode.Symbol) bool { return parseBarcode(symbol, nil).isFinal() })
+		symbols, err := barcode.Scan(ctx, s.whole.Picture, isFinalSymbol)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -141,6 +147,7 @@ func (b *barcodeData) parseAadhaar(text string, uidai []*x509.Certificate) error
 		return err
 	}
 	b.Signature, b.kind = c.Signature, IdentityCard
+	b.Portrait, b.Digest = c.Portrait, c.Digest
 	b.values = map[string]string{FieldIssuer: "IND", FieldNumber: c.Number, FieldSurname: c.Name, FieldSex: c.Sex, FieldBirth: c.Birth,
 		fieldAddress: c.Address}
 	return nil
@@ -162,6 +169,9 @@ func (d *Document) mergeBarcode(b *barcodeData) {
 	printedName := d.Fields[FieldGiven].Value + " " + d.Fields[FieldSurname].Value
 	if b.values[FieldGiven] == "" && d.Fields[FieldGiven].Value != "" && hasSameWords(b.values[FieldSurname], printedName) {
 		delete(b.values, FieldSurname) // Only the print divides the name.
+	} else if b.IsSigned() && d.Fields[FieldGiven].Value != "" { // Otherwise the print would add a name to the signed one.
+		delete(d.Fields, FieldGiven)
+		d.Fields[FieldSurname] = newField(FromPrint, strings.TrimSpace(printedName))
 	}
 	for _, name := range []string{FieldSurname, FieldGiven} {
 		switch printed, encoded := d.Fields[name].Value, b.values[name]; {
@@ -173,8 +183,38 @@ func (d *Document) mergeBarcode(b *barcodeData) {
 		}
 	}
 	d.Merge(Reading{Source: FromPrint, Unsure: excused})
-	d.Merge(Reading{Source: FromBarcode, Type: b.kind, Values: b.values, Signed: b.Signature == aadhaar.Valid})
+	d.Merge(Reading{Source: FromBarcode, Type: b.kind, Values: b.values, Signed: b.IsSigned()})
+	if b.IsSigned() {
+		d.dropUnsigned()
+	}
 }
+
+// dropUnsigned makes the identity that of a signed code: the print adds no nationality, and no spelling of its own.
+func (d *Document) dropUnsigned() {
+	delete(d.Fields, FieldNationality)
+	if f := d.Fields[FieldSurname]; f.Agreement.Agrees() {
+		f.Visual = f.Value
+		d.Fields[FieldSurname] = f
+	}
+}
+
+// IsAadhaar reports whether the document is an Aadhaar card or letter, by its print or its code.
+func (d *Document) IsAadhaar() bool {
+	return d.Layout == standardAadhaar || d.Barcode != nil && d.Barcode.Standard == standardAadhaar
+}
+
+// FindSignedPortrait returns the picture file in a page's signed code, or nil if it has none.
+func FindSignedPortrait(ctx context.Context, page *picture.Picture, uidai []*x509.Certificate) []byte {
+	symbols, _ := barcode.Scan(ctx, page, isFinalSymbol) // A damaged code has no portrait.
+	for _, symbol := range symbols {
+		if b := parseBarcode(symbol, uidai); b != nil && b.Portrait != nil {
+			return b.Portrait
+		}
+	}
+	return nil
+}
+
+func isFinalSymbol(s barcode.Symbol) bool { return parseBarcode(s, nil).isFinal() }
 
 // minCutName is the length from which a printed name may have been cut off for lack of room.
 const minCutName = 20

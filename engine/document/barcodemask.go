@@ -32,7 +32,7 @@ func maskAadhaar(sides []*Document) {
 }
 
 func (d *Document) mayBeAadhaar() bool {
-	if d.Layout == standardAadhaar || d.Barcode != nil && d.Barcode.Standard == standardAadhaar {
+	if d.IsAadhaar() {
 		return true
 	}
 	return slices.ContainsFunc(d.Text, func(t Text) bool {

@@ -17918,6 +17918,7 @@ type Policy struct {
 	Connectors         []*Connector `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                                 // changing them needs four eyes
 	SecondForExactHits bool         `protobuf:"varint,240,opt,name=second_for_exact_hits,json=secondForExactHits,proto3" json:"second_for_exact_hits,omitempty"` // turning it off needs four eyes
 	StatisticsDays     uint32       `protobuf:"varint,250,opt,name=statistics_days,json=statisticsDays,proto3" json:"statistics_days,omitempty"`                 // after which the tenant's statistics are deleted; 0: never
+	ProofsSum          []byte       `protobuf:"bytes,251,opt,name=proofs_sum,json=proofsSum,proto3" json:"proofs_sum,omitempty"`                                 // SHA-256 of the proofs that are enabled, or empty; changing them needs four eyes
 	RiskSum            []byte       `protobuf:"bytes,241,opt,name=risk_sum,json=riskSum,proto3" json:"risk_sum,omitempty"`                                       // of rules: SHA-256 of their section on risk; empty: they have none
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -18056,6 +18057,13 @@ func (x *Policy) GetStatisticsDays() uint32 {
 		return x.StatisticsDays
 	}
 	return 0
+}
+
+func (x *Policy) GetProofsSum() []byte {
+	if x != nil {
+		return x.ProofsSum
+	}
+	return nil
 }
 
 func (x *Policy) GetRiskSum() []byte {
@@ -21804,7 +21812,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xb4\x04\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xd4\x04\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -21823,7 +21831,9 @@ const file_command_proto_rawDesc = "" +
 	"connectors\x18A \x03(\v2\x1c.gatehouse.command.ConnectorR\n" +
 	"connectors\x122\n" +
 	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\x12(\n" +
-	"\x0fstatistics_days\x18\xfa\x01 \x01(\rR\x0estatisticsDays\x12\x1a\n" +
+	"\x0fstatistics_days\x18\xfa\x01 \x01(\rR\x0estatisticsDays\x12\x1e\n" +
+	"\n" +
+	"proofs_sum\x18\xfb\x01 \x01(\fR\tproofsSum\x12\x1a\n" +
 	"\brisk_sum\x18\xf1\x01 \x01(\fR\ariskSum\"d\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +

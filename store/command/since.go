@@ -235,6 +235,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"DetachSession.template": 7,
 
 	"Subject.consent_withdrawn_through": 7,
+
+	"Policy.proofs_sum": 7,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -23,6 +23,9 @@ func (g *generator) policyMove() {
 			Without: oneOf(g, nil, []string{"own"})}
 		p.CoolingOffHours, p.RefuseSameCreator = oneOf[uint32](g, 0, 48), g.oneIn(5)
 		p.SecondForExactHits = g.knows(6) && g.oneIn(2)
+		if g.knows(7) && g.oneIn(4) {
+			p.ProofsSum = p.Sum
+		}
 		if g.knows(6) && g.oneIn(3) {
 			p.StatisticsDays = state.MaxStatisticsDays // any shorter period would contradict the recount of a long history
 		}

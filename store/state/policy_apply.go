@@ -190,7 +190,7 @@ func (a *applier) needsApproval(kind string, n uint64) (bool, error) {
 		now.GetSecondForExactHits() && !next.GetSecondForExactHits() {
 		return true, nil
 	}
-	if len(diffConnectors(now, next)) > 0 {
+	if len(diffConnectors(now, next)) > 0 || !slices.Equal(now.GetProofsSum(), next.GetProofsSum()) {
 		return true, nil
 	}
 	return a.disablesList(next.GetWithout())

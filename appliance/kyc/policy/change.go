@@ -175,6 +175,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"capture.require_camera", 6, false}, {"capture.require_challenge", 6, false}, {"statistics", 6, false},
 			{"review.monitoring_hours", 6, false}, {"capture.other_consent_versions", 6, false}, {"capture.refuse_unknown_consent", 6, false},
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
+			{"proofs", 7, false}, {"a connector's personal_number", 7, bytes.Contains(members["connectors"], []byte(`"personal_number"`))},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {
 				return problem.NotFinalised(n.name+" cannot be set", "leave "+n.name+" out")
@@ -287,6 +288,7 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 		p.Second, p.Without = d.Settings.Changes.Second, d.Settings.Screening.Without
 		p.CoolingOffHours, p.RefuseSameCreator = uint32(d.Settings.FourEyes.CoolingOffHours), d.Settings.FourEyes.RefuseSameCreator
 		p.SecondForExactHits, p.StatisticsDays = d.Settings.Screening.SecondForExactHits, uint32(d.Settings.Statistics.KeepDays)
+		p.ProofsSum = d.Settings.proofsSum()
 		for _, one := range d.Settings.Connectors {
 			p.Connectors = append(p.Connectors, one.Encode())
 		}

@@ -209,6 +209,7 @@ func (d *documents) policy(models *pack.Calibration) *Policy {
 	p.Frozen = models.Match.Frozen != nil
 	var own ruleset.Thresholds
 	own, p.Warnings = s.thresholds(models)
+	p.Proofs, p.Warnings = s.Proofs, append(p.Warnings, s.proofWarnings(models)...)
 	for name, is := range map[string]*float64{ruleset.Match: s.Thresholds.Match, ruleset.PossibleFace: s.Thresholds.Other} {
 		p.Thresholds[name], p.Published[name] = own[name], models.Match.FalseMatchRate(own[name])
 		if is != nil {
@@ -359,6 +360,9 @@ format: 1
 #   - {name: service-card, type: identity_card, base: captions, titles: [Service card], fields: {number: {captions: [Badge]}}}
 # require_chip:                 # these go to review unless their chip proves them
 #   - {type: passport, issuers: [AUT]}
+# proofs:                       # what approves a document besides an MRZ with agreeing print; needs four eyes
+#   - {by: chip, type: passport}
+#   - {by: signed_code, type: identity_card, issuers: [IND]}
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # reauthentication:
 #   max_attempts: 5             # failed attempts of one customer in a row

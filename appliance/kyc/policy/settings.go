@@ -42,6 +42,8 @@ type Settings struct {
 	Documents []AcceptedDocument `json:"documents"`
 	// RequireChip lists the documents that go to review unless their chip proves them.
 	RequireChip []AcceptedDocument `json:"require_chip"`
+	// Proofs lists what may prove a document besides an MRZ with agreeing print.
+	Proofs ruleset.Proofs `json:"proofs"`
 	// Layouts holds the bank's own layouts of documents without an MRZ, each as layout.Parse reads it.
 	Layouts []map[string]any `json:"layouts"`
 	// Presence holds the levels of presence below which a session goes to review.
@@ -202,6 +204,7 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	checkDocuments(d, "documents", s.Documents)
 	checkDocuments(d, "require_chip", s.RequireChip)
+	s.checkProofs(d)
 	s.checkLayouts(d, around != nil)
 	if age := s.MinimumAge; age != nil && (*age < 0 || *age > maxMinimumAge) {
 		d.AddMistake("minimum_age", "minimum_age must be 0 to %d (0 means no minimum)", maxMinimumAge)

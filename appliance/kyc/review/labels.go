@@ -37,6 +37,14 @@ func ShortReason(code string) string {
 		return "Chip portrait differs"
 	case "chip.required":
 		return "Chip required"
+	case "code.other_person":
+		return "Code portrait differs"
+	case "registry.other_data":
+		return "Registry data differs"
+	case "registry.other_person":
+		return "Registry face differs"
+	case "document.unproven":
+		return "Proof incomplete"
 	case "connector.failed":
 		return "Connector failed"
 	case "connector.unavailable":

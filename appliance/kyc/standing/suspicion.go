@@ -32,6 +32,8 @@ func suspicions() []suspicion {
 		{ruleset.ChipOriginal, "chip.copy", true},
 		{ruleset.ChipData, "chip.other_document", true},
 		{ruleset.ChipPortrait, "chip.other_person", true},
+		{ruleset.CodePortrait, "code.other_person", true},
+		{ruleset.RegistryFace, "registry.other_person", true},
 		{ruleset.NotListed, "blocklist.face", false},
 		{ruleset.Unique, "duplicate.face", false},
 		{ruleset.Attempts, "duplicate.attempts", false},
@@ -80,6 +82,8 @@ func (c checks) isExcused(signal string) bool {
 		return c.failed(ruleset.AdultPortrait)
 	case ruleset.SameFace: // a mistyped reference, or a picture on file that cannot be read
 		return c.failed(ruleset.SameIdentity) || c.signal(signal).FMR == nil
+	case ruleset.RegistryFace: // a misread number, or a poor selfie
+		return !c.passed(ruleset.RegistryData) || c.signal(ruleset.Match).Status == engine.Unavailable
 	case ruleset.Unique: // a customer under a second reference
 		return c.sameHolder
 	case ruleset.Print, ruleset.Dates: // it may be misread

@@ -74,6 +74,9 @@ func (p *Pipeline) auditEvents(v *verification, u *keys.Subject, came string, re
 		made.Facts["settings"] = name
 	}
 	made.Facts["assurance"] = r.Assurance.Document + " " + r.Assurance.Presence
+	if r.Assurance.Proof != "" {
+		made.Facts["proof"] = r.Assurance.Proof
+	}
 	if excluded := r.Assurance.CloningExcluded; excluded != nil {
 		made.Facts["cloning_excluded"] = strconv.FormatBool(*excluded)
 	}

@@ -329,7 +329,7 @@ func (d *resultDetail) withChipPortrait(all []ui.Picture, s *command.Session, pu
 // portrait beside the chip's. That pair comes first if the two differ, because a good match would distract from it.
 func (f *facesOf) withChip(own ui.FacePair, seen *resultDetail) []ui.FacePair {
 	if !seen.hasChipPortrait(f.Session.Session) {
-		return []ui.FacePair{own}
+		return f.withCode(own)
 	}
 	printed := own.Faces[0]
 	signed := ui.Face{Path: picturePath(f.Id, state.SlotChip, f.purpose), Alt: "Chip portrait: " + f.role, Role: "Chip", Name: "Signed by the issuer"}
@@ -338,6 +338,25 @@ func (f *facesOf) withChip(own ui.FacePair, seen *resultDetail) []ui.FacePair {
 	}
 	both := ui.FacePair{Name: "Chip and print", Faces: []ui.Face{signed, printed}}
 	if hasFailed(f.Decision, ruleset.ChipPortrait) {
+		return []ui.FacePair{both, own}
+	}
+	return []ui.FacePair{own, both}
+}
+
+// codeView is the view of the portrait in a signed code.
+const codeView = "code"
+
+// withCode is like withChip for a signed code, whose portrait it shows beside the selfie.
+func (f *facesOf) withCode(own ui.FacePair) []ui.FacePair {
+	hasPortrait := func(s engine.Signal) bool {
+		return (s.Name == ruleset.CodeFace || s.Name == ruleset.CodePortrait) && s.Value != nil
+	}
+	if f.Decision == nil || !slices.ContainsFunc(f.Decision.Signals, hasPortrait) {
+		return []ui.FacePair{own}
+	}
+	signed := ui.Face{Path: picturePath(f.Id, codeView, f.purpose), Alt: "Code portrait: " + f.role, Role: "Code", Name: "Signed by the issuer"}
+	both := ui.FacePair{Name: "Signed portrait", Faces: []ui.Face{signed, own.Faces[len(own.Faces)-1]}}
+	if hasFailed(f.Decision, ruleset.CodePortrait) || hasFailed(f.Decision, ruleset.CodeFace) {
 		return []ui.FacePair{both, own}
 	}
 	return []ui.FacePair{own, both}

@@ -122,6 +122,8 @@ func (v *requestContext) renderPicture(of, view string) error {
 	switch view {
 	case portraitView, faceView:
 		p, err = v.Sessions.Face(v.ctx(), v.who, of, view == portraitView)
+	case codeView:
+		p, err = v.Sessions.CodePortrait(v.ctx(), v.who, of)
 	case state.SlotFront + rectifiedSuffix, state.SlotBack + rectifiedSuffix:
 		p, err = v.Sessions.Rectified(v.ctx(), v.who, of, strings.TrimSuffix(view, rectifiedSuffix))
 	default:

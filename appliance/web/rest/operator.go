@@ -36,7 +36,7 @@ func operatorFields() map[string]string {
 		"Signal":           "name value unit threshold status fmr model ms note",
 		"Model":            "name sha256",
 		"Location":         "node zone site country",
-		"Assurance":        "document cloning_excluded presence waived",
+		"Assurance":        "document proof cloning_excluded presence waived",
 		"Review":           "outcome reason decided_at decided_by votes",
 		"CaseStep":         "action by at outcome reason location",
 		"Result":           "session kind document identity print expected face not_screened review test",

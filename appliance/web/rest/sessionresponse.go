@@ -140,7 +140,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 	out.Settings, out.NotScreened = opt.Of(d.Settings), opt.Of(d.NotScreened())
 	out.Location = locationResponse(d.Location)
 	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
-	out.Assurance.Waived = opt.Slice(d.Assurance.Waived)
+	out.Assurance.Proof, out.Assurance.Waived = opt.Of(d.Assurance.Proof), opt.Slice(d.Assurance.Waived)
 	if n := d.Nearest; n != nil {
 		out.Nearest = &api.NearestDecision{Outcome: api.DecisionOutcome(n.Outcome), Changes: []api.SignalChange{}}
 		for _, c := range n.Changes {

@@ -46,6 +46,11 @@ type Card struct {
 	Sex       string // F, M or X
 	Address   string
 	Signature Signature
+	// Portrait is a picture file of about 60 pixels a side. It and Digest are only set if the signature is valid.
+	Portrait []byte
+	// Digest tells the holder's card from others with the same last four digits. It leaves out the address and the time of the
+	// download, so that a newer copy has the same.
+	Digest []byte
 }
 
 // Parse parses the text of a QR code, and verifies a Secure QR code with UIDAI's certificates.

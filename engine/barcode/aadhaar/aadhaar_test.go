@@ -13,6 +13,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -40,6 +43,7 @@ func newKey(t *testing.T) (*rsa.PrivateKey, *x509.Certificate) {
 func TestSecureQR(t *testing.T) {
 	key, signer := newKey(t)
 	_, other := newKey(t)
+	digests := map[string]bool{}
 	for _, data := range []string{fields + photo, "V2\xff" + fields + "9876\xff" + photo, "V5\xff" + fields + "9876\xffa@b\xff" + photo} {
 		digest := sha256.Sum256([]byte(data))
 		signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest[:])
@@ -56,20 +60,26 @@ func TestSecureQR(t *testing.T) {
 			{data, []*x509.Certificate{other}, Unverified},
 			{data + "\x00", []*x509.Certificate{signer, other}, Invalid},
 		} {
-			want := Card{"XXXXXXXX0124", "RENÉE RAO", "1990-01-02", "F", "7, MG Road, Pune, Maharashtra, 411001", c.want}
-			if got, err := Parse(pack(append([]byte(c.data), signature...)), c.trusted); err != nil || *got != want {
-				t.Errorf("%.2s: got %+v, %v; want %+v", data, got, err, want)
+			want := Card{"XXXXXXXX0124", "RENÉE RAO", "1990-01-02", "F", "7, MG Road, Pune, Maharashtra, 411001", c.want, nil, nil}
+			got, err := Parse(pack(append([]byte(c.data), signature...)), c.trusted)
+			require.NoError(t, err, "parsing %.2s", data)
+			if c.want == Valid {
+				want.Portrait, want.Digest = []byte(photo), got.Digest
+				digests[string(got.Digest)] = true
 			}
+			assert.Equal(t, want, *got, "the card of %.2s", data)
 		}
 	}
+	assert.Len(t, digests, 1, "digests of one holder's codes")
+	assert.NotContains(t, digests, "", "digests")
 }
 
 func TestXML(t *testing.T) {
 	for text, want := range map[string]Card{
-		letter: {"XXXXXXXX0124", "ASHA D'SA", "1990", "F", "A & B, 411001", Unsigned},
-		`<QDB u="xxxxxxxx0124" n="Ravi" g="M" d="02/01/1990" a="Pune" s="AAAA"/>`: {"XXXXXXXX0124", "RAVI", "1990-01-02", "M", "Pune", Unsigned},
+		letter: {"XXXXXXXX0124", "ASHA D'SA", "1990", "F", "A & B, 411001", Unsigned, nil, nil},
+		`<QDB u="xxxxxxxx0124" n="Ravi" g="M" d="02/01/1990" a="Pune" s="AAAA"/>`: {"XXXXXXXX0124", "RAVI", "1990-01-02", "M", "Pune", Unsigned, nil, nil},
 	} {
-		if got, err := Parse(text, nil); err != nil || *got != want {
+		if got, err := Parse(text, nil); err != nil || !assert.ObjectsAreEqual(want, *got) {
 			t.Errorf("got %+v, %v; want %+v", got, err, want)
 		}
 	}

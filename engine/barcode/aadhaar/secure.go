@@ -76,7 +76,28 @@ func parseSecure(text string, uidai []*x509.Certificate) (*Card, error) {
 		return nil, err
 	}
 	c.Signature = verify(record[:end], record[end:], uidai)
+	if c.Signature == Valid {
+		c.Portrait = findPortrait(bytes.Join(parts[fieldCount:], []byte(delimiter)))
+		digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %s", c.Number, c.Name, c.Birth, c.Portrait))
+		if c.Portrait == nil { // Many people share those three fields.
+			digest = sha256.Sum256(record[:end])
+		}
+		c.Digest = digest[:]
+	}
 	return c, nil
+}
+
+// findPortrait returns the picture among what follows the address, or nil. Its markers show where it is, because each version
+// of the code puts other parts of the telephone number and the email address around it.
+func findPortrait(rest []byte) []byte {
+	const jp2, codestream, jpeg, endMarker = "\x00\x00\x00\x0cjP  ", "\xff\x4f\xff\x51", "\xff\xd8\xff", "\xff\xd9"
+	end := bytes.LastIndex(rest, []byte(endMarker))
+	for _, marker := range []string{jp2, codestream, jpeg} {
+		if start := bytes.Index(rest, []byte(marker)); start >= 0 && start < end {
+			return rest[start : end+len(endMarker)]
+		}
+	}
+	return nil
 }
 
 // inflate accepts gzip, which UIDAI specifies, and zlib, which other writers of the format use.

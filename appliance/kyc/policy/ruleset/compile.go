@@ -34,6 +34,7 @@ type Rules struct {
 	kind       string                    // of the session; empty for an identity verification
 	scopes     map[string]ConnectorScope // of the connectors
 	absent     []string                  // the signals that this kind lacks, which count as passed
+	proofs     Proofs                    // that are enabled for the document
 	otherwise  []scoreBand
 	examples   []Example
 	without    []string // disabled rules of the default set

@@ -65,7 +65,7 @@ func (s ConnectorScope) Covers(kind string) bool {
 // RulesFor returns the policy's rules for a kind of session and a holder.
 func (p *Policy) RulesFor(kind string, of Attributes) *Rules {
 	own := *p.Rules.WithAttributes(of)
-	own.scopes = p.ConnectorScopes
+	own.scopes, own.proofs = p.ConnectorScopes, p.Proofs.For(of)
 	return own.ForKind(kind)
 }
 
@@ -85,6 +85,17 @@ func (p *Policy) WithConnectorAnswers(signals, answers []engine.Signal, kind str
 		if !slices.Contains(p.Connectors, name) && state.NeedsDocument(kind) {
 			signals = append(signals, engine.Signal{Name: ConnectorPrefix + name, Status: engine.Unavailable,
 				Note: "the rules use this connector, but the settings do not have it"})
+		}
+	}
+	return signals
+}
+
+// WithRegistryAnswers appends what the document's registry has said about the data and the face. The answers name their connector
+// as their model, and those of any other connector count for nothing.
+func (p *Policy) WithRegistryAnswers(signals, answers []engine.Signal, of Attributes) []engine.Signal {
+	for _, s := range answers {
+		if (s.Name == RegistryData || s.Name == RegistryFace) && s.Model == p.Proofs.For(of).Registry() {
+			signals = append(signals, s)
 		}
 	}
 	return signals

@@ -55,5 +55,6 @@ type Decision struct {
 	Score   *float64 // 0..100; nil if no component was measured
 	Weights []Weight // components of Score
 	RuleSet RuleSet
+	Proof   string // what proves the holder's data and face, or ""
 	Triage  Triage // set for a review
 }

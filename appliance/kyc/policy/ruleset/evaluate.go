@@ -21,8 +21,9 @@ const otherwise = "otherwise"
 // band decides. A screening hit always leads to review, and so does a rule that uses a value that was not
 // measured. Errors: ErrCost and ctx's.
 func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, error) {
+	d := Decision{Outcome: Accepted, Reasons: []Reason{}, RuleSet: r.id, Proof: r.findProof(collectSignals(signals))}
+	signals = standIn(signals, d.Proof)
 	f := collectSignals(signals)
-	d := Decision{Outcome: Accepted, Reasons: []Reason{}, RuleSet: r.id}
 	d.Score, d.Weights = f.score()
 	variables := r.variables(signals)
 	held, err := r.evaluate(ctx, variables)
@@ -34,6 +35,9 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	held = r.downgradeLookAlike(ctx, held, signals)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
+	}
+	if d.Proof == "" && !r.lacks(MRZ) {
+		held = r.demandProof(held, signals)
 	}
 	if len(held) == 0 {
 		held = r.bandReasons(d.Score)
@@ -57,6 +61,9 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	}
 	if len(d.Reasons) > 0 {
 		d.Outcome = d.Reasons[0].Outcome
+	}
+	if d.Outcome != Accepted && (f.hasFailed(MRZTrusted) || f.countPassed(Match) == 0 && !r.lacks(Match)) {
+		d.Proof = "" // a set may accept those, but a reviewer must not take them for proven
 	}
 	// Blocklist and screening hits set the triage, whatever reason codes the tenant's rules use.
 	why := slices.Clone(d.Reasons)

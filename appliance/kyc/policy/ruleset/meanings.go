@@ -48,6 +48,11 @@ func Meanings() map[string]string {
 		ChipData:      "The chip's data agrees with the pictured MRZ",
 		ChipPortrait:  "The chip's portrait shows the person of the printed one",
 		ChipRequired:  "A chip was verified, if the tenant requires one for this document",
+		CodeAuthentic: "The issuer signed the data in Aadhaar's code; unavailable if no such code was read, or its signer is unknown",
+		CodePortrait:  "The portrait in the signed code shows the person of the printed one",
+		CodeFace:      "The selfie matches the portrait in the signed code; in a document check, the printed portrait does",
+		RegistryData:  "The document's registry confirms its number, name and date of birth",
+		RegistryFace:  "The document's registry confirms the selfie against its own portrait",
 
 		SelfieFace:    "A face was found in the selfie",
 		SingleFace:    "The selfie shows exactly one face",

@@ -1,11 +1,13 @@
 package ruleset
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
 	"gatehouse/engine"
+	"gatehouse/engine/pack"
 )
 
 // Policy holds the rules and thresholds that decide a tenant's verifications.
@@ -25,6 +27,8 @@ type Policy struct {
 	// Connectors names the connectors in the settings.
 	Connectors      []string
 	ConnectorScopes map[string]ConnectorScope
+	// Proofs holds what may prove a document besides its MRZ and print.
+	Proofs Proofs
 	Admission
 	Presence MinimumPresence
 }
@@ -33,8 +37,10 @@ type Policy struct {
 // the document and holder. It leaves out the answers of connectors that the policy does not have.
 func (p *Policy) Reevaluate(signals []engine.Signal, of Attributes) []engine.Signal {
 	all := slices.DeleteFunc(slices.Clone(signals), func(s engine.Signal) bool {
-		return ConnectorOf(s.Name) != "" && !slices.Contains(p.Connectors, ConnectorOf(s.Name))
+		return ConnectorOf(s.Name) != "" && !slices.Contains(p.Connectors, ConnectorOf(s.Name)) ||
+			(s.Name == RegistryData || s.Name == RegistryFace) && s.Model != p.Proofs.For(of).Registry()
 	})
+	p.judgeCodeFace(findSignal(all, CodeFace))
 	for i := range all {
 		name := all[i].Name
 		if name == ChallengePerson || name == SameFace { // judged like the comparison with the portrait
@@ -51,6 +57,21 @@ func (p *Policy) Reevaluate(signals []engine.Signal, of Attributes) []engine.Sig
 		}
 	}
 	return p.withFaceRequirement(p.withChipRequirement(all, of))
+}
+
+// judgeCodeFace applies the tenant's false match rate to a comparison with a signed thumbnail, which has thresholds of its own.
+func (p *Policy) judgeCodeFace(s *engine.Signal) {
+	if s.Value == nil {
+		return
+	}
+	rate := cmp.Or(p.Rates[Match], pack.DefaultThumbnailFMR)
+	threshold, ok := pack.ThumbnailThreshold(s.Model, rate)
+	if !ok {
+		s.Status, s.Threshold, s.Note = engine.Unavailable, nil, fmt.Sprintf("the models cannot meet an FMR of %.1e with so small a portrait", rate)
+		return
+	}
+	setScore(s, *s.Value, threshold)
+	s.Note = fmt.Sprintf("FMR %.1e at the threshold, measured with portraits of this size", rate)
 }
 
 // applyThreshold re-evaluates a signal with the policy's threshold or, if a retired model measured it, with the

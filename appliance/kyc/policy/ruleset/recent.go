@@ -15,6 +15,11 @@ type Feature struct {
 // where cases and "without" may name signals too. Nodes of earlier releases cannot compile such a set, and would stop
 // deciding for the tenant.
 func (r *Rules) FindRecentFeature(document []byte) Feature {
+	for _, signal := range []string{CodeAuthentic, CodePortrait, CodeFace, RegistryData, RegistryFace} {
+		if bytes.Contains(document, []byte(signal)) {
+			return Feature{signal, 7}
+		}
+	}
 	if r.risk.Sum() != nil {
 		return Feature{"the section risk", 6}
 	}

@@ -88,6 +88,15 @@ const (
 	ChipRequired  = "document.chip.required"
 )
 
+// Names of the signals about Aadhaar's signed code, which are present for that card, and about the answer of a registry.
+const (
+	CodeAuthentic = "document.code.authentic" // unavailable for an unknown signer
+	CodePortrait  = "document.code.portrait"  // the signed portrait is the printed one
+	CodeFace      = "document.code.face"      // the selfie matches the signed portrait
+	RegistryData  = "document.registry.data"
+	RegistryFace  = "document.registry.face"
+)
+
 // Names of the signals about a sharp and complete document without an MRZ. Each is only present if it fails.
 const (
 	MachineReadable = "document.machine_readable" // fails if the fields are from the print or a barcode
@@ -205,6 +214,11 @@ func Signals() []Signal {
 		{Name: ChipData, Label: "Chip matches the MRZ", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
 		{Name: ChipPortrait, Label: "Chip's portrait matches the printed one", Unit: "cosine", AuditAction: audit.FaceProcess, Suspicious: true},
 		{Name: ChipRequired, Label: "Required chip verified", Unit: Fact, AuditAction: audit.DocumentProcess},
+		{Name: CodeAuthentic, Label: "Code signed by the issuer", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: CodePortrait, Label: "Code's portrait matches the printed one", Unit: "cosine", AuditAction: audit.FaceProcess, Suspicious: true},
+		{Name: CodeFace, Label: "Face matches the code's portrait", Unit: "cosine", AuditAction: audit.FaceProcess, Suspicious: true},
+		{Name: RegistryData, Label: "Registry confirms the data", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: RegistryFace, Label: "Registry confirms the face", Unit: Fact, AuditAction: audit.FaceProcess, Suspicious: true},
 
 		{Name: SelfieFace, Label: "Face found in the selfie", Unit: Fact, AuditAction: audit.FaceProcess, Picture: Selfie},
 		{Name: SingleFace, Label: "One face in the selfie", Unit: "faces", AuditAction: audit.FaceProcess, Picture: Selfie},

@@ -15,7 +15,7 @@ var readsCountry = regexp.MustCompile(`\b(` + varNationality + `|` + varIssuer +
 
 // adaptWithoutMRZ corrects the reasons of a set that expects every document to have an MRZ. Another picture is
 // not requested for an MRZ that does not exist, and a date, name or country from the print leads to review at worst.
-// Nobody is approved by this, because the mandatory rules require an MRZ.
+// Nobody is approved by this, because it applies only to a document that nothing proves.
 func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 	failed := func(name string) bool { return f[name].Status == engine.Failed }
 	if !failed(MRZ) {

@@ -28,7 +28,7 @@ type Person map[string]string
 
 // Fields returns the names of the fields that a connector can receive.
 func Fields() []string {
-	return []string{"surname", "given_names", "birth_date", "sex", "nationality", "document_type", "document_number", "issuer", "expiry_date"}
+	return []string{"surname", "given_names", "birth_date", "sex", "nationality", "document_type", "document_number", "personal_number", "issuer", "expiry_date"}
 }
 
 // PersonOf returns a document's holder. It returns nil if no name was read or a check digit is wrong, because an
@@ -39,14 +39,18 @@ func PersonOf(d *document.Document) Person {
 		return nil
 	}
 	a := measurement.Attributes(d, time.Time{})
+	personal := d.PersonalNumber()
+	if d.MRZ == nil && d.Type == document.IdentityCard { // A KTP or a NIN slip has no other number.
+		personal = f.Number
+	}
 	return Person{"surname": f.Surname, "given_names": f.GivenNames, "birth_date": f.Birth.ISO, "sex": f.Sex, "nationality": a.Nationality,
-		"document_type": a.DocumentType, "document_number": f.Number, "issuer": a.Issuer, "expiry_date": f.Expiry.ISO}
+		"document_type": a.DocumentType, "document_number": f.Number, "personal_number": personal, "issuer": a.Issuer, "expiry_date": f.Expiry.ISO}
 }
 
 // specimen returns the invented holder of ICAO's sample passport.
 func specimen() Person {
 	return Person{"surname": "ERIKSSON", "given_names": "ANNA MARIA", "birth_date": "1974-08-12", "sex": "F", "nationality": "UTO",
-		"document_type": document.Passport, "document_number": "L898902C3", "issuer": "UTO", "expiry_date": "2012-04-15"}
+		"document_type": document.Passport, "document_number": "L898902C3", "personal_number": "ZE184226B", "issuer": "UTO", "expiry_date": "2012-04-15"}
 }
 
 // only returns the named fields of p.
@@ -76,24 +80,30 @@ type request struct {
 // requestType distinguishes a request from webhook events, which are signed the same way.
 const requestType = "connector.query"
 
-// parseAnswer returns the signal, without a name, that a service's answer stands for. Its errors never quote the
+// answer is what a service has said: a signal without a name and, if it is a registry, its verdicts.
+type answer struct {
+	engine.Signal
+	data, face engine.Status // empty unless it said pass or fail
+}
+
+// parseAnswer reads a service's answer. Its errors never quote the
 // answer, which may hold personal data.
-func parseAnswer(b []byte) (engine.Signal, error) {
+func parseAnswer(b []byte) (answer, error) {
 	if len(b) > maxAnswer {
-		return engine.Signal{}, fmt.Errorf("it has more than %d bytes", maxAnswer)
+		return answer{}, fmt.Errorf("it has more than %d bytes", maxAnswer)
 	}
 	members, err := readMembers(bytes.TrimPrefix(b, []byte("\ufeff")))
 	if err != nil {
-		return engine.Signal{}, err
+		return answer{}, err
 	}
-	var s engine.Signal
+	s := answer{data: statusOf(members["data"]), face: statusOf(members["face"])}
 	var result, text string
 	for _, m := range []struct {
 		name, kind string
 		into       any
 	}{{"result", "a string", &result}, {"score", "a number", &s.Value}, {"text", "a string", &text}} {
 		if raw, ok := members[m.name]; ok && json.Unmarshal(raw, m.into) != nil {
-			return engine.Signal{}, fmt.Errorf("%s must be %s", m.name, m.kind)
+			return answer{}, fmt.Errorf("%s must be %s", m.name, m.kind)
 		}
 	}
 	switch result {
@@ -104,7 +114,7 @@ func parseAnswer(b []byte) (engine.Signal, error) {
 	case "unknown":
 		s.Status, s.Value = engine.Unavailable, nil
 	default:
-		return engine.Signal{}, errors.New(`result must be "pass", "fail" or "unknown"`)
+		return answer{}, errors.New(`result must be "pass", "fail" or "unknown"`)
 	}
 	s.Note = plainText(text)
 	return s, nil

@@ -62,7 +62,7 @@ func New(c Config) *Service {
 	return &Service{Config: c, health: healthLog{streaks: map[connectorKey]Streak{}}}
 }
 
-// Ask asks all connectors at once about a session, and returns a signal for each. who is nil if no name was read. An error
+// Ask asks all connectors at once about a session, and returns the signals of each. who is nil if no name was read. An error
 // means that this node cannot ask now; it is never the fault of a service.
 func (s *Service) Ask(ctx context.Context, c access.Caller, session *command.Session, all []Definition, who Person,
 	from PictureSource) ([]engine.Signal, error) {
@@ -77,31 +77,31 @@ func (s *Service) Ask(ctx context.Context, c access.Caller, session *command.Ses
 			return nil, err
 		}
 	}
-	signals, errs := make([]engine.Signal, len(all)), make([]error, len(all))
+	signals, errs := make([][]engine.Signal, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
 	for i, d := range all {
 		asking.Go(func() {
-			signals[i], errs[i] = s.askOne(ctx, c, session, d, who, pictures)
-			signals[i].Name = ruleset.ConnectorPrefix + d.Name
+			r := newRequest(c, d, session, who, pictures)
+			a, err := s.askOne(ctx, c, session, d, r, who != nil)
+			a.Name = ruleset.ConnectorPrefix + d.Name
+			signals[i], errs[i] = append([]engine.Signal{a.Signal}, a.registrySignals(r)...), err
 		})
 	}
 	asking.Wait()
-	return signals, cmp.Or(errs...)
+	return slices.Concat(signals...), cmp.Or(errs...)
 }
 
-func unavailable(note string) engine.Signal {
-	return engine.Signal{Status: engine.Unavailable, Note: plainText(note)}
+func unavailable(note string) answer {
+	return answer{Signal: engine.Signal{Status: engine.Unavailable, Note: plainText(note)}}
 }
 
 // askOne records the disclosure in the audit log, and only then asks the service.
-func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.Session, d Definition, who Person,
-	pictures []sentPicture) (engine.Signal, error) {
-	r := newRequest(c, d, session, who, pictures)
+func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.Session, d Definition, r request, hasName bool) (answer, error) {
 	secrets, err := s.secrets(c.Tenant, d.Name)
 	switch {
 	case err != nil:
-		return engine.Signal{}, err
-	case who == nil && !d.ReceivesPictures():
+		return answer{}, err
+	case !hasName && !d.ReceivesPictures():
 		return unavailable(ruleset.NoName), nil
 	case c.Test == state.LoadTestTenant:
 		return unavailable("a load test asks no connector"), nil
@@ -117,7 +117,7 @@ func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.
 	e := proposal.Event(c, audit.ConnectorQuery, "session", session.Id)
 	e.Facts = map[string]string{"connector": d.Name, "host": d.Host(), "fields": strings.Join(r.names(d), " ")}
 	if err := s.Store.AuditAccess(ctx, c, session.Subject, e); err != nil {
-		return engine.Signal{}, err
+		return answer{}, err
 	}
 	message, start := fmt.Sprintf("%s_%d_%s", session.Id, session.Attempt, d.Name), time.Now()
 	signal, err := s.post(ctx, d, secrets, message, r)
@@ -125,7 +125,7 @@ func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.
 		signal, err = s.post(ctx, d, secrets, message, r)
 	}
 	if ctx.Err() != nil { // the node stops, and the session is verified again
-		return engine.Signal{}, ctx.Err()
+		return answer{}, ctx.Err()
 	}
 	if s.recordHealth(c, d, err); err != nil {
 		signal = unavailable(fmt.Sprintf("no answer in %d tries: %v", tries, err))
@@ -157,22 +157,22 @@ func (r request) names(d Definition) []string {
 }
 
 // post makes one try.
-func (s *Service) post(ctx context.Context, d Definition, secrets []string, message string, r request) (engine.Signal, error) {
+func (s *Service) post(ctx context.Context, d Definition, secrets []string, message string, r request) (answer, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
-		return engine.Signal{}, err
+		return answer{}, err
 	}
-	var answer []byte
+	var reply []byte
 	m := egress.Message{URL: d.URL, Peer: "service", ID: message, At: s.Store.Now(), Secrets: secrets, Body: body, Timeout: d.timeout()}
 	if _, err := s.Sender.Post(ctx, m, func(from io.Reader) (err error) {
-		answer, err = io.ReadAll(io.LimitReader(from, maxAnswer+1))
+		reply, err = io.ReadAll(io.LimitReader(from, maxAnswer+1))
 		return err
 	}); err != nil {
-		return engine.Signal{}, err
+		return answer{}, err
 	}
-	signal, err := parseAnswer(answer)
+	signal, err := parseAnswer(reply)
 	if err != nil {
-		return engine.Signal{}, fmt.Errorf("the answer cannot be read: %w", err)
+		return answer{}, fmt.Errorf("the answer cannot be read: %w", err)
 	}
 	return signal, nil
 }
@@ -216,7 +216,9 @@ func (s *Service) Test(ctx context.Context, c access.Caller, d Definition, typed
 	for _, p := range pictures {
 		t.Sent[p.Name] = "a black picture"
 	}
-	t.Signal, t.Failure = s.post(ctx, d, secrets, s.Store.NewID(id.Event), r)
+	a, err := s.post(ctx, d, secrets, s.Store.NewID(id.Event), r)
+	a.Note = strings.TrimSpace(a.describeVerdicts() + a.Note)
+	t.Signal, t.Failure = a.Signal, err
 	if errors.Is(t.Failure, context.Canceled) {
 		return nil, t.Failure
 	}

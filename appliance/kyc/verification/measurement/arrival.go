@@ -36,6 +36,9 @@ func (v *Verifier) CheckDocument(ctx context.Context, in Evidence, side Input) (
 	decided, err := v.policy.Rules.Decide(ctx, l.signals) // its reasons about the selfie are ignored
 	d, r := w.document, &Result{Reasons: decided.Reasons, sides: w.sides}
 	a := Arrival{OneSided: w.portrait != nil && (d.MRZ != nil && (!hasMRZOnBack(d) || in.DocumentBack == nil && d.IsLinked()) || d.OneSided)}
+	if lacksSecureCode(d) && v.policy.Proofs.Has(ruleset.BySignedCode) {
+		a.OneSided = false
+	}
 	for _, reason := range r.Reasons {
 		if reason.Class == ruleset.Retake && w.isOfQuality(reason.Code, in) && slices.Contains(r.Pictures(reason.Signal), side) {
 			a.Retake = cmp.Or(a.Retake, reason.Code)

@@ -1,12 +1,18 @@
 package measurement
 
-import "gatehouse/appliance/kyc/policy/ruleset"
+import (
+	"cmp"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+)
 
 // Assurance states what evidence a decision is based on, so that a check of pictures is not mistaken for a
 // stronger check. Stronger evidence will add new values; the meaning of existing values never changes.
 type Assurance struct {
 	// Document names how the document was checked.
 	Document string `json:"document"`
+	// Proof names what proves the holder's data and face, such as ruleset.ByRegistry. It is empty if nothing does.
+	Proof string `json:"proof,omitempty"`
 	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
@@ -56,6 +62,9 @@ func (a Assurance) String() string {
 		text = "no document, compared with the face on file, presence from " + presence
 	} else if a.Presence == NotChecked {
 		text = "document checked " + document + ", nothing shows who presented it"
+	}
+	if a.Proof != "" && (a.Document != ChipCheck || a.Proof == ruleset.ByRegistry) {
+		text += "; proof: " + cmp.Or(map[string]string{ruleset.ByMRZ: "MRZ and print", ruleset.BySignedCode: "signed code"}[a.Proof], a.Proof)
 	}
 	for _, check := range a.Waived {
 		if check == TestCSCA {

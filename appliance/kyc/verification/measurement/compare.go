@@ -23,7 +23,7 @@ const (
 	suspiciousMotion      = 1.25 * face.CopyMotion
 )
 
-// compare compares the selfie with the printed portrait and the chip's, or with the face on file.
+// compare compares the selfie with the printed portrait and a signed one, or with the face on file.
 func (v *verification) compare(ctx context.Context) (err error) {
 	defer func() { v.picture = nil }()
 	if !v.v.scope.hasDocument() {
@@ -34,6 +34,9 @@ func (v *verification) compare(ctx context.Context) (err error) {
 		if v.comparison, v.copied, err = v.compareSelfie(ctx, v.portrait); err != nil {
 			return err
 		}
+	}
+	if err := v.compareWithCode(ctx); err != nil {
+		return err
 	}
 	return v.compareWithChip(ctx)
 }

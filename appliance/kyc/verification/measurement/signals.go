@@ -54,6 +54,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 		added.simulateMatches(m.simulatedMatches)
 	}
 	r.Signals = m.policy.WithConnectorAnswers(added.signals, m.answers, w.v.scope.Kind)
+	r.Signals = m.policy.WithRegistryAnswers(r.Signals, m.answers, attributes)
 	r.EarlierSession = m.earlierSession(r.Signals)
 	rules := m.policy.RulesFor(w.v.scope.Kind, attributes)
 	if m.standalone {
@@ -67,6 +68,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 		return nil, err
 	}
 	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage
+	r.Assurance.Proof = d.Proof
 	w.v.scope.limit(&r.Assurance)
 	return &r, nil
 }
@@ -98,6 +100,7 @@ func (v *verification) signals(spent map[string]float64) []engine.Signal {
 		v.addDocumentSignals(l, spent)
 		v.addPortraitSignals(l, spent)
 		v.addChipSignals(l, spent)
+		v.addCodeSignals(l)
 	}
 	if v.v.scope.hasSelfie() {
 		v.addSelfieSignals(l, spent)

@@ -5,6 +5,8 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/barcode/aadhaar"
+	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
 )
@@ -21,8 +23,10 @@ type Scene struct {
 
 // Faults of a scene for which there is no specimen.
 const (
-	Replayed   = "liveness.attack" // the selfie shows a screen
-	OtherGhost = "document.ghost"  // the portrait was replaced, and the ghost portrait was not
+	Replayed   = "liveness.attack"   // the selfie shows a screen
+	OtherGhost = "document.ghost"    // the portrait was replaced, and the ghost portrait was not
+	SignedCard = "aadhaar"           // no fault: the document is an Aadhaar card, whose code has the portrait
+	OtherCode  = "code.other_person" // the code has another portrait
 )
 
 // WithScenes returns a copy of v whose Start and CheckSelfie run no model, and take the evidence to show what sceneOf
@@ -48,6 +52,10 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	if scene.DocumentFault == OtherGhost {
 		r.overrides[ruleset.Ghost] = false
 	}
+	isSigned := scene.DocumentFault == SignedCard || scene.DocumentFault == OtherCode
+	if isSigned {
+		r.becomeSignedCard()
+	}
 	r.dropPartOutOfScope()
 	run := newRun(r.verification, func() {}, r.result)
 	r.holder <- []match.Query{HolderQuery(r.document)}
@@ -64,6 +72,22 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	if r.portrait != nil { // last, because compareFaces overwrites the vector
 		r.portrait.template.Vector = scene.Portrait
 	}
+	if isSigned && err == nil {
+		signed := r.portrait
+		if scene.DocumentFault == OtherCode {
+			signed = r.randomPerson()
+		}
+		err = r.compareWithThumbnail(signed.template)
+	}
 	run.finish(err)
 	return run, nil
+}
+
+// becomeSignedCard turns the passport into an Aadhaar card. All have the same last four digits.
+func (r *simulation) becomeSignedCard() {
+	d, values := r.document, r.document.Values()
+	r.removeMRZ()
+	d.OneSided, d.Barcode = true, &document.Barcode{Standard: "aadhaar", Signature: aadhaar.Valid, Digest: []byte(values[document.FieldNumber])}
+	values[document.FieldIssuer], values[document.FieldNumber] = "IND", "XXXXXXXX1234"
+	d.Merge(document.Reading{Source: document.FromBarcode, Type: document.IdentityCard, Values: values, Signed: true})
 }

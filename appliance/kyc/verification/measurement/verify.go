@@ -270,6 +270,7 @@ type verification struct {
 	onArrival bool
 
 	chip        *chipCheck // nil if none was sent
+	code        codeCheck
 	reading     *reading
 	document    *document.Document
 	portrait    *alignedFace

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/analysis"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/document"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -24,6 +25,41 @@ func (s *Service) Picture(ctx context.Context, c access.Caller, session, slot st
 		return nil, err
 	}
 	return picture.StackVertically(pages), nil
+}
+
+// CodePortrait returns the portrait in a document's signed code, or the problem NotFound. It is read from the evidence on each
+// request, and so is audited and erased with it.
+func (s *Service) CodePortrait(ctx context.Context, c access.Caller, session string) (*picture.Picture, error) {
+	row, _, err := s.loadPlaces(ctx, c, session)
+	if err != nil {
+		return nil, err
+	}
+	for _, slot := range []string{state.SlotBack, state.SlotFront} {
+		if state.EvidenceIn(row, slot) == nil {
+			continue
+		}
+		pages, err := s.decodePages(ctx, c, session, slot)
+		if err != nil {
+			return nil, err
+		}
+		for _, page := range pages {
+			if file := document.FindSignedPortrait(ctx, page, s.trust.Trust(ctx, row.Tenant).UIDAI); file != nil {
+				return s.enlargePortrait(ctx, file, slot)
+			}
+		}
+	}
+	return nil, problem.New(problem.NotFound, "the pictures have no code with a portrait whose signer is trusted")
+}
+
+// enlargePortrait decodes a thumbnail, and makes it large enough to carry a watermark.
+func (s *Service) enlargePortrait(ctx context.Context, file []byte, slot string) (*picture.Picture, error) {
+	const side = 480
+	p, err := s.engine.Decode(ctx, file)
+	if err != nil {
+		return nil, analysis.PictureProblem(err, slot)
+	}
+	factor := max(1, side/max(p.Width, p.Height))
+	return p.Resize(factor*p.Width, factor*p.Height), nil
 }
 
 // Face returns the face cropped from the selfie or the document's portrait. All crops are upright and
