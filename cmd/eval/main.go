@@ -44,6 +44,7 @@ func commands() []command {
 		{"camera", "verify real phone pictures of specimens and of their photocopies", decisions.Camera},
 		{"decisions", "verify honest customers, forgeries and attacks, and count the outcomes", decisions.Run},
 		{"chips", "verify genuine, altered and foreign chips, and count those that get chip assurance", decisions.Chips},
+		{"proofs", "count whom a chip, a signed code and a registry approve", decisions.Proofs},
 		{"thumbnails", "count false matches with portraits of the size of Aadhaar's, and derive their thresholds", accuracy.Thumbnails},
 		{"challenge", "count the real people and the attacks that pass the liveness challenge", decisions.Challenge},
 		{"selfies", "count the people, animals and covered faces that the selfie checks accept", accuracy.Selfies},

@@ -3,6 +3,7 @@ package standing
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"slices"
 
@@ -39,6 +40,10 @@ type Applicant struct {
 // every reading of a document, by any release, gives the same index. d may be nil.
 func CertainIdentity(d *document.Document) *mrz.Fields {
 	f := d.UsableIdentity()
+	if f != nil && d.Barcode != nil && d.Barcode.Digest != nil { // the signed data stands in for a masked number
+		f.Number = hex.EncodeToString(d.Barcode.Digest)
+		return f
+	}
 	if f == nil || f.Number == "" || aadhaar.IsMasked(f.Number) || d.MRZ != nil && !d.Trusted && !d.MRZ.Trusted || d.MRZ == nil && d.ShouldHaveMRZ() {
 		return nil
 	}

@@ -98,7 +98,7 @@ func (c *customer) submit(document *picture.Picture) (sample, error) {
 	}
 	selfie, err := c.selfie()
 	about := fmt.Sprintf("%s of person %s", c.document.Format, filepath.Base(string(c.person)))
-	return sample{measurement.Evidence{Document: file, Selfie: selfie}, about}, err
+	return sample{Evidence: measurement.Evidence{Document: file, Selfie: selfie}, about: about}, err
 }
 
 // present submits a document flat or photographed, as capture decides.

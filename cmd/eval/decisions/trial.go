@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/engine"
 	"gatehouse/engine/picture/format"
 )
 
@@ -20,6 +21,8 @@ import (
 type sample struct {
 	measurement.Evidence
 	about string // for whoever looks at a wrong decision
+	// ask, if set, returns the answers of the connectors.
+	ask func(*measurement.Measurements) []engine.Signal
 }
 
 // A trial is a series of verifications of one kind.
@@ -40,7 +43,7 @@ func (e *evaluation) run(ctx context.Context, t trial) (results, error) {
 		number := e.Seed + uint64(i)
 		s, err := t.sample(ctx, number)
 		if err == nil {
-			all[i], err = e.verifier.Verify(ctx, s.Evidence)
+			all[i], err = e.verify(ctx, s)
 		}
 		if err == nil && e.Failures != "" && t.wrong(all[i]) {
 			err = save(filepath.Join(e.Failures, fmt.Sprintf("%s-%d", t.name, number)), s, all[i])
@@ -51,6 +54,17 @@ func (e *evaluation) run(ctx context.Context, t trial) (results, error) {
 		return nil
 	})
 	return all, err
+}
+
+func (e *evaluation) verify(ctx context.Context, s sample) (*measurement.Result, error) {
+	m, err := e.verifier.Measure(ctx, s.Evidence)
+	if err != nil {
+		return nil, err
+	}
+	if s.ask != nil {
+		m = m.WithConnectorAnswers(s.ask(m))
+	}
+	return m.Decide(ctx, nil)
 }
 
 // save writes the pictures and the result of a case to files whose names begin with prefix.

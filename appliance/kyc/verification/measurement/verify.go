@@ -200,6 +200,15 @@ func (v *Verifier) WithEngine(e *engine.Engine) *Verifier {
 // Verify waits for a free slot and runs one verification without a gallery. Errors: *InputError for an
 // unreadable picture, and those of ctx, the rules or the engine.
 func (v *Verifier) Verify(ctx context.Context, in Evidence) (*Result, error) {
+	m, err := v.Measure(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	return m.Decide(ctx, nil)
+}
+
+// Measure is Verify without the decision.
+func (v *Verifier) Measure(ctx context.Context, in Evidence) (*Measurements, error) {
 	run, err := v.Start(ctx, in)
 	if err != nil {
 		return nil, err
@@ -209,7 +218,7 @@ func (v *Verifier) Verify(ctx context.Context, in Evidence) (*Result, error) {
 		return nil, err
 	}
 	m.standalone = true
-	return m.Decide(ctx, nil)
+	return m, nil
 }
 
 // Measurements holds the results of a verification that is measured but not yet decided.
