@@ -89,7 +89,8 @@ type target struct {
 
 func targets() []target {
 	return []target{
-		{name: "eval", commands: []string{"camera", "decisions --seed 2000", "selfies", "chips", "challenge --seed 3", "accuracy", "barcodes"}},
+		{name: "eval", commands: []string{"camera", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails", "challenge --seed 3",
+			"accuracy", "barcodes"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},

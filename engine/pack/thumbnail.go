@@ -12,7 +12,9 @@ const (
 // 'eval thumbnails'. They are not in the packs, because a released pack does not change.
 func ThumbnailThreshold(embeddingID string, fmr float64) (threshold float64, ok bool) {
 	scores, ok := map[string][3]float64{
-		"gatehouse-default-3/mesh+b192+sface128": {0.3, 0.4, 0.5},
+		// The first pack is left out, because it missed its rates on the people who were held out.
+		"gatehouse-default-2/b192+sface128":      {0.3524, 0.4226, 0.4810},
+		"gatehouse-default-3/mesh+b192+sface128": {0.3520, 0.4212, 0.4788},
 	}[embeddingID]
 	if !ok || fmr < LowestThumbnailFMR {
 		return 0, false

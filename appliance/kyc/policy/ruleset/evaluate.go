@@ -36,11 +36,16 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
 	}
-	if d.Proof == "" && !r.lacks(MRZ) {
-		held = r.demandProof(held, signals)
+	isUnproven := d.Proof == "" && !r.lacks(MRZ)
+	if isUnproven {
+		held = r.explainUnproven(held, signals)
 	}
 	if len(held) == 0 {
 		held = r.bandReasons(d.Score)
+	}
+	if isUnproven && len(held) == 0 {
+		e := explanation{Reason: "duty.document", Text: "nobody is approved without a valid document that was read"}
+		held = append(held, r.newReason(e, proofDuty, MRZ, Review))
 	}
 	if held, err = r.applyMandatory(ctx, held, variables); err != nil {
 		return Decision{}, err

@@ -122,15 +122,20 @@ const (
 	CodeNotRead = "no code could be read"
 )
 
-// demandProof adds the reasons of a document that nothing proves, so that it has at least one with every set.
-func (r *Rules) demandProof(held []Reason, signals []engine.Signal) []Reason {
+// explainUnproven adds why nothing proves a document, unless another picture of it is needed first.
+func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason {
 	if slices.ContainsFunc(held, retakesDocument) {
 		return held
 	}
 	add := func(signal string, e explanation) {
-		if !slices.ContainsFunc(held, func(h Reason) bool { return h.Signal == signal }) {
-			held = append(held, r.newReason(e, proofDuty, signal, Review))
+		if slices.ContainsFunc(held, func(h Reason) bool { return h.Signal == signal }) {
+			return
 		}
+		at := len(held)
+		if signal == MachineReadable { // it explains the other reasons
+			at = 0
+		}
+		held = slices.Insert(held, at, r.newReason(e, proofDuty, signal, Review))
 	}
 	f := collectSignals(signals)
 	switch {
@@ -139,8 +144,6 @@ func (r *Rules) demandProof(held []Reason, signals []engine.Signal) []Reason {
 			Text: "the document has no MRZ, so its data was read from the print or a barcode; compare the data with the picture"})
 	case f.hasFailed(PrintConfirmed) && !f.hasFailed(Print, Script):
 		add(PrintConfirmed, explanation{Reason: "document.unconfirmed", Text: "too little of the MRZ was found in the printed text; this may not be a document"})
-	case len(held) == 0:
-		add(MRZ, explanation{Reason: "duty.document", Text: "nobody is approved without a valid document that was read"})
 	}
 	code := findSignal(signals, CodeAuthentic)
 	for _, p := range r.proofs {

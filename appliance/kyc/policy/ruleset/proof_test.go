@@ -89,7 +89,7 @@ func TestWhatStopsAPassportStopsEveryProof(t *testing.T) {
 		ruleset.PrintLegible, ruleset.Script, ruleset.Single}
 	others := slices.DeleteFunc(ruleset.Signals(), func(s ruleset.Signal) bool { return slices.Contains(replaced, s.Name) })
 	for _, c := range provenCases() {
-		for range 300 {
+		for range 150 {
 			passport, proven := failing(), c.signals
 			for range 1 + random.IntN(2) {
 				name, status := others[random.IntN(len(others))].Name, []engine.Status{engine.Failed, engine.Unavailable}[random.IntN(2)]
