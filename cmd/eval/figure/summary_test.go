@@ -48,7 +48,7 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"measurements.md": "# Measurements\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
-		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 7) + "| own | 1 |\n",
+		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 5) + "| own | 1 |\n",
 		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure capacity_by_ramp 999 per_min goal < 1 missed\n\n" +
 			"# service, 2026-01-02, a machine\nfigure capacity_by_ramp 123 per_min goal <= 99.9 missed\n\n" +
 			"# scale, 2026-01-03, a machine\nfigure restart_1m_ready 25 s goal - - info\nfigure restore_1m_s 100 s goal - - info\n",
