@@ -10,7 +10,6 @@ import (
 	"gatehouse/engine/barcode"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document/mrz"
-	"gatehouse/engine/picture"
 )
 
 // Barcode describes the barcode that a document's fields were read from, or why they could not be.
@@ -164,6 +163,9 @@ func (d *Document) mergeBarcode(b *barcodeData) {
 		d.Merge(Reading{Source: FromPrint, Values: map[string]string{FieldExpiry: NoExpiry}})
 		d.maskFields() // Only the last four digits can be compared.
 	}
+	if b.IsSigned() {
+		d.holdPrintTo(b.values)
+	}
 	// Addresses are abbreviated freely, and a replacement card may print another date of issue than it encodes.
 	excused := []string{fieldAddress, FieldIssued}
 	printedName := d.Fields[FieldGiven].Value + " " + d.Fields[FieldSurname].Value
@@ -187,31 +189,6 @@ func (d *Document) mergeBarcode(b *barcodeData) {
 	if b.IsSigned() {
 		d.dropUnsigned()
 	}
-}
-
-// dropUnsigned makes the identity that of a signed code: the print adds no nationality, and no spelling of its own.
-func (d *Document) dropUnsigned() {
-	delete(d.Fields, FieldNationality)
-	if f := d.Fields[FieldSurname]; f.Agreement.Agrees() {
-		f.Visual = f.Value
-		d.Fields[FieldSurname] = f
-	}
-}
-
-// IsAadhaar reports whether the document is an Aadhaar card or letter, by its print or its code.
-func (d *Document) IsAadhaar() bool {
-	return d.Layout == standardAadhaar || d.Barcode != nil && d.Barcode.Standard == standardAadhaar
-}
-
-// FindSignedPortrait returns the picture file in a page's signed code, or nil if it has none.
-func FindSignedPortrait(ctx context.Context, page *picture.Picture, uidai []*x509.Certificate) []byte {
-	symbols, _ := barcode.Scan(ctx, page, isFinalSymbol) // A damaged code has no portrait.
-	for _, symbol := range symbols {
-		if b := parseBarcode(symbol, uidai); b != nil && b.Portrait != nil {
-			return b.Portrait
-		}
-	}
-	return nil
 }
 
 func isFinalSymbol(s barcode.Symbol) bool { return parseBarcode(s, nil).isFinal() }

@@ -46,7 +46,8 @@ func TestSignedCodeProvesItsOwnHolder(t *testing.T) {
 	holder := testsigner.Holder{Number: plain.Fields.Number, Name: mrz.Transliterate(plain.Fields.Surname), Portrait: thumbnail("obama")}
 	holder.Birth, err = time.Parse(time.DateOnly, plain.Fields.Birth.ISO)
 	require.NoError(t, err, "the date of birth")
-	otherFace, otherName, faceless := holder, holder, holder
+	otherFace, otherName, older, faceless := holder, holder, holder, holder
+	older.Birth = holder.Birth.AddDate(-1, 0, 0)
 	otherFace.Portrait, otherName.Name, faceless.Portrait = thumbnail("biden"), "ANOTHER NAME", nil
 
 	for name, c := range map[string]struct {
@@ -58,6 +59,7 @@ func TestSignedCodeProvesItsOwnHolder(t *testing.T) {
 		"another portrait":     {uidai, otherFace, otherFace, "code.other_person"},
 		"a replaced portrait":  {uidai, otherFace, holder, "document.print"},
 		"another printed name": {uidai, otherName, otherName, "document.print"},
+		"another printed date": {uidai, older, older, "document.print"},
 		"no portrait":          {uidai, faceless, faceless, "document.unproven"},
 		"an unknown signer":    {forger, holder, holder, "document.unproven"},
 	} {
