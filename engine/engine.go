@@ -26,7 +26,7 @@ type Config struct {
 	// Pack may be nil. The engine then only decodes pictures and lends its runtime to others (WithPack).
 	Pack *pack.Pack
 	// Decoders are the libraries for formats that are decoded in a sandboxed process. It also supplies
-	// the sample photographs and the font, without which models are placed on GPUs unmeasured, and
+	// the sample photographs and the font, without which models are placed on GPUs unmeasured, the spellers of names, and
 	// the built-in pack, which lends its mesh and its visibility model to a pack that lacks them.
 	Decoders sandbox.Libraries
 }
@@ -89,7 +89,7 @@ func (e *Engine) build(rt *onnx.Runtime, p *pack.Pack) (_ *Engine, err error) {
 	if other.Faces, err = face.New(rt, p); err != nil {
 		return nil, err
 	}
-	if other.Documents, err = document.New(rt, p); err != nil {
+	if other.Documents, err = document.New(rt, p, e.decoders); err != nil {
 		return nil, err
 	}
 	return other, nil
@@ -155,6 +155,9 @@ func (e *Engine) Close() error {
 	var errs []error
 	for _, n := range e.Networks() {
 		errs = append(errs, n.Close())
+	}
+	if e.Documents != nil {
+		errs = append(errs, e.Documents.CloseSpellers())
 	}
 	return errors.Join(errs...)
 }

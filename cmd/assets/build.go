@@ -23,6 +23,9 @@ var converters = map[string]func(b []byte, a *artefact, f *lockedFile) ([]byte, 
 	"mobilenet-to-visibility": func(b []byte, a *artefact, f *lockedFile) ([]byte, error) {
 		return convertVisibility(b, f.Path+" of "+a.name()+", SHA-256 "+f.SHA256)
 	},
+	"tesseract-to-onnx": func(b []byte, a *artefact, f *lockedFile) ([]byte, error) {
+		return convertTesseract(b, f.Path+" of "+a.name()+", SHA-256 "+f.SHA256)
+	},
 	"rewrite":           func(b []byte, _ *artefact, _ *lockedFile) ([]byte, error) { return rewrite(b) },
 	"rewrite-quantised": func(b []byte, _ *artefact, _ *lockedFile) ([]byte, error) { return rewriteQuantised(b) },
 }

@@ -46,6 +46,7 @@ func commands() []command {
 		{"chips", "verify genuine, altered and foreign chips, and count those that get chip assurance", decisions.Chips},
 		{"proofs", "count whom a chip, a signed code and a registry approve", decisions.Proofs},
 		{"thumbnails", "count false matches with portraits of the size of Aadhaar's, and derive their thresholds", accuracy.Thumbnails},
+		{"scripts", "read real Cyrillic names, and verify drawn Vietnamese and Kazakh cards", decisions.Scripts},
 		{"challenge", "count the real people and the attacks that pass the liveness challenge", decisions.Challenge},
 		{"selfies", "count the people, animals and covered faces that the selfie checks accept", accuracy.Selfies},
 		{"accuracy", "measure faces and documents on the evaluation data; skipped where that is absent", accuracy.Run},
@@ -90,7 +91,7 @@ type target struct {
 func targets() []target {
 	return []target{
 		{name: "eval", commands: []string{"camera", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails", "challenge --seed 3",
-			"accuracy", "barcodes"}},
+			"scripts", "accuracy", "barcodes"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},

@@ -30,7 +30,7 @@ func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
 	t.Parallel()
 	st, err := os.Stat(binary)
 	require.NoError(t, err)
-	if st.Size() > 160*megabyte {
+	if st.Size() > 170*megabyte {
 		t.Errorf("the binary has %d bytes", st.Size())
 	}
 	for _, l := range []struct {

@@ -54,13 +54,15 @@ var mayImport = map[string][]string{
 	"cmd/release":   {"cmd/internal", "installer", "store/earlier"},        // builds the release bundles
 	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},     // the audit verifier as WebAssembly
 	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier"}, // generates code and pages from the specifications
-	"cmd/eval":      {"cmd/internal", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "cluster", "store", "ui/browser"},
+	"cmd/eval": {"cmd/internal", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "engine/specimen/namecard",
+		"cluster", "store", "ui/browser"},
 	"cmd/chaos": {"appliance", "installer", "cmd/eval/past", "cmd/internal/process",
 		"store/audit", "store/backup", "store/disk", "store/earlier"}, // kills the real binary
 }
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
-var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest",
+var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "engine/specimen/namecard",
+	"appliance/appliancetest",
 	"store/earlier", "store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testtier", "store/testwait", "appliance/kyc/kyctest",
 	"ui/browser/tabtest", "appliance/base/egress/egresstest", "appliance/web/capture/journey", "appliance/kyc/kyctest/banktest"}
 

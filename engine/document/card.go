@@ -74,7 +74,8 @@ func (s *side) readLayout(ctx context.Context, sh *printed.Sheet) (read layout.R
 	if s.options.Text == TextAlways {
 		sh.ReadAll(ctx)
 	}
-	read = sh.ReadByLayout(ctx, s.applyLayouts)
+	read, respelled := sh.RespellNames(ctx, s.whole.Picture, sh.ReadByLayout(ctx, s.applyLayouts), s.applyLayouts)
+	s.respelled = append(s.respelled, respelled...)
 	var texts []string
 	for _, t := range s.textsOf(sh) {
 		texts, fragment = append(texts, t.Text), fragment || strings.Contains(t.Text, "<<<")

@@ -36,6 +36,9 @@ func (d *Document) comparePrinted(lines []printed.Text, poor bool) {
 	d.fillFields() // A date may have got its century.
 	for _, v := range verdicts {
 		f := d.Fields[v.Field].withPrint(v.Visual, v.Agreement)
+		if v.Respelled && v.Agreement.Agrees() {
+			f.AccentsUnconfirmed, d.respelled = !v.Certain, append(d.respelled, v.Visual)
+		}
 		if d.Fields[v.Field] = f; v.Agreement == Conflicts {
 			d.Conflicts = append(d.Conflicts, Conflict{v.Field, f.Value, v.Visual})
 		}
@@ -109,6 +112,8 @@ func (d *Document) checkAccents() {
 	for _, name := range []string{FieldSurname, FieldGiven} {
 		f, certain := d.Fields[name], true
 		switch {
+		case slices.Contains(d.respelled, f.ValueIn(FromPrint)):
+			continue
 		case f.Agreement.Agrees():
 			f.Visual, certain = o.Check(f.Visual, f.ValueIn(FromMRZ), d.MRZ != nil && d.MRZ.Fields.NameTruncated)
 		case slices.Equal(f.Sources, []Source{FromPrint}):

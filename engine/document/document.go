@@ -73,6 +73,8 @@ type Document struct {
 	cutOff           bool
 	// corrected names the printed fields whose reading a chip has corrected.
 	corrected []string
+	// respelled holds the printed names whose accents a speller has judged.
+	respelled []string
 
 	today    time.Time
 	readings []Reading // what was merged

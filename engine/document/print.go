@@ -56,6 +56,8 @@ func checkPrint(ctx context.Context, sides []*side, main *side) {
 	checkObstruction(sides, main)
 	main.Print.Overprint = main.findOverprint(ctx, main.visualZone(), sides)
 	readOtherHolder(ctx, sides, main)
+	// A better picture may show the names in Latin letters, and another person's name in them was read after all.
+	main.Print.UnsupportedScript = main.Print.UnsupportedScript && main.Print.Legible && main.Print.Confirmed > 0 && len(main.Conflicts) == 0
 	main.notePrintedBirth()
 }
 
@@ -74,6 +76,9 @@ func sheetsOf(sides []*side) (all []*printed.Sheet) {
 func (s *side) addSheet(ctx context.Context, m printed.Claim, sh *printed.Sheet) bool {
 	s.sheets = append(s.sheets, sh)
 	m.ReadClaimed(ctx, sh)
+	if isBack := s.Sides > 1 && s.MRZ != nil && s.MRZ.Format == mrz.TD1 && len(s.sheets) == 1; !isBack { // The names are on the front.
+		m.Respell(ctx, sh, s.whole.Picture)
+	}
 	return m.FindLink(sh.Texts()) != nil
 }
 
@@ -133,7 +138,8 @@ func (s *side) addSurroundings(ctx context.Context, main *side) {
 // field is not excused as one that the document does not print.
 func checkObstruction(sides []*side, main *side) {
 	p := main.Print
-	if p.Confirmed+len(main.Conflicts) == p.Compared || p.Confirmed == 0 {
+	const names = 2 // Those in another script are there, although they were not read.
+	if p.Confirmed+len(main.Conflicts) == p.Compared || p.Confirmed == 0 || p.UnsupportedScript && p.Confirmed+names == p.Compared {
 		return
 	}
 	for _, s := range sides {

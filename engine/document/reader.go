@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrzscan"
 	"gatehouse/engine/document/ocr"
@@ -22,13 +23,13 @@ type Reader struct {
 	budget  float64
 }
 
-// New returns a Reader for the text models of a pack. Models are loaded on first use.
-func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
+// New returns a Reader for the text models of a pack. Models are loaded on first use. readFile supplies those that are in no pack.
+func New(rt *onnx.Runtime, p *pack.Pack, readFile func(name string) ([]byte, error)) (*Reader, error) {
 	layouts, err := layout.NewCatalogue()
 	if err != nil {
 		return nil, err
 	}
-	models, err := ocr.New(rt, p)
+	models, err := ocr.New(rt, p, readFile)
 	if err != nil {
 		return nil, err
 	}
@@ -37,6 +38,9 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
 
 // Networks returns the reader's models.
 func (r *Reader) Networks() []*onnx.Network { return r.models.Networks() }
+
+// CloseSpellers frees the models that are not among Networks.
+func (r *Reader) CloseSpellers() error { return r.models.CloseSpellers() }
 
 // Options control what is read.
 type Options struct {
@@ -157,4 +161,12 @@ func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (_ mrzscan.Li
 	w.Begin(r.budget, ocr.Bill{})
 	line, ok := mrzscan.ReadLine(ctx, w, p)
 	return line, ok, w.Failure(ctx)
+}
+
+// ReadName reads a picture of a single line in the alphabet of a state. It reads nothing if that state needs no speller.
+func (r *Reader) ReadName(ctx context.Context, p *picture.Picture, state string) (ocr.Spelling, error) {
+	w, size := r.models.NewWork(), geom.XY(float64(p.Width), float64(p.Height))
+	w.Begin(r.budget, ocr.Bill{})
+	name := w.Spell(ctx, printed.AlphabetOf(state), p, geom.Box{Centre: size.Times(0.5), Along: geom.XY(1, 0), Long: size.X, Short: size.Y}, false)
+	return name, w.Failure(ctx)
 }

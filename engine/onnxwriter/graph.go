@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // The versions written. ONNX Runtime has read both since its release 1.14, so
@@ -26,6 +27,7 @@ type Type int
 const (
 	Float32 Type = 1
 	Uint8   Type = 2
+	Int8    Type = 3
 	Int64   Type = 7
 	Float16 Type = 10
 )
@@ -68,6 +70,7 @@ type tensor struct {
 	dims   []int64
 	floats []float32
 	ints   []int64
+	bytes  []byte
 	typ    Type
 }
 
@@ -101,6 +104,16 @@ func (g *Graph) AddHalves(name string, dims []int64, v []float32) {
 	g.tensors = append(g.tensors, tensor{name: name + "/half", dims: dims, floats: v, typ: Float16})
 	g.checkSize(name, dims, len(v))
 	g.AddNode("Cast", []string{name + "/half"}, []string{name}, Attr{Name: "to", Value: int64(Float32)})
+}
+
+// AddQuantised is like AddFloats, but stores signed bytes, and a scale for each row of the last dimension. The runtime multiplies
+// them when it loads the model.
+func (g *Graph) AddQuantised(name string, dims []int64, v []byte, scales []float32) {
+	g.tensors = append(g.tensors, tensor{name: name + "/int8", dims: dims, bytes: v, typ: Int8})
+	g.checkSize(name, dims, len(v))
+	g.AddFloats(name+"/scales", append(slices.Clone(dims[:len(dims)-1]), 1), scales)
+	g.AddNode("Cast", []string{name + "/int8"}, []string{name + "/unscaled"}, Attr{Name: "to", Value: int64(Float32)})
+	g.AddNode("Mul", []string{name + "/unscaled", name + "/scales"}, []string{name})
 }
 
 // AddInts adds a constant int64 tensor.

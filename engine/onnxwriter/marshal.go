@@ -110,7 +110,7 @@ func (t tensor) marshal(m *protoMessage) {
 	for _, i := range t.ints {
 		raw = binary.LittleEndian.AppendUint64(raw, uint64(i))
 	}
-	m.writeBytes(9, raw)
+	m.writeBytes(9, append(raw, t.bytes...))
 }
 
 // marshal writes a ValueInfoProto: TypeProto, Tensor, TensorShapeProto.

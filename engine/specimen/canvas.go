@@ -34,7 +34,7 @@ func newCanvas(width, height float64, ocrb []byte) (*canvas, error) {
 	}{
 		{"Go Regular", goregular.TTF, &c.regular},
 		{"Go Bold", gobold.TTF, &c.bold},
-		{"OCR-B", rewriteFlex1(ocrb), &c.ocrb},
+		{"OCR-B", RepairOCRB(ocrb), &c.ocrb},
 	} {
 		parsed, err := opentype.Parse(f.data)
 		if err != nil {

@@ -95,12 +95,12 @@ const (
 // isSmallInt reports whether b is a one-byte operand, whose value is b - zero.
 func isSmallInt(b int) bool { return b >= 32 && b <= 246 }
 
-// rewriteFlex1 returns the font with its flex1 curves rewritten as rrcurveto. x/image does not support flex1,
+// RepairOCRB returns the font with its flex1 curves rewritten as rrcurveto. x/image does not support flex1,
 // which OCR-B uses for 8 and <. Flex1 omits one of the last two of twelve coordinates, because the curve
 // returns to its starting x or y, and its operator takes two bytes instead of one. With one-byte operands
 // both forms have the same length, so no offsets change. Other forms are left alone, and cause an error when
 // the MRZ is printed.
-func rewriteFlex1(font []byte) []byte {
+func RepairOCRB(font []byte) []byte {
 	flex1 := []byte{12, 37}
 	out := bytes.Clone(font)
 	for at := 0; ; at += len(flex1) {

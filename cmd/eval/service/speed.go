@@ -124,7 +124,7 @@ func (s *speedRun) lacksCamera() bool {
 
 func binaryFigures() []figure.Figure {
 	return []figure.Figure{
-		figure.Goal("binary_size", "MB", 1, "<=", 160), figure.Goal("start_ms", "ms", 0, "<=", 1500),
+		figure.Goal("binary_size", "MB", 1, "<=", 170), figure.Goal("start_ms", "ms", 0, "<=", 1500),
 		figure.Info("start_verify_ms", "ms", 0), figure.Goal("verify_rss", "MB", 0, "<=", 350),
 	}
 }

@@ -19,7 +19,7 @@ var (
 
 	//go:embed built/libstdc++.so.6.zst built/libgcc_s.so.1
 	//go:embed built/libde265.so.0.zst built/libdav1d.so.7.zst built/libopenjp2.so.7.zst built/libpdfium.so.zst
-	//go:embed built/OCRB.otf built/fonts/*.zst built/samples/obama.jpg built/samples/obama2.jpg
+	//go:embed built/OCRB.otf built/fonts/*.zst built/spellers/*.onnx built/samples/obama.jpg built/samples/obama2.jpg
 	//go:embed built/THIRD_PARTY.txt.zst built/cuda.json built/sums.json built/assets.lock
 	others embed.FS
 )

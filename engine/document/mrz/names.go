@@ -72,6 +72,8 @@ func transliterateVariant(name string, choice int) string {
 		default:
 			if t := transliterations[r]; len(t) > 0 {
 				b.WriteString(t[min(choice, len(t)-1)])
+			} else if base := Spellings(r); len(base) > 0 { // The table lacks most of Vietnamese and Yoruba.
+				b.WriteString(base[0])
 			}
 		}
 	}

@@ -20,6 +20,7 @@ var firstFile []byte
 // Models holds the models that find and read text. It is safe for concurrent use.
 type Models struct {
 	detector *onnx.Network
+	spellers *spellers
 	// First reads Latin print without its accents. It tells the lines apart, but no name, date or number is taken on its word.
 	First *Recogniser
 	// General is the pack's recogniser. It takes about thirty times as long as the other two.
@@ -28,8 +29,8 @@ type Models struct {
 	MRZ *Recogniser
 }
 
-// New prepares the text models of a pack, which are loaded on first use.
-func New(rt *onnx.Runtime, p *pack.Pack) (*Models, error) {
+// New prepares the text models of a pack, which are loaded on first use. readFile supplies the spellers; if it is nil, they read nothing.
+func New(rt *onnx.Runtime, p *pack.Pack, readFile func(name string) ([]byte, error)) (*Models, error) {
 	detector, err := findModel(p, pack.TextDetect)
 	if err != nil {
 		return nil, err
@@ -42,6 +43,7 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Models, error) {
 		Input: pack.Input{Name: "x", Layout: pack.NCHW, Height: 24, Colour: pack.Grey, Mean: []float32{0}, Std: []float32{255}}}
 	m := &Models{
 		detector: rt.NewNetwork(p, detector, detectorSizes()...),
+		spellers: &spellers{rt: rt, readFile: readFile, loaded: map[Script]*speller{}},
 		First:    newRecogniser(rt, first, firstFile, smallModelCost),
 		General:  newRecogniser(rt, general, p.Bytes(general), generalCost),
 	}

@@ -31,12 +31,13 @@ type Work struct {
 	err        error
 	detected   map[detectionKey][]geom.Box
 	recognised map[lineKey][]onnx.Step
+	spelled    map[spellingKey]Spelling
 }
 
 // Bill is what a reading has been charged for.
 type Bill struct {
 	Total float64
-	items map[any]bool // by detectionKey or lineKey
+	items map[any]bool // by detectionKey, lineKey or spellingKey
 }
 
 // detectionKey and lineKey name a result without keeping its picture in memory.
@@ -53,7 +54,7 @@ type lineKey struct {
 
 // NewWork returns the work on a new picture. It has no budget before Begin.
 func (m *Models) NewWork() *Work {
-	return &Work{Models: m, detected: map[detectionKey][]geom.Box{}, recognised: map[lineKey][]onnx.Step{}}
+	return &Work{Models: m, detected: map[detectionKey][]geom.Box{}, recognised: map[lineKey][]onnx.Step{}, spelled: map[spellingKey]Spelling{}}
 }
 
 // Begin starts a reading of the picture, or continues one that had run up a bill.

@@ -71,7 +71,7 @@ var captions = []struct {
 	{fieldOther, regexp.MustCompile(`^(.*PLACEOFBIRTH|.*LIEUDENAISS|.*LUGARDENAC|.*FAMILYNAME|.*FATHER|.*MOTHER|.*PARENTS)`)},
 	{fieldSurname, regexp.MustCompile(`SU(RN|M)AME|LASTNAME|APELLIDO|^NOM$`)},
 	{fieldGiven, regexp.MustCompile(`GIVENNAME|FIRSTNAME|FORENAME|PRENOM|NOMBRE|VORNAME`)},
-	{fieldOther, regexp.MustCompile(`ATBIRTH|NOMDENAISS`)},
+	{fieldOther, regexp.MustCompile(`ATBIRTH|NOMDENAISS|^HO?(CHU?DE?M)?VATEN`)}, // "Họ và tên" would confirm the surname HO.
 	{fieldBirth, regexp.MustCompile(`BIRTH|NAISSANCE|NACIMIENTO|GEBURTS(DATUM|TAG)|^NEE?LE$`)},
 	{fieldExpiry, regexp.MustCompile(`EXPIR|VALID(UNTIL|TO|THRU)|VALABLE|CADUCIDAD|VENCIMIENTO|VALIDEZ|GUE?LTIGBIS`)},
 	{fieldIssue, regexp.MustCompile(`ISSUE|DELIVR|EXPEDICION|EMISION|VALIDFROM`)},

@@ -22,7 +22,7 @@ func (m Claim) findName(field string, lines []Text) (f fieldMatch) {
 		for _, part := range m.nameParts(l, field) {
 			match := func(text string) Agreement { return m.matchNameField(field, part(text)) }
 			a, text := l.agreement(match), part(l.Text)
-			if a == "" {
+			if !l.mayAgree(a) {
 				continue
 			}
 			if m.isInNamePosition(l, field, lines) {
@@ -43,6 +43,11 @@ func (m Claim) findName(field string, lines []Text) (f fieldMatch) {
 	return f
 }
 
+// mayAgree reports whether a match counts. The errors that Similar excuses are the general recogniser's, and not a speller's.
+func (l *Line) mayAgree(a Agreement) bool {
+	return a != "" && (l.own == nil || a == Confirmed && l.own.Legible)
+}
+
 // findWrappedName looks for a name that continues on a second line.
 func (m Claim) findWrappedName(field string, lines []Text) (f fieldMatch) {
 	value, cut := m.value(field), m.MRZ.Fields.NameTruncated
@@ -54,7 +59,7 @@ func (m Claim) findWrappedName(field string, lines []Text) (f fieldMatch) {
 			}
 			both := upper.Text + " " + lower.Text
 			a := MatchName(both, value, cut)
-			if a == "" || MatchName(upper.Text, value, cut) != "" || MatchName(lower.Text, value, cut) != "" {
+			if !upper.mayAgree(a) || !lower.mayAgree(a) || MatchName(upper.Text, value, cut) != "" || MatchName(lower.Text, value, cut) != "" {
 				continue
 			}
 			if m.isDistinctive(field, both) || m.isInNamePosition(upper, field, lines) {
@@ -234,7 +239,7 @@ const nameGap = 4.5
 // findNameMismatch looks for a different name under the field's caption or, if the MRZ's name was not found,
 // for one that is next to the other name or almost the same.
 func (m Claim) findNameMismatch(f *fieldMatch, field string, lines []Text) {
-	if m.MRZ.Format == mrz.RUIP { // The names are printed only in Cyrillic, which is misread as Latin letters.
+	if m.MRZ.Format == mrz.RUIP { // Its MRZ joins the patronymic to the given name, so each of their lines would differ from it.
 		return
 	}
 	value := strings.ReplaceAll(m.value(field), " ", "")

@@ -28,6 +28,8 @@ func (m Claim) nameParts(l *Text, field string) []namePart {
 	switch {
 	case m.isCutShort(field) && !l.isCaption && m.mayHoldName(l, fieldSurname):
 		return []namePart{func(text string) string { return m.withoutName(text, fieldSurname) }}
+	case l.own != nil:
+		return []namePart{func(text string) string { return m.besideOtherName(l.withoutCaption(text), field) }}
 	case !l.isCaption, l.Caption == captionOf(f.GivenNames+" "+f.Surname), l.Caption == captionOf(f.Surname+" "+f.GivenNames):
 		return []namePart{afterColon, strings.TrimSpace} // A name such as Motherwell only looks like a caption.
 	case l.Caption != fieldSurname && l.Caption != fieldGiven, f.NameTruncated:
@@ -35,6 +37,33 @@ func (m Claim) nameParts(l *Text, field string) []namePart {
 		return []namePart{afterColon, capitalWords}
 	}
 	return []namePart{afterColon, afterCaption, capitalWords}
+}
+
+// withoutCaption returns the text of a respelled line after its caption. That is in capitals too.
+func (l *Text) withoutCaption(text string) string {
+	if !l.isCaption || strings.Contains(text, ":") {
+		return strings.TrimSpace(text[strings.LastIndex(text, ":")+1:])
+	}
+	for i, word := range slices.Backward(strings.Fields(l.own.Text)) {
+		if cyrillicCaptionOf(word) != "" {
+			return strings.Join(strings.Fields(l.first.Text)[i+1:], " ")
+		}
+	}
+	return afterCaption(text)
+}
+
+// besideOtherName returns one name's part of a line that may hold both. Vietnamese has so few syllables that a given name often
+// equals a surname, and must not confirm it.
+func (m Claim) besideOtherName(text, field string) string {
+	words, other := strings.Fields(text), strings.Fields(m.value(otherName(field)))
+	at := indexOfName(words, other, otherName(field))
+	if at < 0 || text == m.value(field) {
+		return text
+	}
+	if before := strings.Join(words[:at], " "); m.matchNameField(field, before) != "" {
+		return before
+	}
+	return strings.Join(words[at+len(other):], " ")
 }
 
 func afterColon(text string) string {

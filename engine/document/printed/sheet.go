@@ -48,6 +48,9 @@ type Line struct {
 	Readings      []ocr.Reading
 	rough, reread bool
 	names         string // the field whose caption the line holds, if any
+	// own is the line as a speller read it, if first and Readings hold its romanisation. accented is true if a speller saw accents.
+	own      *ocr.Spelling
+	accented bool
 }
 
 // maxSheetLines bounds the lines of a sheet, which are compared in pairs. The busiest of 45 public specimens has about 60.
@@ -124,6 +127,7 @@ func (s *Sheet) reread(ctx context.Context, l *Line) {
 }
 
 func (s *Sheet) readCrops(ctx context.Context, lines []*Line, cropOf func(*Line) ocr.Crop) {
+	lines = slices.DeleteFunc(slices.Clone(lines), func(l *Line) bool { return l.own != nil })
 	var cuts []ocr.Cut
 	for _, l := range lines {
 		c := cropOf(l)

@@ -2,6 +2,8 @@ package printed
 
 import (
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/agnivade/levenshtein"
 
@@ -21,6 +23,8 @@ type Summary struct {
 	Sufficient bool `json:"sufficient"`
 	// Legible is false if low resolution, blur or glare prevents a better result.
 	Legible bool `json:"legible"`
+	// UnsupportedScript is true if the names are not confirmed because they are in a script that cannot be read.
+	UnsupportedScript bool `json:"unsupported_script,omitempty"`
 	// Overprint is the word that marks the document as a specimen, if any.
 	Overprint string `json:"overprint,omitempty"`
 	// Issued is the date of issue, if it was found under its caption.
@@ -35,16 +39,39 @@ const minConfirmed = 3
 type Verdict struct {
 	Field, Visual string
 	Agreement     Agreement
+	// Respelled is true if a speller has judged the letters of a name, and Certain if it found each beyond doubt.
+	Respelled, Certain bool
+}
+
+// verdictOn returns the result of a search, with a name in its own letters.
+func (m Claim) verdictOn(field string, f fieldMatch) Verdict {
+	v := Verdict{Field: field, Visual: f.visual, Agreement: f.Agreement}
+	var lines []*Line
+	for _, l := range append(f.Lines, f.mismatch) {
+		if l != nil {
+			lines = append(lines, l.Line)
+		}
+	}
+	if own, certain := ownSpelling(f.visual, field, lines...); own != "" {
+		// A speller may lose or add a space, which the comparison ignores.
+		hasWords := m.MRZ.Fields.NameTruncated || indexOfName(strings.Fields(mrz.Transliterate(f.visual)), strings.Fields(m.value(field)), field) >= 0
+		v.Visual, v.Respelled, v.Certain = own, true, certain && hasWords
+	}
+	return v
 }
 
 // Compare checks all fields against the lines, and resolves the MRZ's ambiguous dates by them. If poor is set, a slight difference is not
 // a conflict.
 func (m Claim) Compare(lines []Text, poor bool) (sum *Summary, all []Verdict) {
 	m.resolveDates(lines)
-	sum = &Summary{Legible: !poor, Issued: m.findIssueDate(lines)}
+	sum = &Summary{Legible: !poor, Issued: m.findIssueDate(lines), UnsupportedScript: m.hasUnreadScript(lines)}
 	excused, hidden := 0, 0
 	for _, name := range comparedFields {
 		if !m.IsComparable(name) {
+			continue
+		}
+		if sum.UnsupportedScript && slices.Contains(nameFields(), name) { // What was read of it is only look-alikes.
+			sum.Compared++
 			continue
 		}
 		f := m.checkField(name, lines)
@@ -54,7 +81,7 @@ func (m Claim) Compare(lines []Text, poor bool) (sum *Summary, all []Verdict) {
 		} else if f.Agreement == Conflicts && f.slight && poor {
 			f.Agreement, f.visual = "", ""
 		}
-		all = append(all, Verdict{name, f.visual, f.Agreement})
+		all = append(all, m.verdictOn(name, f))
 		sum.Compared++
 		switch {
 		case f.Agreement.Agrees():
@@ -74,7 +101,19 @@ func (m Claim) Compare(lines []Text, poor bool) (sum *Summary, all []Verdict) {
 		sum.Legible = false
 	}
 	sum.Sufficient = sum.Confirmed+excused == sum.Compared && sum.Confirmed >= minConfirmed && !m.hasOmittedGivenNames(lines)
+	keepOneScript(all)
 	return sum, all
+}
+
+// keepOneScript doubts both Cyrillic names if one is not certain. It is then stored in Latin letters, and half a name in each script
+// would be nobody's spelling.
+func keepOneScript(all []Verdict) {
+	isCyrillic := func(r rune) bool { return unicode.Is(unicode.Cyrillic, r) }
+	if slices.ContainsFunc(all, func(v Verdict) bool { return !v.Certain && strings.ContainsFunc(v.Visual, isCyrillic) }) {
+		for i := range all {
+			all[i].Certain = false
+		}
+	}
 }
 
 // hiddenLine returns the line of a field if it differs from the MRZ only where glare, a cover or blur hides it. Such a line neither

@@ -138,6 +138,9 @@ func (v *verification) addPrintSignals(l *signalList) {
 		s.Note = "not found: " + strings.Join(missing, ", ")
 	}
 	l.addFact(ruleset.PrintLegible, p.Legible, 0)
+	if p.UnsupportedScript {
+		l.addFact(ruleset.Script, false, 0)
+	}
 }
 
 // addAuthenticitySignals adds the signals on whether the document's data describes a real identity.
