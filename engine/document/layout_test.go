@@ -76,7 +76,8 @@ func TestReadsCardsInAnyPosition(t *testing.T) {
 
 func TestReadsNationalCardsFromOnePicture(t *testing.T) {
 	testtier.Full(t)
-	code := `<PrintLetterBarcodeData uid="234567890124" name="Anna Eriksson" dob="12/08/1974" loc="` + strings.Repeat("x", 1300) + `"/>` // as dense as a signed one
+	// The padding makes the code as dense as a signed one.
+	code := `<PrintLetterBarcodeData uid="234567890124" name="Anna Eriksson" dob="12/08/1974" loc="` + strings.Repeat("x", 1300) + `"/>`
 	for _, c := range []struct {
 		card             specimen.Card
 		number, qr, want string
@@ -101,6 +102,23 @@ func TestReadsNationalCardsFromOnePicture(t *testing.T) {
 			assert.Equal(t, c.qr != "", d.Barcode != nil, "has a code")
 		})
 	}
+}
+
+func TestReadsATiltedCardOnANewspaper(t *testing.T) {
+	testtier.Full(t)
+	card := drawCardFront(t, specimen.BilingualCard).Image
+	// The page is a caption, repeated in two columns. The card's own paper runs on, so that it has no edges.
+	p := turned(card, 20, 1.8)
+	text := card.Extract(330, 30, picture.Crop(325, 348, 330, 30, 330, 30), picture.Replicate)
+	for y := range p.Height {
+		for _, x := range []int{0, p.Width - text.Width} {
+			copy(p.Pix[3*(y*p.Width+x):], text.Pix[3*(y%text.Height)*text.Width:][:3*text.Width])
+		}
+	}
+	d, err := enginetest.Shared(t).Documents.Read(t.Context(), p, document.Options{Today: today, Text: document.TextCompared})
+	require.NoError(t, err)
+	assert.Equal(t, "ERIKSSON", d.Fields[document.FieldSurname].Value, "surname")
+	assert.Equal(t, "D23145890", d.Fields[document.FieldNumber].Value, "number")
 }
 
 func TestBlurredCardIsIllegible(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sync"
 
 	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/ocr"
@@ -89,22 +90,38 @@ func (s *side) cardPages(ctx context.Context) iter.Seq[page] {
 			seen = append(seen, p.outlines)
 			return yield(p) && !s.work.IsHalfSpent()
 		}
-		if !offer(s.clearestPage(ctx)) {
+		dates := sync.OnceValue(func() printed.Dates { return printed.FindDates(ctx, s.work, s.whole.Picture, s.wholeLines(ctx)) })
+		isClutter := func(q geom.Quad) bool { return len(dates()) > 0 && !slices.ContainsFunc(dates().Centres(), q.Contains) }
+		if p := s.clearestPage(ctx); p.Sheet != nil && (p.HasNumbers() || !isClutter(p.outlines[0].Quad)) && !offer(p) {
 			return
 		}
 		lines := s.wholeLines(ctx)
-		for _, rivals := range s.whole.CardPlaces(lines) {
-			if isFullOfText(rivals[0].Quad, lines) {
-				continue
+		places := s.whole.CardPlaces(lines)
+		if len(dates()) > 0 {
+			places = slices.Insert(places, 0, s.whole.AroundText(dates().Near(lines), dates()[0].Along, dates().Centres()...))
+		}
+		for _, rivals := range places {
+			isSeen := slices.ContainsFunc(seen, func(other []outline.Candidate) bool { return outline.IsSamePlace(other, rivals) })
+			if len(rivals) == 0 || isSeen || isFullOfText(rivals[0].Quad, lines) || len(dates()) > 1 && isClutter(rivals[0].Quad) {
+				continue // A single date may be a newspaper's.
 			}
-			if (seen == nil || !outline.IsSamePlace(seen[0], rivals)) && !offer(s.cardPage(ctx, rivals)) {
+			if !offer(s.cardPage(ctx, rivals)) {
 				return
 			}
 		}
 		if seen == nil || slices.ContainsFunc(lines, func(b geom.Box) bool { return !seen[0][0].Contains(b.Centre) }) {
-			yield(page{Sheet: printed.UprightSheet(ctx, s.work, s.whole.View, lines)})
+			yield(page{Sheet: printed.UprightSheet(ctx, s.work, s.whole.View, withoutClutter(lines, dates()))})
 		}
 	}
+}
+
+// withoutClutter returns the lines near the dates if there are more than a card has, or if most run in another direction.
+func withoutClutter(lines []geom.Box, dates printed.Dates) []geom.Box {
+	const busiestCard = 50 // lines
+	if near := dates.Near(lines); len(lines) > busiestCard || 2*len(near) < len(lines) {
+		return near
+	}
+	return lines
 }
 
 // isFullOfText reports whether an outline holds more long lines than a card has room for, as a letter or a newspaper's column does.

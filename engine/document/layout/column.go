@@ -134,6 +134,14 @@ func (p *page) hasCaption(s *segment) bool {
 	})
 }
 
+// hasIllegibleCaption reports whether print that cannot be a value ends just in front of s.
+func (p *page) hasIllegibleCaption(s *segment) bool {
+	return slices.ContainsFunc(slices.Concat(p.segments, p.unread), func(o *segment) bool {
+		gap := (s.left() - o.right()) / s.height()
+		return o.line != s.line && sameRow(s, o) && gap > -1 && gap < 3 && o.line.W > o.height() && (o.isMark() || o.line.Score < minScore)
+	})
+}
+
 // isTitle reports whether a line without a caption is too long to be taken for a name.
 func (p *page) isTitle(s *segment) bool {
 	const longest = 10 // heights, or about 16 capitals
@@ -229,6 +237,7 @@ func (p *page) nameBlocks(top *segment) [][]*segment {
 	for s, next := top, p.nextValue(top, 1); next != nil && p.mayBeName(next) && !p.skipsField(s, next); s, next = next, p.nextValue(next, 1) {
 		above, beside := p.stacked(next, -1, maxLeading), p.neighbour(next, -1)
 		captioned := above != nil && above.isMark() || beside != nil && beside.isMark() && next.left()-beside.right() < 6*next.height()
+		captioned = captioned || p.hasIllegibleCaption(s) && p.hasIllegibleCaption(next)
 		last := &blocks[len(blocks)-1]
 		if adjoins(s, next) && (!captioned || p.isForeignTwin(s, next)) {
 			*last = append(*last, next)

@@ -72,9 +72,12 @@ func countFunc(text string, is func(rune) bool) (n int) {
 	return n
 }
 
+// slashes are what a slash is misread as.
+const slashes = "IL1"
+
 // isSlash reports whether byte i of the key may be the slash between two languages, misread as a letter.
 func (f folded) isSlash(i int) bool {
-	return i+1 < len(f.key) && strings.IndexByte("IL1", f.key[i]) >= 0 && f.to[i] == f.from[i+1]
+	return i+1 < len(f.key) && strings.IndexByte(slashes, f.key[i]) >= 0 && f.to[i] == f.from[i+1]
 }
 
 // tolerance returns how many OCR errors a phrase of n letters may have. A short one would match names.

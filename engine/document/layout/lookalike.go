@@ -23,6 +23,15 @@ func (p *page) isForeignTwin(s, latin *segment) bool {
 
 func isLookAlike(key string) bool { return strings.Trim(key, lookAlikes) == "" }
 
+// mayBeCyrillic reports whether a text has only what the recogniser makes of Cyrillic capitals, such as JI of Л and 3 of З.
+func mayBeCyrillic(key string) bool { return strings.Trim(key, lookAlikes+"JLUW034569") == "" }
+
+// isWord reports whether a text with digits is a misread word rather than a number.
+func isWord(key string) bool {
+	digits := countFunc(key, unicode.IsDigit)
+	return digits < 2 || 2*digits <= len(key) && mayBeCyrillic(key)
+}
+
 // soundsLike reports whether the look-alikes of a Cyrillic or Greek name spell most of a Latin one, as BEPA does VERA.
 func soundsLike(foreign, latin string) bool {
 	sounds := map[byte]string{'B': "BV", 'C': "SC", 'H': "NI", 'N': "INYPL", 'P': "R", 'R': "AG", 'X': "HZ", 'Y': "UYC", 'W': "S", 'U': "CT"}

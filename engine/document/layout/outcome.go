@@ -21,6 +21,9 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 		clearScore = 0.9
 	)
 	has := func(field string) bool { return r.Fields[field].Value != "" }
+	if p.foreignNames {
+		return UnsupportedScript
+	}
 	if has(Surname) && (has(Birth) || has(Number)) {
 		return Found
 	}
@@ -48,7 +51,7 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 		return NoDocument
 	case 2*clear < len(lines) && numbers > 0 && !known: // Blur would not spare the digits.
 		return UnsupportedScript
-	case 2*clear < len(lines):
+	case 2*clear < len(lines), p.withheld:
 		return Illegible
 	case known || numbers > 0:
 		return UnknownLayout

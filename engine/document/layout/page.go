@@ -21,6 +21,8 @@ type page struct {
 	found     map[string]candidate
 
 	monthFirst, orderInDoubt bool
+	foreignNames             bool // the names are only in Cyrillic or Greek
+	withheld                 bool // a value was found, but is uncertain
 }
 
 // Distances, in heights of a line's box, which is about one and a half times as high as its capitals.

@@ -40,11 +40,8 @@ func (c *Catalogue) Read(lines []Line, own []*Layout, today time.Time) Reading {
 			p.unread = append(p.unread, &segment{line: &lines[i], to: len(l.Text)})
 		}
 	}
-	r := p.read()
+	r := p.read(lines, len(l.file.Titles) > 0)
 	r.Layout, r.Outcome = l.Name, p.outcome(r, lines)
-	if p.hasOnlyForeignNames(lines, len(l.file.Titles) > 0) {
-		r.Outcome = UnsupportedScript
-	}
 	if r.Outcome == UnsupportedScript {
 		delete(r.Fields, Surname)
 		delete(r.Fields, GivenNames)
@@ -53,7 +50,7 @@ func (c *Catalogue) Read(lines []Line, own []*Layout, today time.Time) Reading {
 	return r
 }
 
-func (p *page) read() Reading {
+func (p *page) read(lines []Line, titled bool) Reading {
 	street := p.findStreet()
 	for _, s := range p.segments {
 		if street != nil && s.line == street.line && s.isLabel { // a house number
@@ -74,9 +71,8 @@ func (p *page) read() Reading {
 	p.splitName()
 	p.findUnmarkedNumber()
 	p.dropImpossibleDates()
-	maps.DeleteFunc(p.found, func(field string, c candidate) bool {
-		return (isDate(field) || field == Number) && p.isContested(field, c)
-	})
+	p.foreignNames = p.hasOnlyForeignNames(lines, titled)
+	p.dropUncertain()
 	if p.mask {
 		r.masked = p.patterns[Number]
 	}
@@ -204,7 +200,8 @@ func (p *page) findUnmarkedNumber() {
 			for _, at := range p.findNumbers(s.text(), pattern) {
 				printed := s.text()[at.from:at.to]
 				// Without a pattern of its own, the number must stand alone.
-				alone := at.value == fold(s.line.Text).key && countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1 &&
+				alone := at.value == fold(s.text()).key && !strings.ContainsFunc(s.text(), isForeignLetter) && (s.prev == nil || s.prev.field == translation) &&
+					countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1 &&
 					len(p.findDates(printed)) == 0
 				if p.patterns[field] != nil || alone {
 					found[at.value] = candidate{Value: Value{at.value, printed, p.patterns[field] == nil || s.line.isUnsure()}, in: s}
@@ -232,6 +229,8 @@ func (p *page) findUnmarkedNumber() {
 		p.found[Number] = c
 	}
 }
+
+func isForeignLetter(r rune) bool { return unicode.IsLetter(r) && !unicode.Is(unicode.Latin, r) }
 
 // numberSign matches N°, Nº, No. or Nr. at the start of a line, alone or in front of a number.
 var numberSign = regexp.MustCompile(`^N(?:\.? ?[°º]|[oOr]\b)[.: ]*((?:[A-Z]{1,3}[- ]?)?\d[-./ A-Z\d]*)?$`)

@@ -7,6 +7,9 @@ type Line struct {
 	Text       string
 	Score      float64  // mean probability of its characters
 	Rivals     []string // other readings of the line that may be the right one
+	Foreign    bool     // one recogniser saw letters of another script
+	Hidden     bool     // glare may hide a character
+	Small      bool     // its letters are a caption's, however large blur has made its box
 	X, Y, W, H float64
 }
 

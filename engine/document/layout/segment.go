@@ -163,7 +163,7 @@ func (r *rules) findCaptions(l *Line) []*segment {
 	var found []*segment
 	after := 0 // the end of the last caption in f.key
 	for at := 0; at < len(f.key); at++ {
-		follows := at == after || after > 0 && at == after+1 && f.isSlash(after)
+		follows := at == after || after > 0 && at == after+1 && strings.IndexByte(slashes, f.key[after]) >= 0
 		endsLabel := at > 0 && f.key[at-1] == '4' && f.to[at-1] == f.from[at] && strings.IndexByte("abcde", l.Text[f.from[at]]) >= 0
 		if !f.starts[at] && !follows || endsLabel {
 			continue

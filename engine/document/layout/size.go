@@ -77,6 +77,6 @@ func (p *page) sizeOf(l *Line) float64 {
 func (p *page) isSmall(l *Line) bool {
 	size := p.sizeOf(l)
 	translated := strings.IndexAny(l.Text, separators) == 0 && !isInCapitals(l.Text) // The recogniser drops the half in another script.
-	return len(p.labels) == 0 && (size < captionType || translated && countFunc(l.Text, unicode.IsDigit) < fewDigits ||
+	return len(p.labels) == 0 && (l.Small || size < captionType || translated && countFunc(l.Text, unicode.IsDigit) < fewDigits ||
 		size < smallType && (l.Score < sureScore || strings.ContainsAny(l.Text, separators) && !isInCapitals(l.Text)))
 }

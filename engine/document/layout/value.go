@@ -65,21 +65,6 @@ func (p *page) candidates(s *segment, field string) []candidate {
 	return found
 }
 
-// isContested reports whether a rival reading of its line has another value of the same form in the place of c.
-func (p *page) isContested(field string, c candidate) bool {
-	values := func(text string) (all []string) {
-		for _, o := range p.candidates(&segment{line: &Line{Text: text, Score: 1}, to: len(text)}, field) {
-			all = append(all, strings.NewReplacer("O", "0", "I", "1").Replace(fold(o.Value.Value).key))
-		}
-		return all
-	}
-	own := values(c.Printed)
-	return len(own) == 1 && slices.ContainsFunc(c.in.line.Rivals, func(rival string) bool {
-		others := values(rival)
-		return !slices.Contains(others, own[0]) && slices.ContainsFunc(others, func(o string) bool { return len(o) == len(own[0]) })
-	})
-}
-
 // numberForm matches groups that have a digit, after at most two short groups of letters and before a check letter.
 var numberForm = regexp.MustCompile(`(?:^|[^\pL\d])((?:[A-Z]{1,3}[- ]){0,2}[A-Z]*\d[A-Z\d]*(?:(?:[-./]| ?- ?| )[A-Z]*\d[A-Z\d]*|-[A-Z]+)*` +
 	`(?: [A-EG-LN-Z]$)?)(?:$|[^\pL\d])`)
@@ -117,7 +102,7 @@ func (p *page) findNumbers(text string, pattern *regexp.Regexp) (found []printed
 	}
 	for _, m := range pattern.FindAllSubmatchIndex(t, -1) {
 		key := fold(string(t[m[2]:m[3]])).key
-		if pattern != numberForm || len(key) >= shortest && len(key) <= longest {
+		if pattern != numberForm || len(key) >= shortest && len(key) <= longest && !isWord(key) {
 			found = append(found, printedNumber{m[2], m[3], key, pattern == numberForm && ambiguousLetter.MatchString(key)})
 		}
 	}

@@ -1,21 +1,21 @@
 package printed
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
-	"gatehouse/engine/document/ocr"
 )
 
 // ReadByLayout returns the fields that interpret finds on a sheet without an MRZ. The general recogniser reads the numbers, the doubtful
 // lines in their type, and every line that gives a value. It reads the other doubtful lines only if something is then missing.
 func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
+	s.divideByType(ctx)
 	small := smallType * s.valueHeight()
 	s.read(ctx, func(l *Line) bool {
 		return l.hasNumber() || l.Ratio() <= longRatio && !l.isProse() && l.isDoubtful() && l.Short >= small
@@ -81,82 +81,26 @@ func (l *Line) holds(values ...layout.Value) bool {
 	})
 }
 
-// voteOnValues reads names and uncertain numbers again unless both recognisers agree on them, and lets the readings vote. No check digit
-// will catch an error in them, and a name can lose a letter without any doubt. It reports whether there were any.
-func (s *Sheet) voteOnValues(ctx context.Context, read layout.Reading) bool {
-	contested := slices.DeleteFunc(s.LegibleLines(), func(l *Line) bool {
-		return l.rough || l.reread || len(read.Fields) == 0 || !l.isContested(read)
-	})
-	open := slices.Clone(contested)
-	for _, c := range rereadCrops {
-		s.readCrops(ctx, open, func(*Line) ocr.Crop { return c })
-		open = slices.DeleteFunc(open, func(l *Line) bool {
-			return l.Readings[0].Text == l.Readings[1].Text && len(l.Readings[0].Alternatives) == 0
-		})
-	}
-	for _, l := range contested {
-		l.reread = true
-		votes := &Line{Readings: slices.Clone(l.Readings)}
-		slices.SortStableFunc(l.Readings, func(a, b ocr.Reading) int { // The recogniser drops spaces, and rarely invents them.
-			return cmp.Or(cmp.Compare(votes.votesFor(b), votes.votesFor(a)), strings.Count(b.Text, " ")-strings.Count(a.Text, " "))
-		})
-	}
-	return len(contested) > 0
-}
-
-func (l *Line) isContested(read layout.Reading) bool {
-	const fewDigits = 5 // of a date that has lost one
-	best := l.Readings[0]
-	if l.holds(read.Fields[layout.Surname], read.Fields[layout.GivenNames]) {
-		return len(best.Alternatives) > 0 || !slices.Contains(mrz.TransliterateAll(best.Text), mrz.Transliterate(l.first.Text))
-	}
-	if len(ocr.DigitsOf(best.Text)) < fewDigits && !l.holds(read.Fields[layout.Number]) {
-		return false
-	}
-	// Squeezing a line can cost it a separator or a repeated digit.
-	return len(best.Alternatives) > 0 && ocr.Alphanumeric(best.Text) != ocr.Alphanumeric(l.first.Text) ||
-		len(ocr.Alphanumeric(best.Text)) < len(ocr.Alphanumeric(l.first.Text)) || len(datesIn(best.Text, true)) < len(datesIn(l.first.Text, true))
-}
-
-// votesFor weighs the readings of a line that have the letters and digits of r. One sure reading outweighs two unsure ones.
-func (l *Line) votesFor(r ocr.Reading) (weight float64) {
-	const leastDoubt = 0.01 // Scores above 0.99 tell nothing apart.
-	for _, other := range l.Readings {
-		if ocr.Alphanumeric(other.Text) == ocr.Alphanumeric(r.Text) {
-			weight += 1 / max(1-other.Score, leastDoubt)
-		}
-	}
-	return weight
-}
-
-// rivals returns the readings of a line that lost the vote narrowly, and the second choices of an unsure one.
-func (l *Line) rivals() (texts []string) {
-	const (
-		clearVote = 4   // times the rival's weight. A year that was misread by 20 years won by 2.5.
-		unsure    = 0.9 // the score of ten characters of which two are a toss-up
-	)
-	best := l.Readings[0]
-	for _, r := range l.Readings[1:] {
-		if ocr.Alphanumeric(r.Text) != ocr.Alphanumeric(best.Text) && clearVote*l.votesFor(r) > l.votesFor(best) {
-			texts = append(texts, r.Text)
-		}
-	}
-	if best.Score < unsure {
-		texts = append(texts, best.Alternatives...)
-	}
-	return texts
-}
-
 // uprightLines returns the lines that were read, legible or not, in the document's own frame and in original pixels.
 func (s *Sheet) uprightLines() []layout.Line {
+	const foreignShare = 0.25                 // Blur makes the first reader give up on one letter of a Latin name.
+	const legibleScore, captionBox = 0.8, 0.6 // The type of other lines shows in their text, or in their box.
+	digits := sync.OnceValue(s.digitHeight)
+	smallBox := captionBox * s.valueHeight()
 	var out []layout.Line
 	k := s.Picture.Reduction()
 	for _, l := range s.Lines {
 		if isSentence := l.isProse() && l.Ratio() > 3*longRatio; !isSentence && math.Abs(l.Along.Dot(s.Right)) > sidewaysCosine {
 			x, y := l.Centre.Dot(s.Right)-l.Long/2, l.Centre.Dot(s.Right.Normal())-l.Short/2
 			text, score := l.forLayout()
-			out = append(out, layout.Line{Text: text, Score: score, Rivals: l.rivals(),
-				X: k * x, Y: k * y, W: k * l.Long, H: k * l.Short})
+			out = append(out, layout.Line{
+				Text:    spellIl(text),
+				Score:   score,
+				Rivals:  l.rivals(),
+				Foreign: l.first.Unknown >= foreignShare,
+				Hidden:  !l.rough && !l.isProse() && s.fadesIntoGlare(l),
+				Small:   score < legibleScore && l.Short > smallBox && s.letterHeight(l) < smallerType*digits(),
+				X:       k * x, Y: k * y, W: k * l.Long, H: k * l.Short})
 		}
 	}
 	return out

@@ -5,12 +5,12 @@ fields:
     captions: [Surname, Surnames, Last name, Family name, Nom de famille, Familienname, Nachname, Apellido, Apellidos, Primer apellido, Segundo apellido,
       Apellido paterno, Apellido materno, Apelido, Apelidos, Sobrenome, Cognome, Cognoms, Achternaam, Nazwisko, Příjmení, Priezvisko, Priimek, Prezime,
       Nume de familie, Vezetéknév, Családi név, Mbiemri, Mbiemër, Efternamn, Efternavn, Etternavn, Sukunimi, Kenninafn, Eftirnafn, Perekonnanimi, Uzvārds,
-      Pavardė, Soyadı, Soyad, Apelyido, Kunjom, Sloinne, Nama keluarga]
+      Pavardė, Soyadı, Soyad, Apelyido, Kunjom, Sloinne, Nama keluarga, Familiia, Tegi, Prizvishche]
   given_names:
     captions: [Given name, Given names, First name, First names, Forename, Forenames, Other names, Prénom, Prénoms, Vorname, Vornamen, Nombres, Prenombres,
       Nomes, Nome próprio, Nomes próprios, Voornaam, Voornamen, Imię, Imiona, Jméno, Meno, Ime, Prenume, Utónév, Utóneve, Emri, Emër, Förnamn, Fornavn,
       Fornavne, Etunimi, Etunimet, Eiginnafn, Eiginnöfn, Eesnimi, Eesnimed, Vārds, Vārdi, Vardas, Adı, Mga pangalan, Prenum,
-      First and middle names]
+      First and middle names, Imia, Aty]
   name:
     captions: [Name, Names, Full name, Holder's name, Name of holder, Surname and given names, Surname and given name, Family name and given name,
       Family and given name, Name and surname, Nom, Noms, Nom et prénom, Nom et prénoms, Nom complet, Vor- und Nachname,
@@ -24,7 +24,7 @@ fields:
       Data nascimento, Nascimento, Data di nascita, Luogo e data di nascita, Nato il, Geboortedatum, Data urodzenia, Datum narození, Dátum narodenia,
       Datum rojstva, Datum rođenja, Data nașterii, Születési idő, Datëlindja, Data e lindjes, Födelsedatum, Fødselsdato, Syntymäaika, Fæðingardagur,
       Sünniaeg, Dzimšanas datums, Gimimo data, Doğum tarihi, Tanggal lahir, Tempat/Tgl Lahir, Tgl lahir, Tarikh lahir, Ngày sinh, Ngày tháng năm sinh,
-      Geburtsort/-datum, Sinh ngày, Petsa ng kapanganakan, Data tat-twelid]
+      Geburtsort/-datum, Sinh ngày, Petsa ng kapanganakan, Data tat-twelid, Data rozhdeniia, Tugan kuni, Data narodzhennia]
   expiry:
     captions: [Date of expiry, Expiry date, Expiry, Expires, Expires on, Expiration date, Date of expiration, EXP, Exp date, Valid until, Valid till, Valid to,
       Valid thru, Validity, Card expires, Date d'expiration, Date d'expir., Expire le, Valable jusqu'au, Gültig bis, Ablaufdatum, Válido hasta, Validez,
@@ -45,7 +45,7 @@ fields:
       Número de documento, N° de documento, Nº documento, Num soporte, Num soport, IDESP, Numero documento, Documentnummer, Kaartnr., Kaartnummer,
       Seria i numer, Seria i numer dokumentu, Numer dowodu osobistego, Numer dokumentu, Číslo dokladu, Številka dokumenta, Številka izkaznice, Broj osobne iskaznice,
       Broj dokumenta, Serijski broj, Reg. br., Număr document, Nr. document, Seria, Okmányazonosító, Okmányszám, Nr. letërnjoftim, Numri i dokumentit, Kortnummer,
-      Kortnr., Dokumentnummer, Kortin numero, Dokumendi number, Dokumenta Nr., Kortelės Nr., Dokumento Nr., Seri No, Belge No, Nomor kartu]
+      Kortnr., Dokumentnummer, Kortin numero, Korttinumero, Dokumendi number, Dokumenta Nr., Kortelės Nr., Dokumento Nr., Seri No, Belge No, Nomor kartu]
     anywhere: '[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}|\d{3}[. ]?\d{3}[. ]?\d{3}|\d{7,8}'
   personal_number:
     captions: [Personal No, Personal number, Personal code, Personal ID number, ID No, ID number, Identity No, Identity number, Identification number,
@@ -64,11 +64,12 @@ fields:
       Künstlername, Nombre del padre, Nombre de la madre, Hijo de, Padres, Filiação, Nome do pai, Nome da mãe, Cognome e nome del padre, Imiona rodziców,
       Nazwisko rodowe, Rodné příjmení, Rodné priezvisko, Ime oca, Ime roditelja, Ime jednog roditelja, Prenume părinți, Anyja neve, Anyja születési neve,
       Születési név, Születési családi és utónév, Atësia, Emri i babait, Baba adı, Anne adı, Ana adı, Nama ayah, Nama ibu, Họ tên cha,
+      Otchestvo, Akesinin aty, Po batkovi,
       # Places.
       Place of birth, Lieu de naissance, Geburtsort, Lugar de nacimiento, Naturalidade, Local de nascimento, Luogo di nascita, Geboorteplaats, Miejsce urodzenia,
       Místo narození, Miesto narodenia, Kraj rojstva, Mjesto rođenja, Mesto rođenja, Loc naștere, Locul nașterii, Születési hely, Vendlindja, Födelseort, Fødested,
       Syntymäpaikka, Sünnikoht, Doğum yeri, Quê quán, Place of origin, Heimatort, Lieu d'origine, Place of issue, Place of residence, Address, Adresse, Anschrift,
-      Domicilio, Dirección, Endereço, Indirizzo, Adres, Adresa, Domiciliu, Alamat, Nơi thường trú, Tirahan,
+      Domicilio, Dirección, Endereço, Indirizzo, Adres, Adresa, Domiciliu, Alamat, Nơi thường trú, Tirahan, Mesto rozhdeniia,
       # Nationality.
       Nationality, Citizenship, Nationalité, Staatsangehörigkeit, Nationalität, Nacionalidad, Nacionalidade, Cittadinanza, Nationaliteit, Obywatelstwo,
       Státní občanství, Štátne občianstvo, Državljanstvo, Cetățenie, Állampolgárság, Shtetësia, Nationalitet, Medborgarskap, Nasjonalitet, Kansalaisuus,

@@ -1,0 +1,38 @@
+package layout
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestUncertainValuesStayEmpty(t *testing.T) {
+	catalogue := newCatalogue(t)
+	for _, c := range []struct{ name, card, want string }{
+		{"a name that may have lost a letter", "Surname\nMikus\nGiven names\nRefk~Refik", "MIKUS||||"},
+		{"a rival that differs in the caption", "Surname: Mikus~Surnarne: Mikus", "MIKUS||||"},
+		{"a rival that differs in an accent", "Surname\nMikus~Mikuš", "MIKUS||||"},
+		{"a contested first line", "Surname\nVAN DYK~VAN DIJK\nBERG\nGiven names\nANNA", "|ANNA|||"},
+		{"a second line that may be the given name", "Surname\nERIKSSON\nANNA", "||||"},
+		{"a number that may have gained a letter", "Card No\nR12345678~12345678", "||||"},
+		{"a letter between caption and number", "CARD NUMBER R 12345678", "||||"},
+		{"a number with a letter of its own", "CARD NUMBER R12345678", "|||R12345678|"},
+		{"a Cyrillic word", "Card No\n3AXAP0B", "||||"},
+		{"a Japanese date", "平成21804238", "||||"},
+	} {
+		assert.Equal(t, "captions||"+c.want, summary(catalogue.Read(linesOf(c.card), nil, today)), c.name)
+	}
+}
+
+func TestUncertainSurnameAsksForABetterPicture(t *testing.T) {
+	for name, doubt := range map[string]func(*Line){
+		"glare":          func(l *Line) { l.Hidden = true },
+		"another script": func(l *Line) { l.Foreign = true },
+	} {
+		lines := linesOf("Surname\nCOKOJIOBA\nGiven names\nSUSAN\nDate of birth\n12.08.1974")
+		doubt(&lines[1])
+		r := newCatalogue(t).Read(lines, nil, today)
+		assert.Empty(t, r.Fields[Surname].Value, "%s: surname", name)
+		assert.Equal(t, Illegible, r.Outcome, "%s: outcome", name)
+	}
+}
