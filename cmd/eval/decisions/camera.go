@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
@@ -59,6 +60,7 @@ func Camera(ctx context.Context, r *figure.Report, o rig.Options) error {
 	for _, row := range cameraRows() {
 		declared = append(declared, row.figure, figure.Info(row.name+"_of_all", "%", 1))
 	}
+	declared = append(declared, moreFigures()...)
 	return evaluate(ctx, r, o, declared, func(e *evaluation, ctx context.Context) error { return e.measureCamera(ctx, o.Only == "tuning") })
 }
 
@@ -74,20 +76,7 @@ func (e *evaluation) measureCamera(ctx context.Context, tuning bool) error {
 	}
 	shots = slices.DeleteFunc(shots, func(s *shot) bool { return s.isForTuning() != tuning })
 	shots = shots[:e.atMost(len(shots))]
-	people, err := e.london()
-	if err != nil {
-		return err
-	}
-	e.Seed = 0 // A case's number is its index.
-	load := func(_ context.Context, i uint64) (s sample, err error) {
-		s.about = shots[i].file
-		if s.Document, err = os.ReadFile(e.path(cameraDir + shots[i].file)); err == nil {
-			s.Selfie, err = people[0].selfie()
-		}
-		return s, err
-	}
-	// Whether a result is wrong depends on the row, so all are saved.
-	rs, err := e.run(ctx, trial{"camera", len(shots), load, func(*measurement.Result) bool { return true }})
+	rs, err := e.verifyShots(ctx, cameraDir, shots)
 	if err != nil {
 		return err
 	}
@@ -112,7 +101,25 @@ Designs: ` + strings.Join(designsOf(shots), ", ") + "."}
 		e.share(row.name+"_of_all", count[1], of[1])
 	}
 	e.report.Table(table)
-	return nil
+	return e.measureMore(ctx, tuning)
+}
+
+// verifyShots verifies each picture of a folder, with a stranger's selfie.
+func (e *evaluation) verifyShots(ctx context.Context, dir string, shots []*shot) ([]*measurement.Result, error) {
+	people, err := e.london()
+	if err != nil {
+		return nil, err
+	}
+	e.Seed = 0 // A case's number is its index.
+	load := func(_ context.Context, i uint64) (s sample, err error) {
+		s.about = shots[i].file
+		if s.Document, err = os.ReadFile(e.path(dir + shots[i].file)); err == nil {
+			s.Selfie, err = people[0].selfie()
+		}
+		return s, err
+	}
+	// Whether a result is wrong depends on the row, so all are saved.
+	return e.run(ctx, trial{path.Base(dir), len(shots), load, func(*measurement.Result) bool { return true }})
 }
 
 // documentReasons returns the reasons against the document, except for its expiry and for being a photocopy.
