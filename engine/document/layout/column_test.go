@@ -40,7 +40,8 @@ func TestCardsThroughACamera(t *testing.T) {
 			IDENTITY CARD
 			Sumame ERIKSSON
 			Prénoms / Gven nanes ANNA` + dates, "captions||ERIKSSON|ANNA|1974-08-12||2031-04-05"},
-		{"close names with an illegible caption each", "IDENTITY CARD\n\n~AOEXX  NOVÁK\n~VTRDD  JAN\n\n        12.08.1974", "captions||NOVÁK|JAN|1974-08-12||"},
+		{"close names with an illegible caption each", "IDENTITY CARD\n\n~AOEXX  NOVÁK\n~VTRDD  JAN\n\n        12.08.1974",
+			"captions||NOVÁK|JAN|1974-08-12||"},
 		{"a part of a caption", "Surname\nGiven\n\nDate of birth: 12.08.1974", "captions||||1974-08-12||"},
 		{"a garbled title above the names", `
 			REPUBLIC OF UTOPIA

@@ -90,25 +90,38 @@ func (l *Line) readsBetterAs(parts []*Line) bool {
 // particle matches the start of a name such as "van Dijk", whose small letters are as low as a caption.
 var particle = regexp.MustCompile(`^(\p{Ll}{1,3}[ '-]?){1,2}\p{Lu}`)
 
-// losesCharacter reports whether the general recogniser takes something for a part of the value that the division has cut off.
+// losesCharacter reports whether the general recogniser takes something for a part of the value that the division has cut off. Thin
+// or faint letters fall apart into blots as low as a caption's.
 func (s *Sheet) losesCharacter(ctx context.Context, l, value *Line) bool {
-	const few, legible = 2, 0.9 // characters, and a score
+	const (
+		few           = 2         // characters
+		longestSeries = 3         // letters in a number
+		legible, sure = 0.9, 0.98 // scores
+	)
 	s.readCrops(ctx, []*Line{l, value}, (*Line).usualCrop)
-	whole, words := l.Readings[0], strings.Fields(value.Readings[0].Text)
-	if len(words) == 0 || !l.hasNumber() && whole.Score > legible && particle.MatchString(whole.Text) && isBeyondDoubt(whole) {
+	whole, kept := l.Readings[0], strings.Fields(value.Readings[0].Text)
+	isClear := whole.Score > legible && isBeyondDoubt(whole)
+	if len(kept) == 0 || !l.hasNumber() && isClear && particle.MatchString(whole.Text) {
 		return true
 	}
-	// If both recognisers read the whole alike, the blots are more likely faint characters than a caption.
-	agreed := isBeyondDoubt(whole) && resemblance(plain(l.first.Text), plain(whole.Text), 0, 1) == 1
-	isSlight := l.Long-value.Long < 1.2*l.Short || whole.Score > legible && plain(whole.Text) == ocr.DigitsOf(whole.Text)
+	agreed := isClear && resemblance(plain(l.first.Text), plain(whole.Text), 0, 1) == 1
+	isSlight := l.Long-value.Long < 1.2*l.Short
+	text, digits := value.Readings[0].Text, len(ocr.DigitsOf(whole.Text))
+	isBareNumber := whole.Score > legible && len(plain(whole.Text))-digits <= longestSeries
+	switch {
+	case !l.hasNumber() && (agreed || whole.Score > sure) && l.names == "" && len(strings.Fields(whole.Text)) <= len(kept):
+		return plain(whole.Text) != plain(text) // The cut lies inside a clear word.
+	case (isSlight || isBareNumber) && len(datesIn(text, true)) == 0 && digits > len(ocr.DigitsOf(text)):
+		return true
+	}
 	for i, word := range strings.Fields(whole.Text) {
-		lost, found := strings.CutSuffix(plain(word), plain(words[0]))
+		lost, found := strings.CutSuffix(plain(word), plain(kept[0]))
 		fitsValue := !l.hasNumber() || ocr.DigitsOf(lost) == lost || agreed && len(lost) == few && lost[0] != 'N' // a series, and not No or Nr
 		if found && lost != "" && len(lost) <= few && fitsValue && (i > 0 || isSlight || agreed) {
 			return true
 		}
 	}
-	return isSlight && len(ocr.DigitsOf(whole.Text)) > len(ocr.DigitsOf(value.Readings[0].Text))
+	return false
 }
 
 // cutNumber matches digits on both sides of a division.
@@ -172,7 +185,7 @@ func (all blots) isCaptionBetween(before, after blots, numeric bool) bool {
 	case value.extent().width() < word*tall, height > smallerType*tall:
 		return false
 	case len(before) > 0:
-		return numeric && width > phrase || width > word && height < muchSmallerType*usual
+		return numeric && (width > phrase || width > word && height < muchSmallerType*usual)
 	case width < letter: // The box may reach into the caption next to it.
 		return height > dot*tall && size < muchSmallerType && (r.left == 0 || r.height() < smallerType*usual)
 	}

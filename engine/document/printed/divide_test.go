@@ -45,6 +45,7 @@ func TestCaptionsAreToldByTheirType(t *testing.T) {
 		{"==== HHHHHH", true, []int{1, 6}},
 		{"HHHHHH ccc HHH", true, []int{6, 3, 3}},
 		{"cccccHxxxx", false, []int{5, 5}},
+		{"HHH ccccc", false, []int{8}},
 		{"BHHHHH", true, []int{6}},
 		{"xxx HHHH", false, []int{7}},
 		{"Hxxxx xxx Hxxx", false, []int{12}},
