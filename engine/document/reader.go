@@ -114,10 +114,9 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 	case main.MRZ == nil:
 		main = interpretCard(ctx, sides)
 		checkCard(ctx, sides, main)
+	case confirmPresumed(ctx, sides, main):
 	case len(main.MRZ.Hidden) == 0 || o.Text == TextAlways: // Printed text cannot replace hidden characters.
-		interpretPrint(ctx, sides, main)
-		checkPrint(ctx, sides, main)
-		main.completeNumber(printed.TextsOf(sheetsOf(sides)...))
+		compareWithPrint(ctx, sides, main)
 	}
 
 	for _, s := range sides {
@@ -132,6 +131,13 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 	main.keepUnmergedPrint()
 	maskAadhaar(read)
 	return read, slices.Index(sides, main), nil
+}
+
+// compareWithPrint reads the print of all sides, and checks the MRZ against it.
+func compareWithPrint(ctx context.Context, sides []*side, main *side) {
+	interpretPrint(ctx, sides, main)
+	checkPrint(ctx, sides, main)
+	main.completeNumber(printed.TextsOf(sheetsOf(sides)...))
 }
 
 // leaveUnfinished withdraws all that speaks for a document, because a check may not have run. What speaks against it stays.

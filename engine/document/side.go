@@ -39,7 +39,7 @@ func (r *Reader) newSide(scan *Scan, o Options) *side {
 }
 
 // locate finds the MRZ, if there is one, and the outline around it.
-func (s *side) locate(ctx context.Context, budget float64) (err error) {
+func (s *side) locate(ctx context.Context, budget float64) error {
 	if s.location == nil {
 		s.work.Begin(budget, ocr.Bill{})
 		found := s.search(ctx)
@@ -60,13 +60,10 @@ func (s *side) locate(ctx context.Context, budget float64) (err error) {
 	if s.Mirrored = found.Mirrored; s.Mirrored {
 		s.readMirrorImage()
 	}
-	s.MRZ, s.Place = new(found.Reading), &MRZLocation{}
-	if s.MRZ.Fields, err = mrz.Parse(found.Format, found.Lines, s.today); err != nil {
+	if err := s.setMRZ(found.Reading); err != nil {
 		return err
 	}
-	s.Country, s.Type = s.MRZ.Fields.Issuer, typeOf(found.Format, s.MRZ.Fields.DocumentCode)
-	s.fillFields()
-	s.Trusted = s.isTrusted()
+	s.Place = &MRZLocation{}
 	k := s.whole.Original.Reduction()
 	for i, corner := range found.Place {
 		s.Place[i] = [2]float64{k * corner.X, k * corner.Y}
@@ -75,6 +72,19 @@ func (s *side) locate(ctx context.Context, budget float64) (err error) {
 	s.Quality[Resolution] = Measurement{pitch, "px/char", pitch >= minResolution}
 	s.candidates = s.whole.AroundMRZ(found.Place, found.Format)
 	s.measureOutlined()
+	return nil
+}
+
+// setMRZ makes a reading the document's only source.
+func (d *Document) setMRZ(r mrz.Reading) (err error) {
+	r.Fields, err = mrz.Parse(r.Format, r.Lines, d.today)
+	if err != nil {
+		return err
+	}
+	d.MRZ, d.Fields = &r, map[string]Field{}
+	d.Country, d.Type = r.Fields.Issuer, typeOf(r.Format, r.Fields.DocumentCode)
+	d.fillFields()
+	d.Trusted = d.isTrusted()
 	return nil
 }
 

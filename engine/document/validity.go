@@ -15,8 +15,8 @@ const (
 // it assumes the usual longest validity.
 func (d *Document) MayShowMinor(today time.Time) bool {
 	const usualValidity, oldestPortraitMonths = 10, 6 // years; issuers ask for a picture of the last six months
-	f := d.UsableIdentity()
-	if f == nil {
+	f := d.Identity()
+	if f == nil || d.MRZ != nil && !d.MRZ.Valid {
 		return false
 	}
 	birth, known := parseDay(f.Birth.ISO)

@@ -118,6 +118,12 @@ func Evaluate(f Format, raw []string, alternatives [][]Probabilities, score floa
 // issuer, so a valid reading may still lack them.
 func (r *Reading) IsUsable() bool { return r.Valid && len(r.Hidden) == 0 }
 
+// IsPadding reports whether a hidden character lies where the name is seen to have ended, so that it can only be a filler.
+func (r *Reading) IsPadding(h HiddenChar) bool {
+	names := layouts[r.Format].names
+	return names.contains(position{h.Line, h.Pos}) && clearPadding(names.slice(r.Lines))[h.Pos-names.from] == '<'
+}
+
 // MayBeCutOff reports whether the MRZ may be the left part of a longer one whose right end is covered or
 // outside the picture. A cut-off large visa is a valid small visa, check digits included, and nearly the same
 // applies to passports. Three fillers prove that the names have ended, as one or two may separate names; for

@@ -20,6 +20,8 @@ type Candidate struct {
 	gridFound     bool // the characters fit a fixed-pitch grid
 	// unverified is the recogniser's own reading, if it was sure of an MRZ that is not printed in OCR-B.
 	unverified *Candidate
+	// Presumed is the whole reading of an MRZ whose hidden characters can be made out, or nil. It counts only if the print confirms it.
+	Presumed *mrz.Reading
 	// Place is the MRZ's rectangle in the whole picture, or in its mirror image.
 	Place geom.Quad
 	// Mirrored is true if the MRZ was found in the picture's mirror image.
@@ -130,6 +132,9 @@ func newCandidate(f mrz.Format, read []decodedLine, score float64, hidden []mrz.
 // isPlausible reports whether c is a real MRZ, rather than ordinary text forced into a grammar or an MRZ with
 // a whole line hidden.
 func (c *Candidate) isPlausible() bool {
+	if c.Presumed != nil {
+		return true
+	}
 	if !c.hasMarksOfMRZ() {
 		return false
 	}
@@ -150,11 +155,16 @@ func (c *Candidate) isBetterThan(o *Candidate) bool {
 		return c.Trusted
 	case c.Format.Length() != o.Format.Length() && c.gridFound && o.gridFound && c.ValidFraction() > 0 && o.ValidFraction() > 0:
 		return c.Format.Length() > o.Format.Length() // The shorter one has lost its ends.
+	case (c.Presumed != nil) != (o.Presumed != nil) && !c.isWhole() && !o.isWhole():
+		return c.Presumed != nil
 	case len(c.Hidden) != len(o.Hidden) && c.gridFound && o.gridFound:
 		return len(c.Hidden) < len(o.Hidden)
 	}
 	return c.rank > o.rank
 }
+
+// isWhole reports whether every character was seen, and the check digits pass as read.
+func (c *Candidate) isWhole() bool { return c.gridFound && c.IsUsable() && !c.ValidByRepair }
 
 // location returns the rectangle around the MRZ.
 func (c *Candidate) location() (out geom.Quad) {

@@ -320,7 +320,8 @@ func (c *Candidate) verifyGlyphs(p *picture.Picture) *Candidate {
 			best = other
 		}
 	}
-	if len(best.Hidden) > 0 && best.Format == c.Format && c.isInOtherTypeface(lines) {
+	best = best.readThroughOrnament(lines, c.read)
+	if len(best.Hidden) > 0 && best.Presumed == nil && best.Format == c.Format && c.isInOtherTypeface(lines) {
 		own := *c
 		own.Trusted, own.Irregular = false, true
 		best.unverified = &own

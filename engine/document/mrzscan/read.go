@@ -59,8 +59,10 @@ func (s *stackReader) readQuickly(ctx context.Context, lines []geom.Box) *Candid
 	found := s.readStack(ctx, s.work.MRZ, lines, ocr.Crop{Flipped: s.directions(ctx, lines)[0], Stretch: 1})
 	if found != nil {
 		found = found.verifyGlyphs(s.p)
-		found.Trusted = found.Trusted && s.work.MRZ != s.work.First // That was not trained on hidden characters.
-		found.hasty = !found.Trusted
+		if s.work.MRZ == s.work.First { // That was not trained on hidden characters.
+			found.Trusted, found.Presumed = false, nil
+		}
+		found.hasty = !found.Trusted && found.Presumed == nil
 	}
 	return found
 }
@@ -96,7 +98,7 @@ func (s *stackReader) tryCrops(ctx context.Context, lines []geom.Box, crops []oc
 			s.best = s.best.verifyGlyphs(s.p)
 		}
 		// A character that is hidden in one crop is hidden in all crops.
-		if s.best.Trusted || len(s.best.Hidden) > 0 && s.best.ValidFraction() >= 0.5 {
+		if s.best.Trusted || s.best.Presumed != nil || len(s.best.Hidden) > 0 && s.best.ValidFraction() >= 0.5 {
 			return true
 		}
 		// If the same confident text is read twice, accept it even if its check digits fail.
@@ -196,11 +198,13 @@ func (s *stackReader) rereadHidden(ctx context.Context, first *Candidate) *Candi
 	}
 	for range 2 {
 		if found := s.readStack(ctx, s.work.General, lines, ocr.Crop{Flipped: best.flipped, Stretch: 1}); found != nil {
-			if found = found.verifyGlyphs(s.p); found.gridFound && len(found.Hidden) < len(best.Hidden) {
+			found = found.verifyGlyphs(s.p)
+			isClearer := found.gridFound && len(found.Hidden) < len(best.Hidden)
+			if isClearer && (best.Presumed == nil || found.isWhole()) || len(best.Hidden) > 0 && found.Presumed != nil {
 				best = found
 			}
 		}
-		if !slices.ContainsFunc(best.Hidden, func(h mrz.HiddenChar) bool { return h.Pos == 0 || h.Pos == best.Format.Length()-1 }) {
+		if best.Presumed != nil || !slices.ContainsFunc(best.Hidden, func(h mrz.HiddenChar) bool { return h.Pos == 0 || h.Pos == best.Format.Length()-1 }) {
 			break
 		}
 		lines = slices.Clone(lines)
@@ -208,7 +212,7 @@ func (s *stackReader) rereadHidden(ctx context.Context, first *Candidate) *Candi
 			lines[i].Long *= longer
 		}
 	}
-	if len(best.Hidden) > 0 {
+	if len(best.Hidden) > 0 && best.Presumed == nil {
 		return cmp.Or(first.unverified, best)
 	}
 	return best

@@ -122,13 +122,13 @@ func (s *Search) Result() *Candidate {
 	if s.best == nil || s.best.hasty {
 		return nil
 	}
-	return s.best
+	return s.best.withoutInvented()
 }
 
 // IsLocated reports whether the MRZ's lines have been found, so that searching on would only find them again.
 func (s *Search) IsLocated() bool {
 	c := s.Result()
-	return c != nil && (c.Trusted || s.located)
+	return c != nil && (c.Trusted || s.best.Presumed != nil || s.located)
 }
 
 // HasTrace reports whether anything has looked like an MRZ.

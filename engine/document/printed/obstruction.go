@@ -15,6 +15,7 @@ import (
 type patch struct {
 	ink, paper float32 // its dark and its light level
 	red        float32 // how much redder than green it is
+	yellow     float32 // how much greener than blue it is
 }
 
 // patchSide is the side of a patch in samples.
@@ -31,6 +32,7 @@ func samplePatches(p *picture.Picture, origin, du, dv geom.Vec, columns, rows in
 			px := small.Pix[3*((i/columns*patchSide+k/patchSide)*small.Width+i%columns*patchSide+k%patchSide):][:3]
 			levels[k] = (float32(px[0]) + 2*float32(px[1]) + float32(px[2])) / 4
 			out[i].red += (float32(px[0]) - float32(px[1])) / float32(len(levels))
+			out[i].yellow += (float32(px[1]) - float32(px[2])) / float32(len(levels))
 		}
 		slices.Sort(levels[:])
 		out[i].ink, out[i].paper = levels[len(levels)/20], levels[len(levels)*4/5]
@@ -49,22 +51,35 @@ func usualPatch(all []patch) patch {
 		return values[int(share*float64(len(values)))]
 	}
 	return patch{rank(0.15, func(p patch) float32 { return p.ink }), rank(0.5, func(p patch) float32 { return p.paper }),
-		rank(0.5, func(p patch) float32 { return p.red })}
+		rank(0.5, func(p patch) float32 { return p.red }), rank(0.5, func(p patch) float32 { return p.yellow })}
 }
 
 // isGlare reports whether a patch is lighter than the page's paper and has lost its ink. Paper that is itself white shows no glare.
 func (p patch) isGlare(usual patch) bool {
 	const white, lighter = 250, 20 // grey levels
-	return usual.paper < white-lighter/2 && p.paper >= min(usual.paper+lighter, white) && p.ink > (usual.ink+usual.paper)/2
+	const yellower = 30            // Glare bleaches colours, whereas yellow ink is light and adds one.
+	return p.yellow < max(usual.yellow, 0)+yellower && usual.paper < white-lighter/2 && p.paper >= min(usual.paper+lighter, white) && p.ink > (usual.ink+usual.paper)/2
 }
 
 // redder is how many grey levels pale skin is redder than paper, at the least.
 const redder = 20
 
+// isSkin reports whether a patch is redder than the page's paper by some grey levels, and no ornament. Most skin is also darker than
+// paper. What is not must have the hue of skin, between pink and yellow, and no print may show on it.
+func (p patch) isSkin(usual patch, by float32) bool {
+	const (
+		pale               = 0.85     // of the paper's level
+		pinkest, yellowest = 0.2, 1.5 // yellow over red: hues of 10 and 36 degrees
+	)
+	hasHue := p.yellow > pinkest*p.red && p.yellow < yellowest*p.red
+	hasPrint := p.paper-p.ink > max(usual.paper-usual.ink, usual.paper/2)*2/3
+	return p.red > usual.red+by && (p.paper < pale*usual.paper || hasHue && !hasPrint)
+}
+
 // isCover reports whether a patch is free of print, and darker or redder than the page's paper. Skin of every colour is one of the two.
 func (p patch) isCover(usual patch) bool {
 	// A shadow keeps the ratio of ink to paper.
-	return (p.paper-p.ink)*usual.paper < (usual.paper-usual.ink)*p.paper/2 && (p.paper < 0.7*usual.paper || p.red > usual.red+redder)
+	return (p.paper-p.ink)*usual.paper < (usual.paper-usual.ink)*p.paper/2 && (p.paper < 0.7*usual.paper || p.isSkin(usual, redder))
 }
 
 // obstruction reports whether glare or a cover lies on a line, and whether one lies just beyond an end, where it may hide more of it.
@@ -170,7 +185,7 @@ func ObstructionIn(p *picture.Picture, origin, mm, size geom.Vec) bool {
 	mask := grey.New(columns+2, rows+2)
 	for i, p := range all {
 		// Nails and the edges of fingers have as much contrast as print.
-		if p.isGlare(usual) || p.isCover(usual) || p.red > usual.red+1.5*redder || p.paper < usual.paper/2 {
+		if p.isGlare(usual) || p.isCover(usual) || p.isSkin(usual, 1.5*redder) || p.paper < usual.paper/2 {
 			mask.Pix[(i/columns+1)*mask.W+i%columns+1] = 255
 		}
 	}

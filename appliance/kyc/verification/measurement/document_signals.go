@@ -80,25 +80,23 @@ func (v *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took f
 		s.Note = "glare, a cover or the picture's edge hides " + v.hidden
 	}
 	l.addFact(ruleset.Unreflected, !reflected, took)
-	if hidden > 0 {
-		l.addMissing(ruleset.MRZValid, "characters are hidden")
-		l.addMissing(ruleset.MRZTrusted, "characters are hidden")
-	} else {
-		s := l.addFact(ruleset.MRZValid, reading.Valid, took)
-		s.Note = fmt.Sprintf("%s, %d repairs", reading.Format, len(reading.Repairs))
-		// A conflict is no reason to doubt the reading: another picture would show the same.
-		s = l.addMeasured(ruleset.MRZTrusted, reading.Confidence, 0, v.document.Trusted || reading.Trusted && len(v.document.Conflicts) > 0, took)
-		s.Threshold, s.Note = nil, fmt.Sprintf("grammar score %.3f nats a character, margin %.1f nats", reading.Score, reading.Margin)
-		if v.document.Trusted && !reading.Trusted {
-			s.Note += "; confirmed by the printed text"
+	if hidden > 0 { // The other characters may be out of place too, so nothing is concluded from them.
+		for _, name := range []string{ruleset.MRZValid, ruleset.MRZTrusted, ruleset.Dates, ruleset.Century, ruleset.ExpiryNamed, ruleset.Unexpired,
+			ruleset.Print, ruleset.PrintConfirmed, ruleset.NotSpecimen, ruleset.NotSampleName, ruleset.Validity} {
+			l.addMissing(name, "characters are hidden")
 		}
+		return
+	}
+	s := l.addFact(ruleset.MRZValid, reading.Valid, took)
+	s.Note = fmt.Sprintf("%s, %d repairs", reading.Format, len(reading.Repairs))
+	// A conflict is no reason to doubt the reading: another picture would show the same.
+	s = l.addMeasured(ruleset.MRZTrusted, reading.Confidence, 0, v.document.Trusted || reading.Trusted && len(v.document.Conflicts) > 0, took)
+	s.Threshold, s.Note = nil, fmt.Sprintf("grammar score %.3f nats a character, margin %.1f nats", reading.Score, reading.Margin)
+	if v.document.Trusted && !reading.Trusted {
+		s.Note += "; confirmed by the printed text"
 	}
 	birth, expiry := &reading.Fields.Birth, &reading.Fields.Expiry
-	if hidden > 0 && (birth.ISO == "" || expiry.ISO == "" && !expiry.Unlimited && !expiry.Absent) {
-		l.addMissing(ruleset.Dates, "characters are hidden")
-	} else {
-		l.addFact(ruleset.Dates, birth.Possible && (expiry.Possible || expiry.Unlimited || expiry.Absent), took)
-	}
+	l.addFact(ruleset.Dates, birth.Possible && (expiry.Possible || expiry.Unlimited || expiry.Absent), took)
 	l.addFact(ruleset.Century, !birth.Uncertain, took)
 	l.addFact(ruleset.ExpiryNamed, !expiry.Absent, took)
 	switch {
