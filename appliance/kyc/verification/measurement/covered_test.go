@@ -64,7 +64,7 @@ func TestCoveredMRZIsOnlyARetake(t *testing.T) {
 			assert.NotEmpty(t, r.Reasons, "the reasons")
 			assert.Nil(t, r.Document.UsableIdentity(), "the identity")
 			for _, reason := range r.Reasons {
-				assert.Equal(t, ruleset.Retake, reason.Class, "the class of %s", reason.Code)
+				assert.Equal(t, ruleset.Retake, reason.Class, "the class of %s, for the MRZ %+v", reason.Code, r.Document.MRZ)
 			}
 			for _, one := range r.Signals {
 				if one.Status == engine.Failed {
