@@ -1,6 +1,7 @@
 package printed
 
 import (
+	"bytes"
 	"math"
 	"slices"
 
@@ -58,7 +59,8 @@ func usualPatch(all []patch) patch {
 func (p patch) isGlare(usual patch) bool {
 	const white, lighter = 250, 20 // grey levels
 	const yellower = 30            // Glare bleaches colours, whereas yellow ink is light and adds one.
-	return p.yellow < max(usual.yellow, 0)+yellower && usual.paper < white-lighter/2 && p.paper >= min(usual.paper+lighter, white) && p.ink > (usual.ink+usual.paper)/2
+	return p.yellow < max(usual.yellow, 0)+yellower &&
+		usual.paper < white-lighter/2 && p.paper >= min(usual.paper+lighter, white) && p.ink > (usual.ink+usual.paper)/2
 }
 
 // redder is how many grey levels pale skin is redder than paper, at the least.
@@ -187,6 +189,13 @@ func ObstructionIn(p *picture.Picture, origin, mm, size geom.Vec) bool {
 		// Nails and the edges of fingers have as much contrast as print.
 		if p.isGlare(usual) || p.isCover(usual) || p.isSkin(usual, 1.5*redder) || p.paper < usual.paper/2 {
 			mask.Pix[(i/columns+1)*mask.W+i%columns+1] = 255
+		}
+	}
+	// A band along the top is a printed heading, or the table beyond the page.
+	const headingRows = 4
+	for row := 1; row <= min(rows, headingRows); row++ {
+		if marks := mask.Pix[row*mask.W:][:mask.W]; 3*bytes.Count(marks, []byte{255}) >= 2*columns {
+			clear(marks)
 		}
 	}
 	return slices.Max(mask.Erode(least, least).Pix) > 0
