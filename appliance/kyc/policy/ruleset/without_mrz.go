@@ -18,6 +18,11 @@ var readsCountry = regexp.MustCompile(`\b(` + varNationality + `|` + varIssuer +
 // Nobody is approved by this, because it applies only to a document that nothing proves.
 func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 	failed := func(name string) bool { return f[name].Status == engine.Failed }
+	// The search for a covered MRZ may use up the budget, which is no reason to review the sides beside the retake.
+	isRetake := func(reason Reason) bool { return reason.Class == Retake && (reason.Signal == MRZ || reason.Signal == Visible) }
+	if f[MRZValid].Status == engine.Unavailable && !failed(MachineReadable) && slices.ContainsFunc(held, isRetake) {
+		held = slices.DeleteFunc(held, func(reason Reason) bool { return reason.Code == "document.sides" && reason.Outcome == Review })
+	}
 	if !failed(MRZ) {
 		return held
 	}
