@@ -37,7 +37,7 @@ func Meanings() map[string]string {
 		NotSampleName:    "The name is not one that issuers print on specimens",
 		MachineReadable:  "Only present as a failure: the document has no MRZ, so its data is from the print or a barcode",
 		KnownLayout:      "Only present as a failure: the document has no MRZ, and no layout finds its fields",
-		Script:           "Only present as a failure: the document has no MRZ, and its data is not in Latin script",
+		Script:           "Only present as a failure: the holder's name is in a script that cannot be read",
 		MinimumAge:       "The holder has reached the tenant's minimum age",
 		ExpectedName:     "The name is the one that the session expects, if it expects one",
 		ExpectedBirth:    "The date of birth is the one that the session expects, if it expects one",

@@ -101,7 +101,7 @@ const (
 const (
 	MachineReadable = "document.machine_readable" // fails if the fields are from the print or a barcode
 	KnownLayout     = "document.known_layout"     // fails if no layout finds the fields
-	Script          = "document.script"           // fails if the holder's data is not in Latin script
+	Script          = "document.script"           // fails if the name's script cannot be read, also beside an MRZ
 )
 
 // Names of the signals about whether the document is the applicant's.
