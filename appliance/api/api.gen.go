@@ -1231,7 +1231,7 @@ type Assurance struct {
 	// Example: photo
 	Presence string `json:"presence"`
 
-	// Proof What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it once the session is approved
+	// Proof What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session
 	//
 	// Example: mrz
 	Proof *string `json:"proof,omitempty"`
