@@ -1729,6 +1729,9 @@ type Case struct {
 	// Priority 1 (to be decided in 5 minutes), 2 (30 minutes), 3 (4 hours) or 4 (24 hours)
 	Priority int `json:"priority"`
 
+	// Proof As in the assurance of the rules' decision. Only if one case is asked for
+	Proof *string `json:"proof,omitempty"`
+
 	// Reasons Codes of the rules' reasons for the review; also `screening.not_screened` while a list is active and the case has no name
 	Reasons []string `json:"reasons"`
 
@@ -4045,6 +4048,9 @@ type Result struct {
 
 	// Print Absent if no MRZ was found, and in results of earlier releases
 	Print *[]PrintedField `json:"print,omitempty"`
+
+	// Proof As in the decision's assurance
+	Proof *string `json:"proof,omitempty"`
 
 	// Review What people decided. Absent until they have
 	Review    *Review    `json:"review,omitempty"`

@@ -7610,6 +7610,7 @@ components:
         chip: {$ref: "#/components/schemas/ChipReport"}
         challenge: {type: array, items: {$ref: "#/components/schemas/ChallengeTry"}, description: "The tries at the challenge, oldest first. Only for the roles reviewer and compliance"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
+        proof: {type: string, description: As in the decision's assurance}
         earlier_session: {type: string, description: "The session in which this customer was last approved with another name, date of birth or face; only for the roles reviewer and compliance"}
         monitored_customer: {$ref: "#/components/schemas/MonitoredCustomer"}
         face: {$ref: "#/components/schemas/FaceData"}
@@ -8601,6 +8602,7 @@ components:
         subject_ref: {type: string, description: "Your reference for a monitored customer. Like `monitored_customer`, only from `GET /v1/cases/{case}`"}
         origin: {type: string, description: "Says so if ongoing monitoring has found an alert of the case. Like `screening`, only from `GET /v1/cases/{case}`"}
         objections: {type: array, items: {$ref: "#/components/schemas/Objection"}, description: "What stands against an approval, besides the case's own checks and alerts. Only from `GET /v1/cases/{case}`, while the session is in review"}
+        proof: {type: string, description: "As in the assurance of the rules' decision. Only if one case is asked for"}
         needs_compliance: {type: boolean, description: "Because of an objection, only compliance can approve"}
         earlier_matches: {type: array, items: {$ref: "#/components/schemas/EarlierMatch"}, description: "True matches because of which an approval needs two people. Only from `GET /v1/cases/{case}`, until the case is decided"}
         earlier_pictures: {type: array, items: {$ref: "#/components/schemas/Evidence"}, description: "Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id"}

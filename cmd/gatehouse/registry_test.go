@@ -61,6 +61,8 @@ proofs: [{by: registry, connector: civil, type: identity_card, issuers: [IDN, NG
 		got := s.waitForDecision(t, "branch", decodeOne[sessionJSON](t, s.runAs(t, "branch", args...).stdout))
 		assert.Equal(t, c.state, got.State, "state of %+v", c)
 		assert.Contains(t, s.runAs(t, "branch", "session", "get", got.ID).stdout, c.says, "decision of %+v", c)
+		result := runJSON[struct{ Proof string }](t, s, "branch", "session", "result", got.ID, "--purpose", "review")
+		assert.Equal(t, c.state == "approved", result.Proof == "registry", "the result of %+v names the proof", c)
 		require.NoError(t, os.Remove(card), "removing the card")
 	}
 }

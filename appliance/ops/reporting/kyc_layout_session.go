@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
@@ -255,7 +256,10 @@ func (x *Session) checkBlocks() []document.Block {
 	}
 	t, counts := table("", "Finding", "Value", "Required", "Result"), map[string]int{}
 	var passed []string
-	for _, c := range x.Decision.Checks {
+	hasNoMRZ := slices.ContainsFunc(x.Decision.Checks, func(c Check) bool { return c.Name == ruleset.MachineReadable })
+	needless := wording.Needless(hasNoMRZ, x.Decision.Assurance.Proof)
+	checks := slices.DeleteFunc(slices.Clone(x.Decision.Checks), func(c Check) bool { return slices.Contains(needless, c.Name) })
+	for _, c := range checks {
 		result, finding, note := c.result(), wording.Finding(&c.Signal), wording.Note(&c.Signal)
 		value, required := wording.Measurement(&c.Signal)
 		if counts[result.Value]++; result.Tone != document.Good {
@@ -270,7 +274,7 @@ func (x *Session) checkBlocks() []document.Block {
 		}
 		passed = append(passed, join(". ", finding, wording.Sentence(note)))
 	}
-	summary := fmt.Sprintf("%d of %d checks passed", counts["Passed"], len(x.Decision.Checks))
+	summary := fmt.Sprintf("%d of %d checks passed", counts["Passed"], len(checks))
 	for _, result := range []string{"Failed", "Waived", "Not measured"} {
 		if n := counts[result]; n > 0 {
 			summary += fmt.Sprintf(", %d %s", n, strings.ToLower(result))

@@ -187,10 +187,9 @@ func decisionView(d *records.Decision) *ui.Decision {
 		}
 	}
 	out.Nearest, out.Settings = wording.Counterfactual(d), d.Settings
-	// One row says that a kind of document has no MRZ; the checks of the MRZ would only repeat it.
 	hasNoMRZ := slices.ContainsFunc(d.Signals, func(s engine.Signal) bool { return s.Name == ruleset.MachineReadable && s.Status == engine.Failed })
 	for i := range d.Signals {
-		if hasNoMRZ && slices.Contains([]string{ruleset.MRZ, ruleset.Visible, ruleset.MRZValid, ruleset.MRZTrusted}, d.Signals[i].Name) {
+		if slices.Contains(wording.Needless(hasNoMRZ, d.Assurance.Proof), d.Signals[i].Name) {
 			continue
 		}
 		m := signalView(&d.Signals[i])

@@ -49,6 +49,8 @@ func (s *Server) getCase(r *request, id string) (*api.Case, error) {
 		return nil, err
 	}
 	addEarlierMatches(&out, earlier)
+	x, _ := s.Sessions.Get(r.ctx, r.who, one.Session) // A case can be shown without its decision.
+	out.Proof = proofOf(x)
 	if err := s.addObjections(r, &out, one); err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func operatorFields() map[string]string {
 		"Assurance":        "document proof cloning_excluded presence waived",
 		"Review":           "outcome reason decided_at decided_by votes",
 		"CaseStep":         "action by at outcome reason location",
-		"Result":           "session kind document identity print expected face not_screened review test",
+		"Result":           "proof session kind document identity print expected face not_screened review test",
 		"CurrentIdentity":  "name birth_date document_number",
 		"PrintedField":     "field status mrz printed accents_unconfirmed",
 		"ExpectedIdentity": "name birth_date",

@@ -441,7 +441,16 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 			out.Likeness.Applicants = matchesResponse(l.Applicants, state.FaceListApplicants)
 		}
 	}
+	out.Proof = proofOf(x)
 	return &out, nil
+}
+
+// proofOf returns what proves a session's holder, or nil. x may be nil.
+func proofOf(x *session.Session) *string {
+	if x == nil || x.Decision == nil {
+		return nil
+	}
+	return opt.Of(x.Decision.Assurance.Proof)
 }
 
 // checkKind checks that a request has the fields that its kind needs, and none that it cannot use.

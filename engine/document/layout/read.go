@@ -124,6 +124,9 @@ func (p *page) readMarks() {
 			p.found[mark.field] = c
 		case mark.field == Surname && mark.from == 0 && c.in != first.in && p.stacked(first.in, 1, maxBelow) == mark && !mark.isLabel:
 			p.found[Surname] = candidate{Value{first.Value.Value + " " + c.Value.Value, first.Printed + " " + c.Printed, true}, c.in, c.from, c.to}
+		case mark.field == GivenNames && c.in != first.in && fold(mark.text()).key == fold("Middle name").key: // if the layout counts it as given
+			joined := Value{first.Value.Value + " " + c.Value.Value, first.Printed + " " + c.Printed, first.Unsure || c.Unsure}
+			p.found[GivenNames] = candidate{joined, c.in, c.from, c.to}
 		case (mark.field == Birth || mark.field == Expiry) && c.Value.Value != first.Value.Value:
 			disputed[mark.field] = true
 		}

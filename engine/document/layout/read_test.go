@@ -65,6 +65,13 @@ var cards = []struct{ name, card, want string }{
 		SPECIMEN
 		Date of birth
 		09.09.1971`, "captions||SPECIMEN||1971-09-09||"},
+	{"a middle name that is a given name", `
+		National Identification Number Slip
+		NIN: 12345678901
+		Surname: SPECIMEN
+		First Name: ANNA
+		Middle Name: MARIA
+		Date of birth: 19.09.1971`, "nin-slip|NGA|SPECIMEN|ANNA MARIA|1971-09-19|12345678901|" + lifelong},
 	{"one caption for both names", `
 		IDENTITY CARD
 		Surname and first name

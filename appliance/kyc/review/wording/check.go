@@ -114,3 +114,15 @@ func checkOf(signal string) check {
 		ruleset.OwnList:            {"Bank's own list", "no alert", "alert"},
 	}[signal], other)
 }
+
+// Needless returns the signals that staff are not shown. One row says that a kind of document has no MRZ, and the checks of the MRZ
+// would only repeat it. If something else proves the document, that row is no failure either.
+func Needless(hasNoMRZ bool, proof string) (signals []string) {
+	if hasNoMRZ {
+		signals = []string{ruleset.MRZ, ruleset.Visible, ruleset.MRZValid, ruleset.MRZTrusted}
+	}
+	if proof != "" {
+		signals = append(signals, ruleset.MachineReadable)
+	}
+	return signals
+}

@@ -34,7 +34,7 @@ func (a answer) registrySignals(r request) []engine.Signal {
 		case !wasSent:
 			s.Note = lacking
 		case verdict == "":
-			s.Note = "the registry answered neither pass nor fail for this"
+			s.Note = "there is no verdict from the registry"
 		case verdict == engine.Passed:
 			s.Status, s.Unit, s.Value = verdict, ruleset.Fact, new(1.0)
 		default:

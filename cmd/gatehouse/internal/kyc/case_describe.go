@@ -53,6 +53,7 @@ func describeCase(c *api.Case) string {
 		w.Field("follows", *c.Follows+", the same customer's case")
 	}
 	w.Field("reasons", strings.Join(c.Reasons, ", "))
+	w.Optional("proof", c.Proof)
 	w.Optional("origin", c.Origin)
 	w.Field("desk", string(c.Desk))
 	due := cli.FormatTime(c.DueAt)

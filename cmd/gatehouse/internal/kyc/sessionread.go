@@ -269,6 +269,7 @@ func describeResult(r *api.Result) string {
 	if e := r.Expected; e != nil {
 		w.Field("expected", strings.TrimSpace(cli.ValueOr(e.Name, "")+" "+cli.ValueOr(e.BirthDate, "")))
 	}
+	w.Optional("proof", r.Proof)
 	w.Optional("not screened", r.NotScreened)
 	if r.EarlierSession != nil {
 		w.Field("other identity", "in session "+*r.EarlierSession)

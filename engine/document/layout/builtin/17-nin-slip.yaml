@@ -9,4 +9,5 @@ lifelong: true
 one_sided: true
 fields:
   number: {captions: [NIN, National Identification Number], pattern: '\d{4} ?\d{3} ?\d{4}', anywhere: '\d{4} ?\d{3} ?\d{4}'}
+  given_names: {captions: [Middle name]}
   other: {captions: [Tracking ID, National Identification Number Slip, NIN Slip]}
