@@ -163,6 +163,7 @@ func TestSpecimenMarks(t *testing.T) {
 	} {
 		d := passport()
 		c.change(&d.MRZ.Fields)
+		d.fillFields()
 		if (d.SpecimenMark() != "") != c.specimen || d.HasSampleName() != c.sample {
 			t.Errorf("%s: %q, sample name %t", name, d.SpecimenMark(), d.HasSampleName())
 		}

@@ -124,6 +124,9 @@ const (
 
 // explainUnproven adds why nothing proves a document, unless another picture of it is needed first.
 func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason {
+	if slices.ContainsFunc(held, func(h Reason) bool { return h.Signal == Script }) { // which is no sign of a forgery
+		held = slices.DeleteFunc(held, func(h Reason) bool { return h.Code == "document.unconfirmed" && h.Outcome == Review })
+	}
 	if slices.ContainsFunc(held, retakesDocument) {
 		return held
 	}

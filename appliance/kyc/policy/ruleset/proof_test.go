@@ -115,3 +115,10 @@ func TestCodeFaceFollowsTheTenantsRate(t *testing.T) {
 		assert.Equal(t, c.want, got[0].Status, "status for %+v", c)
 	}
 }
+
+func TestUnreadScriptIsNoForgery(t *testing.T) {
+	for name, set := range map[string]*ruleset.Rules{"default": standard(t), "copied": copiedSet(t)} {
+		d := decided(t, set, failing(ruleset.PrintConfirmed, ruleset.Script))
+		assert.Equal(t, "review document.unsupported_script", reasons(d), "%s: reasons", name)
+	}
+}
