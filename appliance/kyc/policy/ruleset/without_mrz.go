@@ -19,10 +19,7 @@ var readsCountry = regexp.MustCompile(`\b(` + varNationality + `|` + varIssuer +
 func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 	failed := func(name string) bool { return f[name].Status == engine.Failed }
 	// The search for a covered MRZ may use up the budget, which is no reason to review the sides beside the retake.
-	isRetake := func(reason Reason) bool {
-		return reason.Class == Retake && (reason.Signal == MRZ || reason.Signal == Visible)
-	}
-	if f[MRZValid].Status == engine.Unavailable && !failed(MachineReadable) && slices.ContainsFunc(held, isRetake) {
+	if _, isRead := f[MRZValid]; !isRead && !failed(MachineReadable) && slices.ContainsFunc(held, retakesDocument) {
 		held = slices.DeleteFunc(held, func(reason Reason) bool { return reason.Code == "document.sides" && reason.Outcome == Review })
 	}
 	if !failed(MRZ) {
