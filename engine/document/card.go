@@ -74,6 +74,7 @@ func (s *side) readLayout(ctx context.Context, sh *printed.Sheet) (read layout.R
 	if s.options.Text == TextAlways {
 		sh.ReadAll(ctx)
 	}
+	sh.DivideByType(ctx)
 	read, respelled := sh.RespellNames(ctx, s.whole.Picture, sh.ReadByLayout(ctx, s.applyLayouts), s.applyLayouts)
 	s.respelled = append(s.respelled, respelled...)
 	var texts []string

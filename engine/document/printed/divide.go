@@ -30,9 +30,9 @@ type typeRun struct {
 // numberedField matches the start of a licence's line. Such a number is too short to be read apart from its value.
 var numberedField = regexp.MustCompile(`^\d\d?[a-e]?([.,) ]\D|[A-Z]{2})|^\d[a-e]?[.,) ]`)
 
-// divideByType separates the captions that the detector has joined to their values. It goes by the height and the weight of the ink,
+// DivideByType separates the captions that the detector has joined to their values. It goes by the height and the weight of the ink,
 // because a caption that is small enough to be joined is often too small to be read, and its remains pass for a part of the value.
-func (s *Sheet) divideByType(ctx context.Context) {
+func (s *Sheet) DivideByType(ctx context.Context) {
 	small := smallType * s.valueHeight()
 	var lines []*Line
 	for _, l := range s.Lines {

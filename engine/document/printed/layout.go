@@ -15,7 +15,6 @@ import (
 // ReadByLayout returns the fields that interpret finds on a sheet without an MRZ. The general recogniser reads the numbers, the doubtful
 // lines in their type, and every line that gives a value. It reads the other doubtful lines only if something is then missing.
 func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
-	s.divideByType(ctx)
 	small := smallType * s.valueHeight()
 	s.read(ctx, func(l *Line) bool {
 		return l.hasNumber() || l.Ratio() <= longRatio && !l.isProse() && l.isDoubtful() && l.Short >= small
