@@ -19,6 +19,10 @@ import (
 // Thumbnails measures false matches with portraits of the size of Aadhaar's, and prints the thresholds for engine/pack/thumbnail.go.
 func Thumbnails(ctx context.Context, r *figure.Report, o rig.Options) error {
 	r.Declare(figure.Goal("thumbnail_false_matches", "%", 3, "<=", 100*pack.DefaultThumbnailFMR))
+	if _, err := os.Stat(path.Join(o.Data, londonDir)); err != nil {
+		r.Skip("no-data")
+		return nil
+	}
 	packs, err := rig.Packs()
 	if err != nil {
 		return err
