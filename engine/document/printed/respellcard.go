@@ -27,6 +27,8 @@ func (s *Sheet) RespellNames(ctx context.Context, whole *picture.Picture, read l
 	if isCyrillic {
 		r.respellCyrillicCard(ctx)
 	} else {
+		// No MRZ asks for AE in place of Ä, and no registry would know that spelling.
+		r.romanise = func(word string) string { return mrz.RomanisationOf("").Write(strings.Map(BaseOf, word)) }
 		r.respellAccents(ctx, func(l *Line) bool {
 			return l.holds(read.Fields[layout.Surname], read.Fields[layout.GivenNames]) || s.mayBeName(l) && (l.reread || read.Outcome != layout.Found)
 		})

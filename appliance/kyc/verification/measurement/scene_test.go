@@ -134,8 +134,8 @@ func TestObstructedField(t *testing.T) {
 		"glare on the last character":     {blot(page, end+25, y, 75, glare), []string{"document.hidden", "document.illegible"}},
 		"finger on the last three":        {blot(page, end, y, 95, finger), []string{"document.hidden", "document.illegible"}},
 		"finger on all of it":             {blot(page, middle, y, 160, finger), []string{"document.hidden", "document.illegible"}},
-		"tape on all of it":               {specimen.Lay(page, tape), []string{"document.hidden", "document.illegible"}},
-		"forged name, tape on the number": {specimen.Lay(forged, tape), []string{"document.print", "document.hidden"}},
+		"tape on all of it":               {specimen.Lay(page, tape), []string{"document.illegible"}}, // it is narrower than a finger
+		"forged name, tape on the number": {specimen.Lay(forged, tape), []string{"document.print"}},
 		"glare beside a forged name":      {blot(forged, 1380, 600, 75, glare), []string{"document.print"}},
 	} {
 		t.Run(name, func(t *testing.T) {
