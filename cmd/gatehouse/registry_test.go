@@ -54,7 +54,8 @@ proofs: [{by: registry, connector: civil, type: identity_card, issuers: [IDN, NG
 		f := decodeOne[struct{ Fields mrz.Fields }](t, drawn).Fields
 		portrait, err := filepath.Abs(c.registered)
 		require.NoError(t, err, "finding the portrait")
-		rows := fmt.Appendf(nil, "issuer,number,name,birth_date,portrait\n%s,%s,%s %s,%s,%s\n", c.issuer, f.Number, f.GivenNames, f.Surname, f.Birth.ISO, portrait)
+		rows := fmt.Appendf(nil, "issuer,number,name,birth_date,portrait\n%s,%s,%s %s,%s,%s\n",
+			c.issuer, f.Number, f.GivenNames, f.Surname, f.Birth.ISO, portrait)
 		require.NoError(t, os.WriteFile(people, rows, 0o600), "writing the registry")
 
 		args := append([]string{"session", "verify", "--document", card, "--selfie", obama2, "--subject-ref-file", reference, "--json"}, consentFlags...)

@@ -90,7 +90,8 @@ const jpegStart = "\xff\xd8\xff\xe0"
 func (b *Bank) File(p Picture) []byte {
 	b.t.Helper()
 	known := slices.ContainsFunc(specimen.Outcomes(), func(o specimen.Outcome) bool { return o.Name == p.Fault })
-	assert.True(b.t, known || slices.Contains([]string{"", measurement.Replayed, measurement.OtherGhost, measurement.SignedCard, measurement.OtherCode}, p.Fault),
+	ofScene := []string{"", measurement.Replayed, measurement.OtherGhost, measurement.SignedCard, measurement.OtherCode}
+	assert.True(b.t, known || slices.Contains(ofScene, p.Fault),
 		"the fault %q must be the name of a specimen", p.Fault)
 	description, err := json.Marshal(b.Take(p))
 	assert.NoError(b.t, err, "encoding a picture")

@@ -146,7 +146,8 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 		add(MachineReadable, explanation{Reason: "document.no_mrz",
 			Text: "the document has no MRZ, so its data was read from the print or a barcode; compare the data with the picture"})
 	case f.hasFailed(PrintConfirmed) && !f.hasFailed(Print, Script):
-		add(PrintConfirmed, explanation{Reason: "document.unconfirmed", Text: "too little of the MRZ was found in the printed text; this may not be a document"})
+		add(PrintConfirmed, explanation{Reason: "document.unconfirmed",
+			Text: "too little of the MRZ was found in the printed text; this may not be a document"})
 	}
 	code := findSignal(signals, CodeAuthentic)
 	for _, p := range r.proofs {

@@ -28,7 +28,8 @@ type Person map[string]string
 
 // Fields returns the names of the fields that a connector can receive.
 func Fields() []string {
-	return []string{"surname", "given_names", "birth_date", "sex", "nationality", "document_type", "document_number", "personal_number", "issuer", "expiry_date"}
+	return []string{"surname", "given_names", "birth_date", "sex", "nationality",
+		"document_type", "document_number", "personal_number", "issuer", "expiry_date"}
 }
 
 // PersonOf returns a document's holder. It returns nil if no name was read or a check digit is wrong, because an
