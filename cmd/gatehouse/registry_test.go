@@ -48,7 +48,7 @@ proofs: [{by: registry, connector: civil, type: identity_card, issuers: [IDN, NG
 	for _, c := range []struct{ design, issuer, registered, state, says string }{
 		{"ktp", "IDN", obama, "approved", "proof: registry"},
 		{"nin-slip", "NGA", obama, "approved", "proof: registry"},
-		{"ktp", "IDN", biden, "in_review", "does not match the registry's portrait"},
+		{"ktp", "IDN", biden, "review", "does not match the registry's portrait"},
 	} {
 		drawn := mustRun(t, "specimen", "--type", c.design, "--seed", "7", "--portrait", obama, "--out", card, "--json")
 		f := decodeOne[struct{ Fields mrz.Fields }](t, drawn).Fields
