@@ -100,6 +100,7 @@ func (e *evaluation) proofs(ctx context.Context) error {
 		}
 	}
 	e.share("false_proofs_accepted", dishonest.count(accepted), len(dishonest))
+	e.report.Skip("not-asked")
 	e.report.Table(e.table)
 	return nil
 }
