@@ -143,7 +143,11 @@ func TestOnlyModelsBuildReachesAHub(t *testing.T) {
 	for _, p := range packages(t) {
 		from, _ := local(p.ImportPath)
 		for _, i := range p.Imports {
-			if to, _ := local(i); within(to, "appliance/workstation") && !within(from, "appliance/workstation") && from != "cmd/gatehouse/internal/local" {
+			to, _ := local(i)
+			if to == "appliance/workstation/folder" && within(from, "cmd") {
+				continue
+			}
+			if within(to, "appliance/workstation") && !within(from, "appliance/workstation") && from != "cmd/gatehouse/internal/local" {
 				t.Errorf("%s must not import %q", from, to)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -50,6 +51,8 @@ type Customer struct {
 	PlaceholderBirth bool
 	// UnknownNationality means that the row has a nationality that is no known country, and was left out.
 	UnknownNationality bool
+	// History is nil without CustomerOptions.History.
+	History *History
 }
 
 // Cell is a value with the header of its column.
@@ -59,7 +62,8 @@ type Cell struct{ Header, Text string }
 type CustomerFile struct {
 	Customers []Customer
 	Columns   []Column
-	Totals    []int // lines that were skipped because they sum up other rows
+	Totals    []int    // lines that were skipped because they sum up other rows
+	Bad       []BadRow // with CustomerOptions.History, all rows that were left out, by line
 }
 
 // CustomerOptions says how a file of customers is read.
@@ -67,6 +71,10 @@ type CustomerOptions struct {
 	Mapping Mapping
 	// Unique refuses two different rows with one reference, of which only the later would be monitored.
 	Unique bool
+	// History reads the columns of HistoryFields too, and lists bad rows instead of refusing the file.
+	History bool
+	// GroupBy names the headers whose cells are kept in History.Groups.
+	GroupBy []string
 }
 
 // placeholderYear matches dates in the years that databases and spreadsheets use for "unknown".
@@ -87,10 +95,12 @@ type customerReader struct {
 	unknown []int // the ignored columns that may hold names
 	split   splitColumns
 	totals  []int
+	groups  []int // the columns of GroupBy
+	now     time.Time
 }
 
 // ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
-// the name is required. It refuses the file if a row is damaged or ambiguous. Errors: *Error, ctx's.
+// the name is required. Without o.History, it refuses the file if a row is damaged or ambiguous. Errors: *Error, ctx's.
 func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerOptions, now time.Time) (*CustomerFile, error) {
 	f := File{name, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
 	read, encoding := (*customerReader).readText, encodingOf(content)
@@ -104,10 +114,14 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 	case encoding == plainUTF8 && !utf8.Valid(content) && !bytes.HasPrefix(content, []byte("\ufeff")):
 		encoding = windows1252
 	}
+	usual := customerField
+	if o.History {
+		usual = historyField
+	}
 	for order := ""; ; order = MonthFirst {
 		g := &builder{countries: country.NewNames(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
-		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name}, dates: dateReader{order: order}}
-		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(customerField), first: map[string]int{}}
+		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name, keepAll: o.History}, dates: dateReader{order: order}}
+		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(usual), first: map[string]int{}, now: now}
 		err := read(r, ctx, f)
 		if unknown := (*ColumnsError)(nil); errors.As(err, &unknown) {
 			resolveReference(unknown.Columns)
@@ -122,10 +136,13 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 		case len(r.all) == 0 && own.found == 0:
 			return nil, &Error{File: name, Err: formatErrorf("the file has a header, but no customers")}
 		case own.dates.guessed == "" || own.dates.order != MonthFirst:
+			if o.History {
+				return r.withoutBadRows()
+			}
 			if err := cmp.Or(own.checkDateOrder(), (&List{Reading: &own.Reading}).Check(now)); err != nil {
 				return nil, err
 			}
-			return &CustomerFile{r.all, r.columns, r.totals}, nil
+			return &CustomerFile{Customers: r.all, Columns: r.columns, Totals: r.totals}, nil
 		}
 	}
 }
@@ -209,6 +226,9 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 			return nil
 		}
 		r.own.line = first
+		if r.History { // the rows below the first lack the value, and would pass
+			return errMerged
+		}
 		return r.own.refuse(errMerged)
 	})
 }
@@ -261,6 +281,9 @@ func (r *customerReader) setHeader(cells []string) error {
 			return newColumnsError(formatErrorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
 		}
 		r.fields, r.columns = append(r.fields, field), append(r.columns, Column{strings.Clone(headerKey(cell)), field})
+		if slices.Contains(HistoryFields(), field) {
+			field = ""
+		}
 		switch field {
 		case "", "id", "reference", "type", "company", "party":
 			headers = append(headers, "")
@@ -273,6 +296,9 @@ func (r *customerReader) setHeader(cells []string) error {
 		}
 	}
 	resolveReference(r.columns)
+	if err := r.findGroups(); err != nil {
+		return newColumnsError(err, cells, r.fieldOf)
+	}
 	for i, cell := range cells {
 		if r.fields[i] = r.columns[i].Field; r.fields[i] == "" && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
 			r.unknown = append(r.unknown, i)
@@ -316,6 +342,10 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 	c := Customer{Line: line, Reference: strings.Clone(r.cell("reference")), Kind: kindOfWord(r.cell("type"))}
 	if c.Kind == "" && r.cell("type") != "" {
 		r.own.reportAt(line, formatErrorf("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type")))
+	}
+	if r.History {
+		r.own.line = line
+		c.History = r.readHistory()
 	}
 	if company := r.cell("company"); r.cell("name")+r.cell("given_name")+r.cell("surname") == "" {
 		r.cells[slices.Index(r.fields, "name")] = company
@@ -398,7 +428,8 @@ func (r *customerReader) checkUnique(c *Customer) {
 		return
 	}
 	if o := &r.all[i]; o.Kind != c.Kind || !slices.Equal(o.Names, c.Names) || !slices.Equal(o.Births, c.Births) ||
-		!slices.Equal(o.Nationalities, c.Nationalities) || !slices.Equal(o.Documents, c.Documents) || !slices.Equal(o.Parties, c.Parties) {
+		!slices.Equal(o.Nationalities, c.Nationalities) || !slices.Equal(o.Documents, c.Documents) || !slices.Equal(o.Parties, c.Parties) ||
+		!reflect.DeepEqual(o.History, c.History) {
 		r.own.report("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases", o.Line, c.Reference)
 	}
 }

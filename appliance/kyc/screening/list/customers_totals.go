@@ -43,6 +43,7 @@ func (r *customerReader) addRow(line int, cells []string) error {
 	switch label := totalLabelAt(cells); {
 	case label < 0 && !r.hasOnlySums(cells):
 		return r.addCustomer(line, cells)
+	case r.History && r.hasOnlySums(slices.Concat(make([]string, label+1), cells[label+1:])): // it has no reference and no picture
 	case label >= 0 && (r.fields[label] == "name" || r.fields[label] == "company" || isNamePart(r.fields[label])):
 		before, n := *r.own, len(r.all)
 		if err := r.addCustomer(line, cells); err != nil || r.own.found == before.found {

@@ -27,6 +27,7 @@ type Reading struct {
 	First         []Entry // the first rows, in the file's order
 
 	findings []*Error    // the first few
+	keepAll  bool        // lifts the limit on findings
 	found    int         // all findings
 	births   []lateBirth // for Check
 	file     string

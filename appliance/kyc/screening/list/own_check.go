@@ -16,6 +16,8 @@ const (
 	maxNamed    = 10
 	// lateYear is before every import, so that earlier births need not be remembered for Check.
 	lateYear = 2020
+	// earliestZone is how long before UTC a day begins somewhere.
+	earliestZone = 14 * time.Hour
 	// roundedNumber explains a number such as 1.23457E+11.
 	roundedNumber = "is a long number that a spreadsheet has rounded: format the column as text and enter the number again"
 	// continuation matches what Windows-1252 shows for the later bytes of a UTF-8 character.
@@ -47,21 +49,27 @@ func (l *List) Check(now time.Time) error {
 	if r == nil {
 		return nil
 	}
-	all, found := slices.Clone(r.findings), r.found
-	today := now.UTC().Add(14 * time.Hour).Format(time.DateOnly) // in the earliest time zone
+	all, found := r.findingsAt(now)
+	if found == 0 {
+		return nil
+	}
+	return &Error{r.file, all[0].Line, ownError{&BadRows{all, found}}}
+}
+
+// findingsAt returns the findings that are kept, by line, and the number of all. They include the births after now.
+func (r *Reading) findingsAt(now time.Time) (all []*Error, found int) {
+	all, found = slices.Clone(r.findings), r.found
+	today := now.UTC().Add(earliestZone).Format(time.DateOnly)
 	for _, b := range r.births {
 		if b.date.String() <= today {
 			continue
 		}
-		if found++; len(all) < maxFindings {
+		if found++; r.keepAll || len(all) < maxFindings {
 			all = append(all, &Error{r.file, b.line, formatErrorf("the birth_date %s is in the future: check its century", b.date)})
 		}
 	}
-	if found == 0 {
-		return nil
-	}
 	slices.SortStableFunc(all, func(a, b *Error) int { return a.Line - b.Line })
-	return &Error{r.file, all[0].Line, ownError{&BadRows{all, found}}}
+	return all, found
 }
 
 // BadRows is the ErrFormat that holds all mistakes in the rows of a file, so that one pass can correct them.
@@ -97,7 +105,7 @@ func (r *ownReader) refuse(err error) error {
 // withFindings adds the findings so far to an error in a later row, after which nothing can be read.
 func (r *ownReader) withFindings(err error) error {
 	var last *Error
-	if r.mapping == nil || r.found == 0 || !errors.As(err, &last) {
+	if r.mapping == nil || r.keepAll || r.found == 0 || !errors.As(err, &last) {
 		return err
 	}
 	return &Error{r.file, r.findings[0].Line, &BadRows{append(r.findings, last), r.found + 1}}
@@ -109,7 +117,7 @@ func (r *ownReader) report(format string, args ...any) {
 }
 
 func (r *ownReader) reportAt(line int, err error) {
-	if r.found++; len(r.findings) < maxFindings {
+	if r.found++; r.keepAll || len(r.findings) < maxFindings {
 		r.findings = append(r.findings, &Error{r.file, line, err})
 	}
 }
