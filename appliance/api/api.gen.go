@@ -2222,6 +2222,9 @@ type Customer struct {
 	Findings     *[]Finding          `json:"findings,omitempty"`
 	Identities   *[]CustomerIdentity `json:"identities,omitempty"`
 
+	// Imports Present for an imported customer, the oldest first
+	Imports *[]ImportedFacts `json:"imports,omitempty"`
+
 	// LastScreenedAt When the person was last compared with a screening list, with or without a hit
 	LastScreenedAt *time.Time `json:"last_screened_at,omitempty"`
 	Name           *string    `json:"name,omitempty"`
@@ -2277,6 +2280,77 @@ type CustomerIdentity struct {
 
 	// Withheld Those that may show another person, which the data copy leaves out
 	Withheld *[]string `json:"withheld,omitempty"`
+}
+
+// CustomerImport defines model for CustomerImport.
+type CustomerImport struct {
+	ApprovedBy *string   `json:"approved_by,omitempty"`
+	ClosesAt   time.Time `json:"closes_at"`
+
+	// Erased The customers whom its undo has erased
+	Erased int                 `json:"erased"`
+	Files  CustomerImportFiles `json:"files"`
+	Id     string              `json:"id"`
+
+	// Kept Those who have only lost what the import had added
+	Kept int `json:"kept"`
+
+	// KeptSubjects Those of this `continue_undo`
+	KeptSubjects *[]string `json:"kept_subjects,omitempty"`
+	LegalBasis   *string   `json:"legal_basis,omitempty"`
+	ProposedAt   time.Time `json:"proposed_at"`
+	ProposedBy   string    `json:"proposed_by"`
+
+	// State `proposed`, `withdrawn`, `approved`, `closed`, `undo_proposed`, `undoing` or `undone`
+	State string `json:"state"`
+}
+
+// CustomerImportChange defines model for CustomerImportChange.
+type CustomerImportChange struct {
+	Files *CustomerImportFiles `json:"files,omitempty"`
+
+	// Import Its id, for every step but `propose`
+	Import *string `json:"import,omitempty"`
+
+	// LegalBasis To propose pictures: `consent`, `contract`, `legal_obligation`, `public_interest` or `legitimate_interest`
+	LegalBasis *string `json:"legal_basis,omitempty"`
+
+	// Step `propose`, `approve`, `withdraw`, `undo`, `approve_undo` or `continue_undo`
+	Step string `json:"step"`
+}
+
+// CustomerImportFiles defines model for CustomerImportFiles.
+type CustomerImportFiles struct {
+	// Digest The root of a Merkle tree (RFC 6962) whose leaves are the rows, exactly as they are sent
+	Digest string `json:"digest"`
+
+	// FileSha256 Of the file that they were read from
+	FileSha256 string `json:"file_sha256"`
+	Pictures   int    `json:"pictures"`
+	Rows       int    `json:"rows"`
+}
+
+// CustomerImportForm defines model for CustomerImportForm.
+type CustomerImportForm struct {
+	DocumentBack  *[]byte `json:"document_back,omitempty"`
+	DocumentFront *[]byte `json:"document_front,omitempty"`
+	Import        *string `json:"import,omitempty"`
+
+	// Proof The row's index, from 0, and then the hashes of its inclusion proof in base64, separated by spaces
+	Proof *string `json:"proof,omitempty"`
+
+	// Row A JSON object with `reference` and the array `names`. Optional are `type` and `risk`; the arrays `births`, `nationalities`,
+	// `documents` and `parties`; the times `onboarded`, `last_review` and `document_expiry`; `pictures`, which maps the name of
+	// each part to its SHA-256; and `ignored`, the header and the text of each ignored cell that could be a name
+	Row string `json:"row"`
+
+	// Selfie A photograph of the customer
+	Selfie *[]byte `json:"selfie,omitempty"`
+}
+
+// CustomerImports defines model for CustomerImports.
+type CustomerImports struct {
+	Imports []CustomerImport `json:"imports"`
 }
 
 // CustomerNote defines model for CustomerNote.
@@ -2915,6 +2989,44 @@ type HoldRequest struct {
 type Holds struct {
 	Holds []Hold  `json:"holds"`
 	Next  *string `json:"next,omitempty"`
+}
+
+// ImportedCustomer defines model for ImportedCustomer.
+type ImportedCustomer struct {
+	// Case The open case
+	Case *string `json:"case,omitempty"`
+
+	// Face Where the imported face is from: `photograph` or `document`
+	Face *string `json:"face,omitempty"`
+
+	// FalsePairs How many entries of `similar` chance alone gives, on average
+	FalsePairs float64  `json:"false_pairs"`
+	Notes      []string `json:"notes"`
+
+	// Problem Why the row or a picture was left out
+	Problem *string `json:"problem,omitempty"`
+
+	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `pictures_needed` if a new row came without them
+	Result string `json:"result"`
+
+	// Screening `clear`, `alert` or `not screened`
+	Screening *string           `json:"screening,omitempty"`
+	Similar   []SimilarCustomer `json:"similar"`
+	Subject   *string           `json:"subject,omitempty"`
+}
+
+// ImportedFacts What one import says about a customer
+type ImportedFacts struct {
+	At             time.Time  `json:"at"`
+	DocumentExpiry *time.Time `json:"document_expiry,omitempty"`
+
+	// Face `photograph` or `document`, if the imported face is this import's
+	Face       *string    `json:"face,omitempty"`
+	Import     string     `json:"import"`
+	LastReview *time.Time `json:"last_review,omitempty"`
+	LegalBasis *string    `json:"legal_basis,omitempty"`
+	Onboarded  *time.Time `json:"onboarded,omitempty"`
+	Risk       *string    `json:"risk,omitempty"`
 }
 
 // Invitation defines model for Invitation.
@@ -4672,6 +4784,12 @@ type SignalChange struct {
 // SignalStatus defines model for SignalStatus.
 type SignalStatus string
 
+// SimilarCustomer defines model for SimilarCustomer.
+type SimilarCustomer struct {
+	Similarity float64 `json:"similarity"`
+	Subject    string  `json:"subject"`
+}
+
 // Sizing The capacity that a node runs with, and the configured one, which it has after a restart
 type Sizing struct {
 	Configured Capacity `json:"configured"`
@@ -6119,6 +6237,11 @@ type TestConnectorParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// ChangeCustomerImportParams defines parameters for ChangeCustomerImport.
+type ChangeCustomerImportParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // ListCustomersParams defines parameters for ListCustomers.
 type ListCustomersParams struct {
 	// Status One of the values of `status`
@@ -6811,6 +6934,12 @@ type AddConnectorSecretJSONRequestBody = ConnectorSecretRequest
 
 // TestConnectorJSONRequestBody defines body for TestConnector for application/json ContentType.
 type TestConnectorJSONRequestBody = ConnectorTestRequest
+
+// ChangeCustomerImportJSONRequestBody defines body for ChangeCustomerImport for application/json ContentType.
+type ChangeCustomerImportJSONRequestBody = CustomerImportChange
+
+// ImportCustomerMultipartRequestBody defines body for ImportCustomer for multipart/form-data ContentType.
+type ImportCustomerMultipartRequestBody = CustomerImportForm
 
 // ReadDocumentMultipartRequestBody defines body for ReadDocument for multipart/form-data ContentType.
 type ReadDocumentMultipartRequestBody = DocumentForm

@@ -5054,6 +5054,85 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/customer-imports:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: listCustomerImports
+      x-roles: [compliance, auditor]
+      x-while: {suspended: true, locked: true}
+      x-client: CustomerImports
+      tags: [screening]
+      summary: List the imports of existing customers
+      responses:
+        "200": {description: The oldest first, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerImports"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: changeCustomerImport
+      x-roles: [compliance]
+      x-while: {suspended: true, locked: false}
+      x-audit: monitoring.import
+      x-client: ChangeCustomerImport
+      tags: [screening]
+      summary: Propose, approve or undo an import of existing customers
+      description: |
+        `gatehouse customers import` and `customers undo-import` make these calls.
+
+        An import with pictures needs `approve` by a second person, who states the same `files`. One without is approved
+        at once. It then accepts rows until `closes_at`. To undo it, one person sends `undo` and another `approve_undo`.
+        Then repeat `continue_undo` until the state is `undone`. `withdraw` drops whichever proposal awaits approval.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CustomerImportChange"}
+            example: {step: propose, legal_basis: legal_obligation, files: {rows: 2, pictures: 2, digest: 5f70bf18a086007016e948b04aed3b82103a36bea41755b6cddfaf10ace3c6ef, file_sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08}}
+      responses:
+        "200": {description: The import, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerImport"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/customer-imports/rows:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    put:
+      operationId: importCustomer
+      x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
+      x-audit: monitoring.import.row
+      x-traits: [bulk]
+      tags: [screening]
+      summary: Import one existing customer, or try that
+      description: |
+        The row must be a leaf of the import's `digest`, and each picture must have the SHA-256 that the row states.
+        Sending a row again changes nothing. Without `import`, this is a dry run, which stores nothing about the customer.
+      requestBody:
+        required: true
+        content:
+          multipart/form-data:
+            schema: {$ref: "#/components/schemas/CustomerImportForm"}
+      responses:
+        "200": {description: What became of the row, content: {application/json: {schema: {$ref: "#/components/schemas/ImportedCustomer"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/monitoring:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     delete:
@@ -7066,6 +7145,7 @@ components:
         consent_withdrawn_at: {type: string, format: date-time, description: Unless a newer session has a new consent}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
         last_screened_at: {type: string, format: date-time, description: "When the person was last compared with a screening list, with or without a hit"}
+        imports: {type: array, items: {$ref: "#/components/schemas/ImportedFacts"}, description: "Present for an imported customer, the oldest first"}
         identities: {type: array, items: {$ref: "#/components/schemas/CustomerIdentity"}}
         notes: {type: array, items: {$ref: "#/components/schemas/CustomerNote"}}
         attachments: {type: array, items: {$ref: "#/components/schemas/Attachment"}}
@@ -8237,6 +8317,92 @@ components:
         monitor: {type: boolean, description: Keep the customers under monitoring}
         columns: {type: string, maxLength: 65536, description: "What the columns of the file hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column"}
         separator: {type: string, pattern: "^(comma|semicolon)$", description: "Between the columns of the result: `comma`, the default, or `semicolon`"}
+    CustomerImportFiles:
+      type: object
+      additionalProperties: false
+      required: [digest, file_sha256, rows, pictures]
+      properties:
+        digest: {type: string, pattern: "^[0-9a-f]{64}$", description: "The root of a Merkle tree (RFC 6962) whose leaves are the rows, exactly as they are sent"}
+        file_sha256: {type: string, pattern: "^[0-9a-f]{64}$", description: Of the file that they were read from}
+        rows: {type: integer, minimum: 1}
+        pictures: {type: integer, minimum: 0}
+    CustomerImportChange:
+      type: object
+      additionalProperties: false
+      required: [step]
+      properties:
+        step: {type: string, description: "`propose`, `approve`, `withdraw`, `undo`, `approve_undo` or `continue_undo`"}
+        import: {type: string, description: "Its id, for every step but `propose`"}
+        files: {$ref: "#/components/schemas/CustomerImportFiles"}
+        legal_basis: {type: string, description: "To propose pictures: `consent`, `contract`, `legal_obligation`, `public_interest` or `legitimate_interest`"}
+    CustomerImport:
+      type: object
+      required: [id, state, files, proposed_by, proposed_at, closes_at, erased, kept]
+      properties:
+        id: {type: string}
+        state: {type: string, description: "`proposed`, `withdrawn`, `approved`, `closed`, `undo_proposed`, `undoing` or `undone`"}
+        files: {$ref: "#/components/schemas/CustomerImportFiles"}
+        legal_basis: {type: string}
+        proposed_by: {type: string}
+        proposed_at: {type: string, format: date-time}
+        approved_by: {type: string}
+        closes_at: {type: string, format: date-time}
+        erased: {type: integer, description: The customers whom its undo has erased}
+        kept: {type: integer, description: Those who have only lost what the import had added}
+        kept_subjects: {type: array, items: {type: string}, description: "Those of this `continue_undo`"}
+    CustomerImports:
+      type: object
+      required: [imports]
+      properties:
+        imports: {type: array, items: {$ref: "#/components/schemas/CustomerImport"}}
+    CustomerImportForm:
+      type: object
+      additionalProperties: false
+      required: [row]
+      properties:
+        row:
+          type: string
+          description: |
+            A JSON object with `reference` and the array `names`. Optional are `type` and `risk`; the arrays `births`, `nationalities`,
+            `documents` and `parties`; the times `onboarded`, `last_review` and `document_expiry`; `pictures`, which maps the name of
+            each part to its SHA-256; and `ignored`, the header and the text of each ignored cell that could be a name
+        import: {type: string}
+        proof: {type: string, description: "The row's index, from 0, and then the hashes of its inclusion proof in base64, separated by spaces"}
+        selfie: {type: string, format: binary, description: A photograph of the customer}
+        document_front: {type: string, format: binary}
+        document_back: {type: string, format: binary}
+    ImportedCustomer:
+      type: object
+      required: [result, notes, similar, false_pairs]
+      properties:
+        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `pictures_needed` if a new row came without them"}
+        subject: {type: string}
+        face: {type: string, description: "Where the imported face is from: `photograph` or `document`"}
+        problem: {type: string, description: Why the row or a picture was left out}
+        notes: {type: array, items: {type: string}}
+        screening: {type: string, description: "`clear`, `alert` or `not screened`"}
+        case: {type: string, description: The open case}
+        similar: {type: array, items: {$ref: "#/components/schemas/SimilarCustomer"}}
+        false_pairs: {type: number, format: double, description: "How many entries of `similar` chance alone gives, on average"}
+    SimilarCustomer:
+      type: object
+      required: [subject, similarity]
+      properties:
+        subject: {type: string}
+        similarity: {type: number, format: double}
+    ImportedFacts:
+      type: object
+      description: What one import says about a customer
+      required: [import, at]
+      properties:
+        import: {type: string}
+        at: {type: string, format: date-time}
+        legal_basis: {type: string}
+        face: {type: string, description: "`photograph` or `document`, if the imported face is this import's"}
+        risk: {type: string}
+        onboarded: {type: string, format: date-time}
+        last_review: {type: string, format: date-time}
+        document_expiry: {type: string, format: date-time}
     MonitoredCustomer:
       type: object
       description: What the bank's file says about a customer who was not verified here. `document` and `face` are then empty

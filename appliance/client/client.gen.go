@@ -762,6 +762,16 @@ func (c *Client) Screen(ctx context.Context, key string, body api.ScreeningReque
 	return doJSON[api.Screening](ctx, c, request{method: http.MethodPost, path: []string{"v1", "screenings"}}.withKey(key).withJSON(body))
 }
 
+// CustomerImports calls GET /v1/customer-imports: List the imports of existing customers.
+func (c *Client) CustomerImports(ctx context.Context) (*api.CustomerImports, error) {
+	return doJSON[api.CustomerImports](ctx, c, request{method: http.MethodGet, path: []string{"v1", "customer-imports"}})
+}
+
+// ChangeCustomerImport calls POST /v1/customer-imports: Propose, approve or undo an import of existing customers.
+func (c *Client) ChangeCustomerImport(ctx context.Context, key string, body api.CustomerImportChange) (*api.CustomerImport, error) {
+	return doJSON[api.CustomerImport](ctx, c, request{method: http.MethodPost, path: []string{"v1", "customer-imports"}}.withKey(key).withJSON(body))
+}
+
 // EndMonitoring calls DELETE /v1/subjects/{subject}/monitoring: End the monitoring of a customer from a file.
 func (c *Client) EndMonitoring(ctx context.Context, subject string) (*api.EndedMonitoring, error) {
 	return doJSON[api.EndedMonitoring](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "subjects", subject, "monitoring"}})

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/imports"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
@@ -70,25 +71,26 @@ type Config struct {
 
 // Services holds the use cases that the API and the console offer.
 type Services struct {
-	Sessions   *session.Service
-	Capture    *capture.Service
-	Subjects   *customers.Service
-	Challenges *liveness.Service
-	Faces      *faces.Service
-	Analysis   *analysis.Service
-	Approvals  *approval.Service
-	Batch      *batch.Service
-	Reviews    *review.Service
-	Standing   *standing.Service
-	Retention  *customers.Retention
-	Statistics *statistics.Service
-	Costs      *statistics.Costs
-	Trust      *trust.Service
-	Recompute  *models.Recomputer
-	Migration  *models.Service
-	Policies   *policy.Manager
-	Screening  *screening.Service
-	Connectors *connector.Service
+	Sessions        *session.Service
+	Capture         *capture.Service
+	Subjects        *customers.Service
+	Challenges      *liveness.Service
+	Faces           *faces.Service
+	Analysis        *analysis.Service
+	Approvals       *approval.Service
+	Batch           *batch.Service
+	CustomerImports *imports.Service
+	Reviews         *review.Service
+	Standing        *standing.Service
+	Retention       *customers.Retention
+	Statistics      *statistics.Service
+	Costs           *statistics.Costs
+	Trust           *trust.Service
+	Recompute       *models.Recomputer
+	Migration       *models.Service
+	Policies        *policy.Manager
+	Screening       *screening.Service
+	Connectors      *connector.Service
 }
 
 // New returns the services, and the pipeline that verifies the sessions submitted to them.
@@ -105,25 +107,27 @@ func New(c Config) (Services, *verification.Pipeline) {
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
 		Peers: c.Peers, PrecheckTimeout: c.PrecheckTimeout})
+	files := batch.New(people)
 	return Services{
-		Sessions:   sessions,
-		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
-		Subjects:   customers.New(people, c.Jobs, c.Nodes),
-		Faces:      galleries,
-		Analysis:   pictures,
-		Challenges: liveness.New(c.Store, c.Models, c.Policies),
-		Approvals:  approval.New(c.Store),
-		Batch:      batch.New(people),
-		Reviews:    review.New(people),
-		Standing:   people,
-		Retention:  customers.NewRetention(c.Store),
-		Statistics: statistics.New(c.Store),
-		Costs:      statistics.NewCosts(c.Store),
-		Trust:      anchors,
-		Recompute:  recomputer,
-		Migration:  models.New(models.Config{Store: c.Store, Packs: c.Models, Rollout: c.Rollout, Nodes: c.PackStatuses, Estimate: recomputer.Estimate}),
-		Policies:   c.Policies,
-		Connectors: c.Connectors,
-		Screening:  c.Screening,
+		Sessions:        sessions,
+		Capture:         capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
+		Subjects:        customers.New(people, c.Jobs, c.Nodes),
+		Faces:           galleries,
+		Analysis:        pictures,
+		Challenges:      liveness.New(c.Store, c.Models, c.Policies),
+		Approvals:       approval.New(c.Store),
+		Batch:           files,
+		CustomerImports: imports.New(imports.Config{Standing: people, Batch: files, Verifier: c.Verifier, Jobs: c.Jobs.Stats, CheckQuota: sessions.CheckQuota}),
+		Reviews:         review.New(people),
+		Standing:        people,
+		Retention:       customers.NewRetention(c.Store),
+		Statistics:      statistics.New(c.Store),
+		Costs:           statistics.NewCosts(c.Store),
+		Trust:           anchors,
+		Recompute:       recomputer,
+		Migration:       models.New(models.Config{Store: c.Store, Packs: c.Models, Rollout: c.Rollout, Nodes: c.PackStatuses, Estimate: recomputer.Estimate}),
+		Policies:        c.Policies,
+		Connectors:      c.Connectors,
+		Screening:       c.Screening,
 	}, worker
 }

@@ -132,9 +132,11 @@ const (
 	ModelShadow   Action = "model.shadow"
 	ModelWithdraw Action = "model.withdraw"
 
-	MonitoringEnd    Action = "monitoring.end"
-	MonitoringStart  Action = "monitoring.start"
-	MonitoringUpdate Action = "monitoring.update"
+	MonitoringEnd       Action = "monitoring.end"
+	MonitoringImport    Action = "monitoring.import"
+	MonitoringImportRow Action = "monitoring.import.row"
+	MonitoringStart     Action = "monitoring.start"
+	MonitoringUpdate    Action = "monitoring.update"
 
 	NodeAlarm         Action = "node.alarm"
 	AlarmAcknowledge  Action = "node.alarm.acknowledge"
@@ -382,6 +384,8 @@ var actionDescriptions = []actionDescription{
 	{action: ModelShadow, text: "the next model pack began to repeat verifications without deciding them", since: 5},
 	{action: ModelWithdraw, text: "a proposed canary or promotion was withdrawn", since: 5},
 	{action: MonitoringEnd, text: "the monitoring of a customer was ended", since: 5},
+	{action: MonitoringImport, text: "an import of customers was proposed, approved, withdrawn or undone", since: 7},
+	{action: MonitoringImportRow, text: "a row of an import was stored, tried, repeated, refused or undone", since: 7},
 	{action: MonitoringStart, text: "a customer was put under monitoring", since: 5},
 	{action: MonitoringUpdate, text: "the name or other data of a monitored customer was replaced", since: 5},
 	{action: NodeAlarm, text: "an alarm of a node was raised, or has ended", since: 4},

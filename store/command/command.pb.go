@@ -214,6 +214,8 @@ const (
 	Type_SET_SEAL_POLICY         Type = 248
 	Type_ACKNOWLEDGE_ALARM       Type = 300 // an administrator knows of a past event
 	Type_SET_FACE_INDEX          Type = 310 // whether every node keeps an HNSW index of a tenant's customers
+	Type_CHANGE_CUSTOMER_IMPORT  Type = 320 // an import of customers is proposed, approved or undone
+	Type_IMPORT_CUSTOMER         Type = 321 // one of its rows
 	Type_FILE_SESSIONS           Type = 260 // sessions that an earlier version decided get their marks and findings
 	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
 	Type_NOTE_CASE               Type = 141 // a note without a decision
@@ -353,6 +355,8 @@ var (
 		248: "SET_SEAL_POLICY",
 		300: "ACKNOWLEDGE_ALARM",
 		310: "SET_FACE_INDEX",
+		320: "CHANGE_CUSTOMER_IMPORT",
+		321: "IMPORT_CUSTOMER",
 		260: "FILE_SESSIONS",
 		261: "FOLLOW_UP",
 		141: "NOTE_CASE",
@@ -489,6 +493,8 @@ var (
 		"SET_SEAL_POLICY":         248,
 		"ACKNOWLEDGE_ALARM":       300,
 		"SET_FACE_INDEX":          310,
+		"CHANGE_CUSTOMER_IMPORT":  320,
+		"IMPORT_CUSTOMER":         321,
 		"FILE_SESSIONS":           260,
 		"FOLLOW_UP":               261,
 		"NOTE_CASE":               141,
@@ -9149,6 +9155,452 @@ func (x *MonitoredCustomer) GetRaised() []*Raised {
 	return nil
 }
 
+// CustomerImport is the permission to import one file of customers. It holds no personal data.
+type CustomerImport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Digest        []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // root of the Merkle tree of its rows, which name the SHA-256 of their pictures
+	FileSha256    []byte                 `protobuf:"bytes,3,opt,name=file_sha256,json=fileSha256,proto3" json:"file_sha256,omitempty"`
+	Rows          uint64                 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	Pictures      uint64                 `protobuf:"varint,5,opt,name=pictures,proto3" json:"pictures,omitempty"`
+	LegalBasis    string                 `protobuf:"bytes,6,opt,name=legal_basis,json=legalBasis,proto3" json:"legal_basis,omitempty"`
+	State         string                 `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"` // proposed, approved, undoing, undone; this and what follows is set by the state
+	Proposal      *Proposal              `protobuf:"bytes,8,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	ApprovedBy    *Actor                 `protobuf:"bytes,9,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"` // absent if it has no pictures
+	Undo          *Proposal              `protobuf:"bytes,10,opt,name=undo,proto3" json:"undo,omitempty"`
+	UndoneThrough string                 `protobuf:"bytes,11,opt,name=undone_through,json=undoneThrough,proto3" json:"undone_through,omitempty"` // the last session that the undo has looked at
+	Erased        uint64                 `protobuf:"varint,12,opt,name=erased,proto3" json:"erased,omitempty"`                                   // customers, by the undo
+	Kept          uint64                 `protobuf:"varint,13,opt,name=kept,proto3" json:"kept,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CustomerImport) Reset() {
+	*x = CustomerImport{}
+	mi := &file_command_proto_msgTypes[128]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CustomerImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CustomerImport) ProtoMessage() {}
+
+func (x *CustomerImport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[128]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CustomerImport.ProtoReflect.Descriptor instead.
+func (*CustomerImport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{128}
+}
+
+func (x *CustomerImport) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CustomerImport) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *CustomerImport) GetFileSha256() []byte {
+	if x != nil {
+		return x.FileSha256
+	}
+	return nil
+}
+
+func (x *CustomerImport) GetRows() uint64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *CustomerImport) GetPictures() uint64 {
+	if x != nil {
+		return x.Pictures
+	}
+	return 0
+}
+
+func (x *CustomerImport) GetLegalBasis() string {
+	if x != nil {
+		return x.LegalBasis
+	}
+	return ""
+}
+
+func (x *CustomerImport) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *CustomerImport) GetProposal() *Proposal {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+func (x *CustomerImport) GetApprovedBy() *Actor {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return nil
+}
+
+func (x *CustomerImport) GetUndo() *Proposal {
+	if x != nil {
+		return x.Undo
+	}
+	return nil
+}
+
+func (x *CustomerImport) GetUndoneThrough() string {
+	if x != nil {
+		return x.UndoneThrough
+	}
+	return ""
+}
+
+func (x *CustomerImport) GetErased() uint64 {
+	if x != nil {
+		return x.Erased
+	}
+	return 0
+}
+
+func (x *CustomerImport) GetKept() uint64 {
+	if x != nil {
+		return x.Kept
+	}
+	return 0
+}
+
+type ChangeCustomerImport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          string                 `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"` // propose, approve, undo, approve_undo, continue_undo, withdraw
+	Of            *CustomerImport        `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`     // only the id, unless it is proposed or approved
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeCustomerImport) Reset() {
+	*x = ChangeCustomerImport{}
+	mi := &file_command_proto_msgTypes[129]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeCustomerImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeCustomerImport) ProtoMessage() {}
+
+func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[129]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeCustomerImport.ProtoReflect.Descriptor instead.
+func (*ChangeCustomerImport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{129}
+}
+
+func (x *ChangeCustomerImport) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *ChangeCustomerImport) GetOf() *CustomerImport {
+	if x != nil {
+		return x.Of
+	}
+	return nil
+}
+
+type ImportCustomer struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Monitor            *MonitorCustomers      `protobuf:"bytes,1,opt,name=monitor,proto3" json:"monitor,omitempty"` // one customer
+	Entry              *ImportEntry           `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
+	Evidence           []*Evidence            `protobuf:"bytes,3,rep,name=evidence,proto3" json:"evidence,omitempty"`   // replaces the imported pictures; empty: they stay
+	Template           *Template              `protobuf:"bytes,4,opt,name=template,proto3" json:"template,omitempty"`   // of the face in them
+	Documents          [][]byte               `protobuf:"bytes,5,rep,name=documents,proto3" json:"documents,omitempty"` // as in Marks
+	Searched           uint64                 `protobuf:"varint,6,opt,name=searched,proto3" json:"searched,omitempty"`  // as in Complete
+	SearchedApplicants uint64                 `protobuf:"varint,7,opt,name=searched_applicants,json=searchedApplicants,proto3" json:"searched_applicants,omitempty"`
+	Bases              []*Basis               `protobuf:"bytes,8,rep,name=bases,proto3" json:"bases,omitempty"`
+	Hold               *FollowUp              `protobuf:"bytes,9,opt,name=hold,proto3" json:"hold,omitempty"` // the case that a shared finding calls for
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *ImportCustomer) Reset() {
+	*x = ImportCustomer{}
+	mi := &file_command_proto_msgTypes[130]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportCustomer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportCustomer) ProtoMessage() {}
+
+func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[130]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportCustomer.ProtoReflect.Descriptor instead.
+func (*ImportCustomer) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{130}
+}
+
+func (x *ImportCustomer) GetMonitor() *MonitorCustomers {
+	if x != nil {
+		return x.Monitor
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetEntry() *ImportEntry {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetEvidence() []*Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetTemplate() *Template {
+	if x != nil {
+		return x.Template
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetDocuments() [][]byte {
+	if x != nil {
+		return x.Documents
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetSearched() uint64 {
+	if x != nil {
+		return x.Searched
+	}
+	return 0
+}
+
+func (x *ImportCustomer) GetSearchedApplicants() uint64 {
+	if x != nil {
+		return x.SearchedApplicants
+	}
+	return 0
+}
+
+func (x *ImportCustomer) GetBases() []*Basis {
+	if x != nil {
+		return x.Bases
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetHold() *FollowUp {
+	if x != nil {
+		return x.Hold
+	}
+	return nil
+}
+
+// Imported is what imports have done to a monitoring record.
+type Imported struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       []*ImportEntry         `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`                          // of the imports that are not undone, the oldest first
+	NewSubject    bool                   `protobuf:"varint,2,opt,name=new_subject,json=newSubject,proto3" json:"new_subject,omitempty"` // an import has created the subject, and no other file has changed the record
+	NewRecord     bool                   `protobuf:"varint,3,opt,name=new_record,json=newRecord,proto3" json:"new_record,omitempty"`
+	FaceNs        int64                  `protobuf:"varint,4,opt,name=face_ns,json=faceNs,proto3" json:"face_ns,omitempty"`       // when it got its pictures; 0: it has none
+	ActiveNs      int64                  `protobuf:"varint,5,opt,name=active_ns,json=activeNs,proto3" json:"active_ns,omitempty"` // when an import made the relationship active
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Imported) Reset() {
+	*x = Imported{}
+	mi := &file_command_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Imported) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Imported) ProtoMessage() {}
+
+func (x *Imported) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Imported.ProtoReflect.Descriptor instead.
+func (*Imported) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{131}
+}
+
+func (x *Imported) GetEntries() []*ImportEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *Imported) GetNewSubject() bool {
+	if x != nil {
+		return x.NewSubject
+	}
+	return false
+}
+
+func (x *Imported) GetNewRecord() bool {
+	if x != nil {
+		return x.NewRecord
+	}
+	return false
+}
+
+func (x *Imported) GetFaceNs() int64 {
+	if x != nil {
+		return x.FaceNs
+	}
+	return 0
+}
+
+func (x *Imported) GetActiveNs() int64 {
+	if x != nil {
+		return x.ActiveNs
+	}
+	return 0
+}
+
+type ImportEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Import        string                 `protobuf:"bytes,1,opt,name=import,proto3" json:"import,omitempty"`
+	Sealed        []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`          // the row's risk and dates
+	Pictures      bool                   `protobuf:"varint,3,opt,name=pictures,proto3" json:"pictures,omitempty"`     // the row has the pictures that the record has
+	AtNs          int64                  `protobuf:"varint,4,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"` // set by the state
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportEntry) Reset() {
+	*x = ImportEntry{}
+	mi := &file_command_proto_msgTypes[132]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportEntry) ProtoMessage() {}
+
+func (x *ImportEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[132]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportEntry.ProtoReflect.Descriptor instead.
+func (*ImportEntry) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{132}
+}
+
+func (x *ImportEntry) GetImport() string {
+	if x != nil {
+		return x.Import
+	}
+	return ""
+}
+
+func (x *ImportEntry) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+func (x *ImportEntry) GetPictures() bool {
+	if x != nil {
+		return x.Pictures
+	}
+	return false
+}
+
+func (x *ImportEntry) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
 type EndMonitoring struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -9158,7 +9610,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9170,7 +9622,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9183,7 +9635,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -9202,7 +9654,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9666,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9679,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -9248,7 +9700,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9260,7 +9712,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9273,7 +9725,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -9307,7 +9759,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9319,7 +9771,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9332,7 +9784,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -9358,7 +9810,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9370,7 +9822,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9383,7 +9835,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -9405,7 +9857,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9417,7 +9869,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9430,7 +9882,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -9474,7 +9926,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9486,7 +9938,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9499,7 +9951,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -9538,7 +9990,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9550,7 +10002,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9563,7 +10015,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -9576,7 +10028,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9588,7 +10040,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9601,7 +10053,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -9624,7 +10076,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9636,7 +10088,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9649,7 +10101,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -9697,7 +10149,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9709,7 +10161,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9722,7 +10174,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -9747,7 +10199,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9759,7 +10211,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9772,7 +10224,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 type Reseal struct {
@@ -9784,7 +10236,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9796,7 +10248,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9809,7 +10261,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -9832,7 +10284,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9844,7 +10296,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9857,7 +10309,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Resealed) GetTable() string {
@@ -9906,7 +10358,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9918,7 +10370,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9931,7 +10383,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -10022,13 +10474,14 @@ type Tenant struct {
 	EmergencyNs      int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                   // when it last got an emergency credential; set by the state
 	IdFloors         []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                             // one for each reset of the time; set by the state
 	FaceIndex        bool                   `protobuf:"varint,310,opt,name=face_index,json=faceIndex,proto3" json:"face_index,omitempty"`                         // every node keeps an HNSW index of its customers; set by the state
+	ImportingUntilNs int64                  `protobuf:"varint,320,opt,name=importing_until_ns,json=importingUntilNs,proto3" json:"importing_until_ns,omitempty"`  // when its newest import of customers closes; set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10040,7 +10493,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10053,7 +10506,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Tenant) GetId() string {
@@ -10217,6 +10670,13 @@ func (x *Tenant) GetFaceIndex() bool {
 	return false
 }
 
+func (x *Tenant) GetImportingUntilNs() int64 {
+	if x != nil {
+		return x.ImportingUntilNs
+	}
+	return 0
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -10243,7 +10703,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10255,7 +10715,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10268,7 +10728,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Client) GetId() string {
@@ -10401,7 +10861,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10413,7 +10873,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10426,7 +10886,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Issuer) GetId() string {
@@ -10471,7 +10931,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10483,7 +10943,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10496,7 +10956,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Subject) GetId() string {
@@ -10647,7 +11107,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10659,7 +11119,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10672,7 +11132,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -10729,7 +11189,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10741,7 +11201,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10754,7 +11214,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -10825,7 +11285,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10837,7 +11297,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10850,7 +11310,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Shards) GetTenant() string {
@@ -10885,7 +11345,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10897,7 +11357,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10910,7 +11370,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Wiped) GetNode() string {
@@ -10938,7 +11398,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10950,7 +11410,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10963,7 +11423,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -11008,7 +11468,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11020,7 +11480,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11033,7 +11493,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Ticket) GetLink() string {
@@ -11125,7 +11585,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11137,7 +11597,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11150,7 +11610,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -11192,7 +11652,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11204,7 +11664,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11217,7 +11677,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -11254,7 +11714,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11266,7 +11726,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11279,7 +11739,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -11326,7 +11786,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11338,7 +11798,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11351,7 +11811,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -11410,13 +11870,14 @@ type Session struct {
 	AlertsOf          string                 `protobuf:"bytes,241,opt,name=alerts_of,json=alertsOf,proto3" json:"alerts_of,omitempty"`                              // of a monitoring record: the detached session whose alerts it keeps
 	Marks             *Marks                 `protobuf:"bytes,260,opt,name=marks,proto3" json:"marks,omitempty"`                                                    // absent until it is decided or filed under version 7
 	Past              *Past                  `protobuf:"bytes,261,opt,name=past,proto3" json:"past,omitempty"`                                                      // set by the state
+	Imported          *Imported              `protobuf:"bytes,320,opt,name=imported,proto3" json:"imported,omitempty"`                                              // of a monitoring record that an import has reached; set by the state
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11428,7 +11889,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11441,7 +11902,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Session) GetId() string {
@@ -11773,6 +12234,13 @@ func (x *Session) GetPast() *Past {
 	return nil
 }
 
+func (x *Session) GetImported() *Imported {
+	if x != nil {
+		return x.Imported
+	}
+	return nil
+}
+
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -11797,7 +12265,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11809,7 +12277,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11822,7 +12290,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Evidence) GetId() string {
@@ -11949,7 +12417,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11961,7 +12429,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11974,7 +12442,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Result) GetSession() string {
@@ -12021,7 +12489,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12033,7 +12501,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12046,7 +12514,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Template) GetSession() string {
@@ -12118,7 +12586,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12130,7 +12598,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12143,7 +12611,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -12184,7 +12652,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12196,7 +12664,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12209,7 +12677,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -12247,7 +12715,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12259,7 +12727,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12272,7 +12740,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -12351,7 +12819,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12363,7 +12831,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12376,7 +12844,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -12420,7 +12888,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12432,7 +12900,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12445,7 +12913,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -12494,7 +12962,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12506,7 +12974,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12519,7 +12987,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Embedding) GetModel() string {
@@ -12552,7 +13020,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12564,7 +13032,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12577,7 +13045,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ModelPack) GetName() string {
@@ -12640,7 +13108,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12652,7 +13120,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12665,7 +13133,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -12701,7 +13169,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12713,7 +13181,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12726,7 +13194,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -12807,7 +13275,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12819,7 +13287,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12832,7 +13300,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -12890,7 +13358,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12902,7 +13370,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12915,7 +13383,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -12966,7 +13434,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12978,7 +13446,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12991,7 +13459,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -13085,7 +13553,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13097,7 +13565,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13110,7 +13578,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -13158,7 +13626,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13170,7 +13638,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13183,7 +13651,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *TrialCount) GetName() string {
@@ -13215,7 +13683,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13227,7 +13695,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13240,7 +13708,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Trial) GetPair() string {
@@ -13300,7 +13768,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13312,7 +13780,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13325,7 +13793,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Enrolment) GetList() string {
@@ -13387,7 +13855,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13399,7 +13867,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13412,7 +13880,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Blocked) GetId() string {
@@ -13485,7 +13953,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13497,7 +13965,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13510,7 +13978,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -13573,7 +14041,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13585,7 +14053,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13598,7 +14066,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -13662,7 +14130,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13674,7 +14142,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13687,7 +14155,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -13726,7 +14194,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13738,7 +14206,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13751,7 +14219,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -13801,7 +14269,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13813,7 +14281,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13826,7 +14294,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -13857,7 +14325,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13869,7 +14337,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13882,7 +14350,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Invitation) GetId() string {
@@ -13942,7 +14410,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13954,7 +14422,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13967,7 +14435,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Member) GetId() string {
@@ -14074,7 +14542,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14086,7 +14554,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14099,7 +14567,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Location) GetNode() string {
@@ -14154,7 +14622,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14166,7 +14634,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14179,7 +14647,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Webhook) GetId() string {
@@ -14289,7 +14757,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14301,7 +14769,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14314,7 +14782,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -14334,7 +14802,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14346,7 +14814,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14359,7 +14827,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -14405,7 +14873,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14417,7 +14885,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14430,7 +14898,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Notice) GetId() string {
@@ -14581,7 +15049,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14593,7 +15061,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14606,7 +15074,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -14665,7 +15133,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14677,7 +15145,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14690,7 +15158,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -14750,7 +15218,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14762,7 +15230,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14775,7 +15243,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Case) GetTenant() string {
@@ -14935,7 +15403,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14947,7 +15415,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14960,7 +15428,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Step) GetAction() string {
@@ -15072,7 +15540,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15084,7 +15552,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15097,7 +15565,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -15142,7 +15610,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15154,7 +15622,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15167,7 +15635,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *User) GetId() string {
@@ -15318,7 +15786,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15330,7 +15798,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15343,7 +15811,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Login) GetAuthn() string {
@@ -15409,7 +15877,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15421,7 +15889,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15434,7 +15902,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Provider) GetTenant() string {
@@ -15530,7 +15998,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15542,7 +16010,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15555,7 +16023,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -15574,7 +16042,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15586,7 +16054,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15599,7 +16067,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -15628,7 +16096,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15640,7 +16108,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15653,7 +16121,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -15737,7 +16205,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15749,7 +16217,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15762,7 +16230,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Group) GetName() string {
@@ -15792,7 +16260,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15804,7 +16272,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15817,7 +16285,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -15863,7 +16331,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15875,7 +16343,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15888,7 +16356,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -15944,7 +16412,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15956,7 +16424,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15969,7 +16437,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -16000,7 +16468,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16012,7 +16480,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16025,7 +16493,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -16074,7 +16542,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16086,7 +16554,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16099,7 +16567,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -16127,7 +16595,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16139,7 +16607,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16152,7 +16620,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -16182,7 +16650,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16194,7 +16662,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16207,7 +16675,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -16251,7 +16719,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16263,7 +16731,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16276,7 +16744,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -16323,7 +16791,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16335,7 +16803,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16348,7 +16816,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Standby) GetId() string {
@@ -16409,7 +16877,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16421,7 +16889,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16434,7 +16902,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -16455,7 +16923,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16467,7 +16935,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16480,7 +16948,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -16515,7 +16983,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16527,7 +16995,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16540,7 +17008,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -16574,7 +17042,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16586,7 +17054,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16599,7 +17067,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -16629,7 +17097,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16641,7 +17109,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16654,7 +17122,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -16711,7 +17179,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16723,7 +17191,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16736,7 +17204,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -16871,7 +17339,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16883,7 +17351,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16896,7 +17364,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -16939,7 +17407,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16951,7 +17419,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16964,7 +17432,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -17005,7 +17473,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17017,7 +17485,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17030,7 +17498,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -17106,7 +17574,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17118,7 +17586,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17131,7 +17599,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Backup) GetTarget() string {
@@ -17202,7 +17670,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17214,7 +17682,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17227,7 +17695,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -17253,7 +17721,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17265,7 +17733,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17278,7 +17746,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -17300,7 +17768,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17312,7 +17780,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17325,7 +17793,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -17362,7 +17830,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17374,7 +17842,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17387,7 +17855,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -17421,7 +17889,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17433,7 +17901,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17446,7 +17914,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -17474,7 +17942,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17486,7 +17954,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17499,7 +17967,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -17581,7 +18049,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17593,7 +18061,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17606,7 +18074,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -17667,7 +18135,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17679,7 +18147,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17692,7 +18160,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -17711,7 +18179,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17723,7 +18191,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17736,7 +18204,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -17762,7 +18230,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17774,7 +18242,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17787,7 +18255,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Hold) GetTenant() string {
@@ -17850,7 +18318,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17862,7 +18330,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17875,7 +18343,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -17926,7 +18394,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17938,7 +18406,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17951,7 +18419,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Policy) GetTenant() string {
@@ -18086,7 +18554,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18098,7 +18566,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18111,7 +18579,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Connector) GetName() string {
@@ -18153,7 +18621,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18165,7 +18633,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18178,7 +18646,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -18207,7 +18675,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18219,7 +18687,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18232,7 +18700,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -18275,7 +18743,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18287,7 +18755,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18300,7 +18768,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -18385,7 +18853,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18397,7 +18865,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18410,7 +18878,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -18450,7 +18918,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18462,7 +18930,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18475,7 +18943,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -18541,7 +19009,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18553,7 +19021,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18566,7 +19034,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -18618,7 +19086,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18630,7 +19098,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18643,7 +19111,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Quota) GetTenant() string {
@@ -18694,7 +19162,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18706,7 +19174,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18719,7 +19187,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -18770,7 +19238,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18782,7 +19250,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18795,7 +19263,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *List) GetTenant() string {
@@ -18886,7 +19354,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18898,7 +19366,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18911,7 +19379,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -18939,7 +19407,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18951,7 +19419,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18964,7 +19432,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -18998,7 +19466,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19010,7 +19478,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19023,7 +19491,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -19101,7 +19569,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19113,7 +19581,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19126,7 +19594,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Raised) GetSession() string {
@@ -19209,7 +19677,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19221,7 +19689,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19234,7 +19702,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -19276,7 +19744,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19288,7 +19756,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19301,7 +19769,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *ListVersion) GetId() string {
@@ -19477,7 +19945,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19489,7 +19957,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19502,7 +19970,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *ListFile) GetName() string {
@@ -19553,7 +20021,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19565,7 +20033,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19578,7 +20046,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -19667,7 +20135,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19679,7 +20147,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19692,7 +20160,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -19758,7 +20226,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19770,7 +20238,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19783,7 +20251,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *Past) GetApproved() bool {
@@ -19838,7 +20306,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19850,7 +20318,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19863,7 +20331,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *Finding) GetSession() string {
@@ -19934,7 +20402,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19946,7 +20414,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19959,7 +20427,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -19999,7 +20467,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20011,7 +20479,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20024,7 +20492,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *Filing) GetSession() string {
@@ -20088,7 +20556,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20100,7 +20568,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20113,7 +20581,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -20153,7 +20621,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20165,7 +20633,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20178,7 +20646,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -21008,7 +21476,51 @@ const file_command_proto_rawDesc = "" +
 	"\asubject\x18\x01 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x03 \x01(\fR\bidentity\x121\n" +
-	"\x06raised\x18\x04 \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\")\n" +
+	"\x06raised\x18\x04 \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\"\xb8\x03\n" +
+	"\x0eCustomerImport\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x1f\n" +
+	"\vfile_sha256\x18\x03 \x01(\fR\n" +
+	"fileSha256\x12\x12\n" +
+	"\x04rows\x18\x04 \x01(\x04R\x04rows\x12\x1a\n" +
+	"\bpictures\x18\x05 \x01(\x04R\bpictures\x12\x1f\n" +
+	"\vlegal_basis\x18\x06 \x01(\tR\n" +
+	"legalBasis\x12\x14\n" +
+	"\x05state\x18\a \x01(\tR\x05state\x127\n" +
+	"\bproposal\x18\b \x01(\v2\x1b.gatehouse.command.ProposalR\bproposal\x129\n" +
+	"\vapproved_by\x18\t \x01(\v2\x18.gatehouse.command.ActorR\n" +
+	"approvedBy\x12/\n" +
+	"\x04undo\x18\n" +
+	" \x01(\v2\x1b.gatehouse.command.ProposalR\x04undo\x12%\n" +
+	"\x0eundone_through\x18\v \x01(\tR\rundoneThrough\x12\x16\n" +
+	"\x06erased\x18\f \x01(\x04R\x06erased\x12\x12\n" +
+	"\x04kept\x18\r \x01(\x04R\x04kept\"]\n" +
+	"\x14ChangeCustomerImport\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\tR\x04step\x121\n" +
+	"\x02of\x18\x02 \x01(\v2!.gatehouse.command.CustomerImportR\x02of\"\xc3\x03\n" +
+	"\x0eImportCustomer\x12=\n" +
+	"\amonitor\x18\x01 \x01(\v2#.gatehouse.command.MonitorCustomersR\amonitor\x124\n" +
+	"\x05entry\x18\x02 \x01(\v2\x1e.gatehouse.command.ImportEntryR\x05entry\x127\n" +
+	"\bevidence\x18\x03 \x03(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x127\n" +
+	"\btemplate\x18\x04 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x12\x1c\n" +
+	"\tdocuments\x18\x05 \x03(\fR\tdocuments\x12\x1a\n" +
+	"\bsearched\x18\x06 \x01(\x04R\bsearched\x12/\n" +
+	"\x13searched_applicants\x18\a \x01(\x04R\x12searchedApplicants\x12.\n" +
+	"\x05bases\x18\b \x03(\v2\x18.gatehouse.command.BasisR\x05bases\x12/\n" +
+	"\x04hold\x18\t \x01(\v2\x1b.gatehouse.command.FollowUpR\x04hold\"\xba\x01\n" +
+	"\bImported\x128\n" +
+	"\aentries\x18\x01 \x03(\v2\x1e.gatehouse.command.ImportEntryR\aentries\x12\x1f\n" +
+	"\vnew_subject\x18\x02 \x01(\bR\n" +
+	"newSubject\x12\x1d\n" +
+	"\n" +
+	"new_record\x18\x03 \x01(\bR\tnewRecord\x12\x17\n" +
+	"\aface_ns\x18\x04 \x01(\x03R\x06faceNs\x12\x1b\n" +
+	"\tactive_ns\x18\x05 \x01(\x03R\bactiveNs\"n\n" +
+	"\vImportEntry\x12\x16\n" +
+	"\x06import\x18\x01 \x01(\tR\x06import\x12\x16\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1a\n" +
+	"\bpictures\x18\x03 \x01(\bR\bpictures\x12\x13\n" +
+	"\x05at_ns\x18\x04 \x01(\x03R\x04atNs\")\n" +
 	"\rEndMonitoring\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\"C\n" +
 	"\vRenewShards\x124\n" +
@@ -21064,7 +21576,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xc0\b\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xef\b\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -21092,7 +21604,8 @@ const file_command_proto_rawDesc = "" +
 	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\x128\n" +
 	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\x12\x1e\n" +
 	"\n" +
-	"face_index\x18\xb6\x02 \x01(\bR\tfaceIndex\"\xc6\x04\n" +
+	"face_index\x18\xb6\x02 \x01(\bR\tfaceIndex\x12-\n" +
+	"\x12importing_until_ns\x18\xc0\x02 \x01(\x03R\x10importingUntilNs\"\xc6\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -21197,7 +21710,7 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\x81\f\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xbb\f\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -21253,7 +21766,8 @@ const file_command_proto_rawDesc = "" +
 	"detachedNs\x12\x1c\n" +
 	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\x12/\n" +
 	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
-	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\"\xa4\x03\n" +
+	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x128\n" +
+	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xa4\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -22035,7 +22549,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xc7:\n" +
+	"\bREPEATED\x10\x03*\xda;\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -22217,7 +22731,9 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSET_SEAL_POLICY\x10\xf8\x01\x1a'\x88\xb5\x18\x06\x92\xb5\x18\n" +
 	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x12H\n" +
 	"\x11ACKNOWLEDGE_ALARM\x10\xac\x02\x1a0\x88\xb5\x18\a\x92\xb5\x18\x10AcknowledgeAlarm\x98\xb5\x18\x01\xa2\xb5\x18\x10acknowledgeAlarm\x129\n" +
-	"\x0eSET_FACE_INDEX\x10\xb6\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fSetFaceIndex\xa2\xb5\x18\fsetFaceIndex\x128\n" +
+	"\x0eSET_FACE_INDEX\x10\xb6\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fSetFaceIndex\xa2\xb5\x18\fsetFaceIndex\x12Q\n" +
+	"\x16CHANGE_CUSTOMER_IMPORT\x10\xc0\x02\x1a4\x88\xb5\x18\a\x92\xb5\x18\x14ChangeCustomerImport\xa2\xb5\x18\x14changeCustomerImport\x12>\n" +
+	"\x0fIMPORT_CUSTOMER\x10\xc1\x02\x1a(\x88\xb5\x18\a\x92\xb5\x18\x0eImportCustomer\xa2\xb5\x18\x0eimportCustomer\x128\n" +
 	"\rFILE_SESSIONS\x10\x84\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fFileSessions\xa2\xb5\x18\ffileSessions\x12,\n" +
 	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
@@ -22241,7 +22757,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 263)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 268)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -22373,223 +22889,228 @@ var file_command_proto_goTypes = []any{
 	(*AdvanceRescreening)(nil),            // 127: gatehouse.command.AdvanceRescreening
 	(*MonitorCustomers)(nil),              // 128: gatehouse.command.MonitorCustomers
 	(*MonitoredCustomer)(nil),             // 129: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 130: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 131: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 132: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 133: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 134: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 135: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 136: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 137: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 138: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 139: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 140: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 141: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 142: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 143: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 144: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 145: gatehouse.command.Tenant
-	(*Client)(nil),                        // 146: gatehouse.command.Client
-	(*Issuer)(nil),                        // 147: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 148: gatehouse.command.Subject
-	(*Note)(nil),                          // 149: gatehouse.command.Note
-	(*Renewal)(nil),                       // 150: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 151: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 152: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 153: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 154: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 155: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 156: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 157: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 158: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 159: gatehouse.command.Session
-	(*Evidence)(nil),                      // 160: gatehouse.command.Evidence
-	(*Result)(nil),                        // 161: gatehouse.command.Result
-	(*Template)(nil),                      // 162: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 163: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 164: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 165: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 166: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 167: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 168: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 169: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 170: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 171: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 172: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 173: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 174: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 175: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 176: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 177: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 178: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 179: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 180: gatehouse.command.Replay
-	(*Head)(nil),                          // 181: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 182: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 183: gatehouse.command.Authority
-	(*Ring)(nil),                          // 184: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 185: gatehouse.command.Invitation
-	(*Member)(nil),                        // 186: gatehouse.command.Member
-	(*Location)(nil),                      // 187: gatehouse.command.Location
-	(*Webhook)(nil),                       // 188: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 189: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 190: gatehouse.command.Secret
-	(*Notice)(nil),                        // 191: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 192: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 193: gatehouse.command.Triage
-	(*Case)(nil),                          // 194: gatehouse.command.Case
-	(*Step)(nil),                          // 195: gatehouse.command.Step
-	(*Desk)(nil),                          // 196: gatehouse.command.Desk
-	(*User)(nil),                          // 197: gatehouse.command.User
-	(*Login)(nil),                         // 198: gatehouse.command.Login
-	(*Provider)(nil),                      // 199: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 200: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 201: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 202: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 203: gatehouse.command.Group
-	(*SetTier)(nil),                       // 204: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 205: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 206: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 207: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 208: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 209: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 210: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 211: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 212: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 213: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 214: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 215: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 216: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 217: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 218: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 219: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 220: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 221: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 222: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 223: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 224: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 225: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 226: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 227: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 228: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 229: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 230: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 231: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 232: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 233: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 234: gatehouse.command.Policy
-	(*Connector)(nil),                     // 235: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 236: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 237: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 238: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 239: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 240: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 241: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 242: gatehouse.command.Quota
-	(*Usage)(nil),                         // 243: gatehouse.command.Usage
-	(*List)(nil),                          // 244: gatehouse.command.List
-	(*ListContent)(nil),                   // 245: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 246: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 247: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 248: gatehouse.command.Raised
-	(*Identity)(nil),                      // 249: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 250: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 251: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 252: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 253: gatehouse.command.Marks
-	(*Past)(nil),                          // 254: gatehouse.command.Past
-	(*Finding)(nil),                       // 255: gatehouse.command.Finding
-	(*Basis)(nil),                         // 256: gatehouse.command.Basis
-	(*Filing)(nil),                        // 257: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 258: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 259: gatehouse.command.FollowUp
-	nil,                                   // 260: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 261: gatehouse.command.Event.FactsEntry
-	nil,                                   // 262: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 263: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 264: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 265: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 266: google.protobuf.FieldOptions
+	(*CustomerImport)(nil),                // 130: gatehouse.command.CustomerImport
+	(*ChangeCustomerImport)(nil),          // 131: gatehouse.command.ChangeCustomerImport
+	(*ImportCustomer)(nil),                // 132: gatehouse.command.ImportCustomer
+	(*Imported)(nil),                      // 133: gatehouse.command.Imported
+	(*ImportEntry)(nil),                   // 134: gatehouse.command.ImportEntry
+	(*EndMonitoring)(nil),                 // 135: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 136: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 137: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 138: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 139: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 140: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 141: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 142: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 143: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 144: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 145: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 146: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 147: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 148: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 149: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 150: gatehouse.command.Tenant
+	(*Client)(nil),                        // 151: gatehouse.command.Client
+	(*Issuer)(nil),                        // 152: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 153: gatehouse.command.Subject
+	(*Note)(nil),                          // 154: gatehouse.command.Note
+	(*Renewal)(nil),                       // 155: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 156: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 157: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 158: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 159: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 160: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 161: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 162: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 163: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 164: gatehouse.command.Session
+	(*Evidence)(nil),                      // 165: gatehouse.command.Evidence
+	(*Result)(nil),                        // 166: gatehouse.command.Result
+	(*Template)(nil),                      // 167: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 168: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 169: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 170: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 171: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 172: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 173: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 174: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 175: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 176: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 177: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 178: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 179: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 180: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 181: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 182: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 183: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 184: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 185: gatehouse.command.Replay
+	(*Head)(nil),                          // 186: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 187: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 188: gatehouse.command.Authority
+	(*Ring)(nil),                          // 189: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 190: gatehouse.command.Invitation
+	(*Member)(nil),                        // 191: gatehouse.command.Member
+	(*Location)(nil),                      // 192: gatehouse.command.Location
+	(*Webhook)(nil),                       // 193: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 194: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 195: gatehouse.command.Secret
+	(*Notice)(nil),                        // 196: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 197: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 198: gatehouse.command.Triage
+	(*Case)(nil),                          // 199: gatehouse.command.Case
+	(*Step)(nil),                          // 200: gatehouse.command.Step
+	(*Desk)(nil),                          // 201: gatehouse.command.Desk
+	(*User)(nil),                          // 202: gatehouse.command.User
+	(*Login)(nil),                         // 203: gatehouse.command.Login
+	(*Provider)(nil),                      // 204: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 205: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 206: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 207: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 208: gatehouse.command.Group
+	(*SetTier)(nil),                       // 209: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 210: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 211: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 212: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 213: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 214: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 215: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 216: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 217: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 218: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 219: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 220: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 221: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 222: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 223: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 224: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 225: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 226: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 227: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 228: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 229: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 230: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 231: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 232: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 233: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 234: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 235: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 236: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 237: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 238: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 239: gatehouse.command.Policy
+	(*Connector)(nil),                     // 240: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 241: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 242: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 243: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 244: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 245: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 246: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 247: gatehouse.command.Quota
+	(*Usage)(nil),                         // 248: gatehouse.command.Usage
+	(*List)(nil),                          // 249: gatehouse.command.List
+	(*ListContent)(nil),                   // 250: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 251: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 252: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 253: gatehouse.command.Raised
+	(*Identity)(nil),                      // 254: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 255: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 256: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 257: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 258: gatehouse.command.Marks
+	(*Past)(nil),                          // 259: gatehouse.command.Past
+	(*Finding)(nil),                       // 260: gatehouse.command.Finding
+	(*Basis)(nil),                         // 261: gatehouse.command.Basis
+	(*Filing)(nil),                        // 262: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 263: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 264: gatehouse.command.FollowUp
+	nil,                                   // 265: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 266: gatehouse.command.Event.FactsEntry
+	nil,                                   // 267: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 268: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 269: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 270: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 271: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	260, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	261, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	169, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	183, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	145, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	146, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	145, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	146, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	169, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	265, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	266, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	174, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	188, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	150, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	151, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	150, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	151, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	174, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	145, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	150, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	169, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	174, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	146, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	159, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	148, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	160, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	151, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	164, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	153, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	165, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	160, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	165, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
 	129, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	118, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	256, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	162, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	160, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	241, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	148, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	262, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	161, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	162, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	193, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	261, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	167, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	165, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	246, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	153, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	267, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	166, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	167, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	198, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	40,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	118, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	120, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	256, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	253, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	255, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	263, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	261, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	258, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	260, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	268, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	187, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	192, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	120, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	256, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	261, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
 	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	193, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	198, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	118, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	264, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	269, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	59,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	53,  // 52: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	53,  // 53: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	241, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	246, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	54,  // 55: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	57,  // 56: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	179, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	148, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	162, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	182, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	183, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	183, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	184, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	153, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	167, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	187, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	188, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	188, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
 	74,  // 63: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	184, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	185, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	186, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	187, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	188, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	189, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	190, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	191, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	192, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	193, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	86,  // 69: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	197, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	198, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	202, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	203, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	91,  // 72: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	199, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	234, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	242, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	204, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	239, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	247, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	99,  // 76: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	148, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	153, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	3,   // 78: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	3,   // 79: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
 	100, // 80: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
@@ -22602,163 +23123,175 @@ var file_command_proto_depIdxs = []int32{
 	110, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	3,   // 88: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	3,   // 89: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	250, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	148, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	246, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	255, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	153, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	251, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 93: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	118, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	252, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	248, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	248, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	193, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	257, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	253, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	253, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	198, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	124, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	125, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	124, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	248, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	253, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	40,  // 103: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	193, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	198, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	129, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	40,  // 106: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	193, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	148, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	248, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	150, // 110: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	133, // 111: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	139, // 112: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	143, // 113: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	180, // 114: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 115: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	100, // 116: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	236, // 117: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	113, // 118: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	108, // 119: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	111, // 120: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	112, // 121: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	202, // 122: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	147, // 123: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	99,  // 124: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	99,  // 125: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	34,  // 126: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	56,  // 127: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 128: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	147, // 129: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	147, // 130: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	149, // 131: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 132: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	151, // 133: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	152, // 134: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	153, // 135: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	153, // 136: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	160, // 137: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	154, // 138: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 139: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	253, // 140: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	254, // 141: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	3,   // 142: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	168, // 143: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	164, // 144: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	168, // 145: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	167, // 146: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	167, // 147: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	169, // 148: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	169, // 149: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 150: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	169, // 151: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	169, // 152: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	172, // 153: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	173, // 154: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	176, // 155: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	176, // 156: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	176, // 157: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	160, // 158: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 159: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	187, // 160: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	190, // 161: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	188, // 162: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	193, // 163: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 164: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	195, // 165: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	160, // 166: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	195, // 167: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 168: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	187, // 169: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	147, // 170: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	203, // 171: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	202, // 172: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	146, // 173: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	203, // 174: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	207, // 175: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	207, // 176: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	206, // 177: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	212, // 178: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	222, // 179: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	145, // 180: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	146, // 181: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	197, // 182: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	93,  // 183: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	225, // 184: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	232, // 185: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	233, // 186: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	222, // 187: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	221, // 188: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 189: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 190: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	223, // 191: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	225, // 192: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	225, // 193: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	225, // 194: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 195: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 196: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	229, // 197: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	227, // 198: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	225, // 199: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 200: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 201: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	232, // 202: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 203: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 204: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	189, // 205: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	235, // 206: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	190, // 207: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 208: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 209: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	241, // 210: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	240, // 211: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	239, // 212: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 213: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	250, // 214: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	250, // 215: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	250, // 216: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	247, // 217: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	246, // 218: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	241, // 219: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	245, // 220: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	193, // 221: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	251, // 222: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 223: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 224: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	246, // 225: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 226: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	241, // 227: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	253, // 228: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	254, // 229: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	255, // 230: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	118, // 231: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	248, // 232: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	257, // 233: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	162, // 234: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	193, // 235: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	265, // 236: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	265, // 237: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	265, // 238: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	265, // 239: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	266, // 240: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 241: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	242, // [242:242] is the sub-list for method output_type
-	242, // [242:242] is the sub-list for method input_type
-	241, // [241:242] is the sub-list for extension type_name
-	236, // [236:241] is the sub-list for extension extendee
-	0,   // [0:236] is the sub-list for field type_name
+	198, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	153, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	253, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	246, // 110: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 111: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	246, // 112: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	130, // 113: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	128, // 114: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	134, // 115: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	165, // 116: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	167, // 117: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	261, // 118: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	264, // 119: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	134, // 120: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	155, // 121: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	138, // 122: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	144, // 123: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	148, // 124: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	185, // 125: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 126: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	100, // 127: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	241, // 128: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	113, // 129: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	108, // 130: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	111, // 131: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	112, // 132: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	207, // 133: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	152, // 134: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	99,  // 135: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	99,  // 136: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	34,  // 137: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	56,  // 138: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 139: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	152, // 140: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	152, // 141: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	154, // 142: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 143: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	156, // 144: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	157, // 145: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	158, // 146: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	158, // 147: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	165, // 148: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	159, // 149: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 150: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	258, // 151: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	259, // 152: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	133, // 153: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 154: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	173, // 155: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	169, // 156: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	173, // 157: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	172, // 158: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	172, // 159: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	174, // 160: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	174, // 161: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 162: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	174, // 163: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	174, // 164: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	177, // 165: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	178, // 166: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	181, // 167: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	181, // 168: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	181, // 169: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	165, // 170: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 171: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	192, // 172: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	195, // 173: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	193, // 174: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	198, // 175: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 176: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	200, // 177: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	165, // 178: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	200, // 179: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 180: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	192, // 181: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	152, // 182: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	208, // 183: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	207, // 184: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	151, // 185: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	208, // 186: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	212, // 187: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	212, // 188: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	211, // 189: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	217, // 190: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	227, // 191: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	150, // 192: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	151, // 193: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	202, // 194: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	93,  // 195: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	230, // 196: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	237, // 197: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	238, // 198: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	227, // 199: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	226, // 200: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 201: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 202: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	228, // 203: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	230, // 204: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	230, // 205: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	230, // 206: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 207: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 208: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	234, // 209: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	232, // 210: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	230, // 211: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 212: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 213: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	237, // 214: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 215: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 216: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	194, // 217: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	240, // 218: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	195, // 219: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 220: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 221: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	246, // 222: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	245, // 223: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	244, // 224: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 225: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	255, // 226: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	255, // 227: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	255, // 228: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	252, // 229: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	251, // 230: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	246, // 231: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	250, // 232: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	198, // 233: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	256, // 234: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 235: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 236: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	251, // 237: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 238: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	246, // 239: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	258, // 240: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	259, // 241: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	260, // 242: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	118, // 243: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	253, // 244: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	262, // 245: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	167, // 246: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	198, // 247: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	270, // 248: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	270, // 249: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	270, // 250: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	270, // 251: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	271, // 252: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 253: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	254, // [254:254] is the sub-list for method output_type
+	254, // [254:254] is the sub-list for method input_type
+	253, // [253:254] is the sub-list for extension type_name
+	248, // [248:253] is the sub-list for extension extendee
+	0,   // [0:248] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -22775,7 +23308,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   263,
+			NumMessages:   268,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

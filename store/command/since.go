@@ -237,6 +237,9 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Subject.consent_withdrawn_through": 7,
 
 	"Policy.proofs_sum": 7,
+
+	"Session.imported":          7,
+	"Tenant.importing_until_ns": 7,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

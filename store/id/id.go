@@ -35,6 +35,7 @@ const (
 	List     Kind = "lst" // one version of a screening list
 
 	Invitation Kind = "inv"
+	Import     Kind = "imp" // of customers
 )
 
 // Length is the length of every id: three letters, "_", and 16 bytes in base32.

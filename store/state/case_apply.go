@@ -256,7 +256,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 		return nil, err
 	}
 	keepsFinding := s.GetAlertsOf() != "" && a.get(findings, findingKey(s)) != nil // of a detached session, which can still be appealed
-	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding {
+	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding && !(IsImported(s) && s.State == Monitored) {
 		return a.loadCase(session) // which says why there is none
 	}
 	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
@@ -296,7 +296,7 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	if err != nil {
 		return corruptRowError(sessions, key(a.Tenant, p.Session), err)
 	}
-	if s.State == Approved {
+	if hasCustomerFace(s) {
 		if err := a.demoteToApplicant(s); err != nil {
 			return err
 		}

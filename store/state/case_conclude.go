@@ -67,7 +67,7 @@ func (a *applier) promoteToCustomer(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := a.unenrolFace(s.Tenant, s.Id); err != nil || !VerifiesPerson(s) { // another kind has kept it only for a finding
+	if err := a.unenrolFace(s.Tenant, s.Id); err != nil || !VerifiesPerson(s) && s.Imported == nil { // another kind has kept it only for a finding
 		return err
 	}
 	t.UntilNs = 0

@@ -453,7 +453,7 @@ func (a *applier) promoteFollower(row []byte, tenant, session string) error {
 	}
 	a.del(deadlines, row)
 	s, err := load[command.Session](a, sessions, key(tenant, session))
-	if errors.Is(err, ErrNotFound) || err == nil && s.State != Approved {
+	if errors.Is(err, ErrNotFound) || err == nil && !hasCustomerFace(s) {
 		return nil
 	}
 	if err != nil {
@@ -464,7 +464,7 @@ func (a *applier) promoteFollower(row []byte, tenant, session string) error {
 
 // awaitsPromotion reports whether the face of an approved follower is about to move to the customers.
 func awaitsPromotion(r reader, s *command.Session) bool {
-	return s.State == Approved && r.get(deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s)) != nil
+	return hasCustomerFace(s) && r.get(deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s)) != nil
 }
 
 // hasLeader reports whether a joined case follows an undecided case of the same person at compliance. An erasure

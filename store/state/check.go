@@ -165,7 +165,7 @@ func (c *checker) checkRowOwners() error {
 	for _, t := range []table{clients, subjects, references, sessions, sessionsBySubject, results, templates, enrolments, applicants, links, metadata, removals,
 		blocked, openings, heads, leaves, hashes, cosignatures, webhooks, outbox, abandonedEvents, backlogs, cases, queue, claims, queueCounts, users,
 		userNames, logins, signinBackoffs, providers, retentions, holds, policies, policyStatuses, quotas, usages, lists,
-		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps} {
+		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps, customerImports, erasedReferences} {
 		cursor := c.tables[t].bucket.Cursor()
 		for k, _ := cursor.First(); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})

@@ -279,6 +279,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.acknowledgeAlarm(payload.(*command.AcknowledgeAlarm))
 	case command.Type_SET_FACE_INDEX:
 		return a.setFaceIndex(payload.(*command.SetFaceIndex))
+	case command.Type_CHANGE_CUSTOMER_IMPORT:
+		return a.changeCustomerImport(payload.(*command.ChangeCustomerImport))
+	case command.Type_IMPORT_CUSTOMER:
+		return a.importCustomer(payload.(*command.ImportCustomer))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

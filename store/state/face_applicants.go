@@ -65,6 +65,11 @@ func faceDeadlineKey(tenant string, t *command.Template) []byte {
 	return deadlineKey(t.UntilNs, deadlineFace, &command.Session{Tenant: tenant, Id: t.Session})
 }
 
+// hasCustomerFace reports whether a session's face belongs among the customers rather than the applicants.
+func hasCustomerFace(s *command.Session) bool {
+	return s.State == Approved || s.Imported != nil && (s.State == Monitored || s.State == Unmonitored)
+}
+
 // hasUndecidedCase reports whether a reviewer may still approve a session. Its face is kept until the
 // decision, however long that takes, or an approved customer would have no face on file.
 func hasUndecidedCase(s *command.Session) bool { return s.State == InReview || AwaitsRetake(s) }
@@ -99,7 +104,7 @@ func (a *applier) migrateFaces() error {
 		if errors.Is(err, ErrNotFound) { // this entry may have erased the enrolment
 			return false, nil
 		}
-		if err != nil || s == nil || s.State == Approved {
+		if err != nil || s == nil || hasCustomerFace(s) {
 			return false, err
 		}
 		t, err := load[command.Template](a, templates, key(tenant, s.Id))

@@ -45,7 +45,7 @@ func (c *checker) checkFaceList(at, tenant string, s *command.Session, t *comman
 		if awaitsPromotion(c, s) {
 			return nil
 		}
-		if err := c.expect(s.State != Approved, "enrolment", at, "the session was approved, but the face is in the applicants list"); err != nil {
+		if err := c.expect(!hasCustomerFace(s), "enrolment", at, "the session was approved, but the face is in the applicants list"); err != nil {
 			return err
 		}
 		u := loadOrNil[command.Subject](c, subjects, tenant, s.Subject)
@@ -53,7 +53,7 @@ func (c *checker) checkFaceList(at, tenant string, s *command.Session, t *comman
 		return c.expect(c.get(deadlines, faceDeadlineKey(tenant, t)) != nil || keptForCase || mayLackDeadline(c, u, s.Id),
 			"enrolment", at, "the applicant's face has no deletion deadline")
 	}
-	return c.expect(s.State == Approved || !isFaceMigrationDone(c), "enrolment", at, "the session was not approved, but the face is in the customers list")
+	return c.expect(hasCustomerFace(s) || !isFaceMigrationDone(c), "enrolment", at, "the session was not approved, but the face is in the customers list")
 }
 
 func (c *checker) checkEnrolments(tenant string) error {

@@ -110,7 +110,7 @@ func hasVictim(r scanner, s *command.Session) (bool, error) {
 func hasFaceOnFile(r scanner, s *command.Session) (bool, error) {
 	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
 		o, err := loadOptional[command.Session](r, sessions, key(s.Tenant, id))
-		if err != nil || o != nil && IsOnFile(o) && VerifiesPerson(o) {
+		if err != nil || o != nil && IsOnFile(o) && GivesFace(o) {
 			return err == nil, err
 		}
 	}

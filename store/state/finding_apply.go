@@ -64,7 +64,7 @@ func IsStranger(s *command.Session) bool {
 // ShowsPresenter reports whether a session's selfie is the face of whoever came, so that a finding may be attached to it.
 // f is the session's own finding, or nil.
 func ShowsPresenter(s *command.Session, f *command.Finding) bool {
-	return (s.Marks.GetLive() || s.Past.GetApproved() && VerifiesPerson(s)) && !(Stands(f) && f.Replayed)
+	return (s.Marks.GetLive() || s.Past.GetApproved() && VerifiesPerson(s) || HasImportedFace(s)) && !(Stands(f) && f.Replayed)
 }
 
 // Ruling is a session's past with its finding. Its methods are the whole life of a finding, so that FILE_SESSIONS can be

@@ -81,7 +81,7 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 		return err
 	}
 	s, err := a.loadLiveSession(t.Session)
-	if s == nil || s.State == Approved || s.Outcome == "" && !IsMonitoring(s) || a.get(templates, key(s.Tenant, s.Id)) != nil {
+	if s == nil || hasCustomerFace(s) || s.Outcome == "" && !IsMonitoring(s) || a.get(templates, key(s.Tenant, s.Id)) != nil {
 		return err
 	}
 	u, err1 := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))

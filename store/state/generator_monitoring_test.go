@@ -1,6 +1,9 @@
 package state_test
 
 import (
+	"fmt"
+	"math"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -11,12 +14,18 @@ func (g *generator) monitoringMove() {
 		g.step(g.command(command.Type_END_MONITORING, "ten_a", &command.EndMonitoring{Session: g.pick(state.Monitored, state.InReview).Id}))
 		return
 	}
-	p := &command.MonitorCustomers{Screened: g.screened(), Triage: &command.Triage{Desk: state.QueueCompliance}, Reason: "screening.hit"}
+	if p, added := g.someCustomers(oneOf(g, 1, 1, 3)); g.done(g.command(command.Type_MONITOR_CUSTOMERS, "ten_a", p)) {
+		g.sessions = append(g.sessions, added...)
+	}
+}
+
+// someCustomers returns n rows of a file, and the records that they would add.
+func (g *generator) someCustomers(n int) (p *command.MonitorCustomers, added []string) {
+	p = &command.MonitorCustomers{Screened: g.screened(), Triage: &command.Triage{Desk: state.QueueCompliance}, Reason: "screening.hit"}
 	if p.Screened == nil {
 		p.Screened = &command.Screened{}
 	}
-	var added []string
-	for range oneOf(g, 1, 1, 3) {
+	for range n {
 		id := g.name("ses")
 		m := &command.MonitoredCustomer{Session: id, Identity: []byte(oneOf(g, "a", "b")),
 			Subject: &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id), Reference: hash(id), CreatedNs: g.now}}
@@ -34,7 +43,45 @@ func (g *generator) monitoringMove() {
 		}
 		p.Customers = append(p.Customers, m)
 	}
-	if g.done(g.command(command.Type_MONITOR_CUSTOMERS, "ten_a", p)) {
+	return p, added
+}
+
+// customerImportMove begins an import of customers, sends one of its rows, or undoes it.
+func (g *generator) customerImportMove() {
+	var all []*command.CustomerImport
+	g.view(func(v *state.View) { all, _ = v.CustomerImports("ten_a") })
+	id := g.name("imp")
+	of := &command.CustomerImport{Id: id, Digest: hash(id), FileSha256: hash(id), Rows: 9, Pictures: oneOf[uint64](g, 0, 9, 9, 9), LegalBasis: "contract"}
+	step := func(who, name string) {
+		g.step(by(who, g.command(command.Type_CHANGE_CUSTOMER_IMPORT, "ten_a", &command.ChangeCustomerImport{Step: name, Of: of})))
+	}
+	switch {
+	case len(all) > 0 && g.oneIn(6):
+		of = oneOf(g, all...)
+		step("cli_r0", state.StepProposeUndo)
+		step(oneOf(g, staff()...), oneOf(g, state.StepApproveUndo, state.StepApproveUndo, state.StepWithdraw))
+		step("cli_r0", state.StepContinueUndo)
+	case len(all) > 0 && state.AcceptsRows(all[len(all)-1], g.now) && !g.oneIn(4):
+		of = all[len(all)-1]
+	default:
+		step("cli_r0", state.StepPropose)
+		step(oneOf(g, staff()...), oneOf(g, state.StepApprove, state.StepApprove, state.StepApprove, state.StepWithdraw))
+	}
+	g.importCustomer(of.Id)
+}
+
+func (g *generator) importCustomer(of string) {
+	monitor, added := g.someCustomers(1)
+	p := &command.ImportCustomer{Monitor: monitor, Entry: &command.ImportEntry{Import: of, Sealed: []byte("facts"), Pictures: !g.oneIn(4)},
+		Searched: math.MaxUint64, SearchedApplicants: math.MaxUint64}
+	if id := g.name("evd"); p.Entry.Pictures && !g.oneIn(6) {
+		p.Evidence = []*command.Evidence{{Id: id, Slot: oneOf(g, state.ImportSlots()...), Blob: fmt.Sprintf("%x", hash(id)), Stored: 10}}
+		p.Template, p.Documents = g.templateOf(monitor.Customers[0].Session), g.someMarks().Documents
+	}
+	if g.oneIn(5) {
+		p.Hold = &command.FollowUp{Reason: state.ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: 1e12}}
+	}
+	if g.done(g.command(command.Type_IMPORT_CUSTOMER, "ten_a", p)) {
 		g.sessions = append(g.sessions, added...)
 	}
 }

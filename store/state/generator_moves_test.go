@@ -58,6 +58,7 @@ func (g *generator) moves(n int) {
 		{2, g.clusterMove}, {1, g.tenantMove}, {5, g.timeMove}, {1, g.restoreMove}, {3, g.modelMove}, {3, g.recomputeMove},
 		{3, g.fullRescreeningMove},
 		{2, g.monitoringMove},
+		{3, g.customerImportMove},
 		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
 		{2, g.authorityMove},
 		{3, g.followUpMove}, {2, g.filingMove}, {2, g.checksumMove},

@@ -9,8 +9,8 @@ import (
 )
 
 // KindMonitoring is the kind of a monitoring record: a session that holds the identity of a customer who was
-// not verified here, so that rescreening, cases, holds and erasure reach that customer. It has no evidence and
-// no result, and is never approved.
+// not verified here, so that rescreening, cases, holds and erasure reach that customer. It has no result, is
+// never approved, and has pictures and a face only from an import.
 const KindMonitoring = "monitoring"
 
 // States of a monitoring record, besides InReview, Rejected and Erased.
@@ -128,8 +128,11 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	case s.State == Unmonitored:
 		s.State = Monitored
 	}
+	if s.Imported != nil && a.Type == command.Type_MONITOR_CUSTOMERS {
+		s.Imported.NewSubject = false
+	}
 	a.followUpOnImport(s)
-	s.MonitoringEndedNs, s.FinishedNs = 0, a.ProposedAtNs
+	a.setMonitoringEnd(s, 0)
 	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(action), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), RequestId: a.Events[0].RequestId, Route: a.Events[0].Route})
 	if err := a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
@@ -178,6 +181,15 @@ func (a *applier) endMonitoring(p *command.EndMonitoring) error {
 	case s.State == Monitored:
 		s.State = Unmonitored
 	}
-	s.MonitoringEndedNs, s.FinishedNs = a.ProposedAtNs, a.ProposedAtNs
-	return a.saveSession(s)
+	a.setMonitoringEnd(s, a.ProposedAtNs)
+	return errors.Join(a.dropImportedRelationship(s), a.saveSession(s))
+}
+
+// setMonitoringEnd records a change of a monitoring record. ns is 0 if the monitoring goes on.
+func (a *applier) setMonitoringEnd(s *command.Session, ns int64) {
+	if awaitsPromotion(a, s) { // the deadline is found by the time that changes here
+		a.del(deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s))
+		a.put(deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
+	}
+	s.MonitoringEndedNs, s.FinishedNs = ns, a.ProposedAtNs
 }

@@ -101,7 +101,8 @@ func pendingProposals(r scanner) (all []pending, err error) {
 		if isTenantDeleted(r, tenant) {
 			continue
 		}
-		for _, of := range []func(scanner, string) ([]pending, error){pendingPolicies, pendingRetention, pendingTrust, pendingLists, pendingDeletions} {
+		for _, of := range []func(scanner, string) ([]pending, error){pendingPolicies, pendingRetention, pendingTrust, pendingLists, pendingDeletions,
+			pendingCustomerImports} {
 			found, err := of(r, tenant)
 			if err != nil {
 				return nil, err

@@ -67,10 +67,19 @@ func (a *applier) addAttachment(s *command.Session, e *command.Evidence) error {
 	case len(Attachments(s)) >= MaxAttachments:
 		return refuse(TooManyAttachments)
 	}
-	s.Evidence = append(s.Evidence, &command.Evidence{Id: e.Id, Slot: AttachmentSlot(e.Id), Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size,
+	a.answer.Id = e.Id
+	return a.appendEvidence(s, &command.Evidence{Id: e.Id, Slot: AttachmentSlot(e.Id), Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size,
 		AddedNs: a.ProposedAtNs, About: e.About, By: a.Actor})
+}
+
+// appendEvidence adds evidence to a session that collects none, and counts its bytes. The caller saves the session.
+func (a *applier) appendEvidence(s *command.Session, e *command.Evidence) error {
+	if a.get(blobs, key(e.Blob)) != nil {
+		return refuse(Exists)
+	}
+	s.Evidence = append(s.Evidence, e)
 	a.put(blobs, key(e.Blob), key(a.Tenant, s.Id))
-	a.answer.Id, a.answer.Named = e.Id, append(a.answer.Named, e.Blob)
+	a.answer.Named = append(a.answer.Named, e.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)
 }

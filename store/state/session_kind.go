@@ -38,3 +38,8 @@ func IsReauthentication(s *command.Session) bool { return s.GetKind() == KindRea
 func VerifiesPerson(s *command.Session) bool {
 	return NeedsDocument(s.Kind) && NeedsSelfie(s.Kind) && !IsMonitoring(s)
 }
+
+// GivesFace reports whether a session on file says what the customer looks like.
+func GivesFace(s *command.Session) bool {
+	return VerifiesPerson(s) || HasImportedFace(s) && !s.Past.GetRevoked()
+}

@@ -13,7 +13,7 @@ import (
 const DefaultMaxReauthentications = 5
 
 // FaceSession returns the session whose face a person is re-authenticated against: the newest approved identity
-// verification that still has its template. Error: ErrNotFound.
+// verification that still has its template or, if no verification is on file, an imported record. Error: ErrNotFound.
 func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
 	return findFaceSession(v, tenant, subject)
 }
@@ -27,7 +27,27 @@ func findFaceSession(r scanner, tenant, subject string) (*command.Session, error
 			return s, err
 		}
 	}
-	return nil, ErrNotFound
+	return findImportedFace(r, tenant, subject)
+}
+
+// findImportedFace returns the record with a person's imported face. A verification ends its use even while that is under review,
+// because it may have shown that the imported face is somebody else's.
+func findImportedFace(r scanner, tenant, subject string) (found *command.Session, err error) {
+	for _, id := range sessionsOfPerson(r, tenant, subject) {
+		s, err := load[command.Session](r, sessions, key(tenant, id))
+		switch {
+		case err != nil:
+			return nil, err
+		case IsOnFile(s) && VerifiesPerson(s):
+			return nil, ErrNotFound
+		case s.State == Monitored && HasImportedFace(s) && r.get(templates, key(tenant, id)) != nil:
+			found = s
+		}
+	}
+	if found == nil {
+		return nil, ErrNotFound
+	}
+	return found, nil
 }
 
 // Reauthentications returns how many re-authentications a person has submitted since the last approval or unlock.
@@ -109,13 +129,19 @@ func (a *applier) settleAttempts(s *command.Session) error {
 	return a.store(subjects, key(u.Tenant, u.Id), u)
 }
 
-// requireApprovedFace refuses the approval of a re-authentication whose identity verification is not approved any more.
+// requireApprovedFace refuses the approval of a re-authentication whose identity verification is not approved any more,
+// or whose imported face was withdrawn or replaced.
 func (a *applier) requireApprovedFace(s *command.Session) error {
 	if !IsReauthentication(s) {
 		return nil
 	}
 	from, err := loadOptional[command.Session](a, sessions, key(s.Tenant, s.FaceSession))
-	if err == nil && from.GetState() != Approved {
+	if err != nil || from.GetState() == Approved {
+		return err
+	}
+	from, err = findImportedFace(a, s.Tenant, s.Subject)
+	since := from.GetImported().GetFaceNs() // it lies ahead only after a reset of the time
+	if errors.Is(err, ErrNotFound) || err == nil && (from.Id != s.FaceSession || s.SubmittedNs < since && since <= a.monotonicTime()) {
 		return refuse(NoFaceOnFile)
 	}
 	return err

@@ -73,6 +73,9 @@ func (a *applier) eraseLinkedSubject(tenant, id string, outlived bool) error {
 func (a *applier) eraseSubjectData(u *command.Subject) error {
 	if len(u.Reference) > 0 {
 		a.del(references, key(u.Tenant, string(u.Reference)))
+		if err := a.rememberErasedReference(u); err != nil {
+			return err
+		}
 	}
 	if err := a.queueKeyDestruction(u, a.ProposedAtNs); err != nil {
 		return err
@@ -184,7 +187,7 @@ func (a *applier) emptySession(s *command.Session) error {
 	if err := a.deleteSessionData(s); err != nil {
 		return err
 	}
-	s.Metadata, s.Pairs, s.Expected, s.ChipNonce = nil, nil, nil, nil
+	s.Metadata, s.Pairs, s.Expected, s.ChipNonce, s.Imported = nil, nil, nil, nil, nil
 	if s.Challenge = nil; s.Ticket != nil {
 		s.Ticket.Journey = nil
 	}

@@ -121,6 +121,9 @@ func hasConsent(r reader, s *command.Session) (bool, error) {
 // IsConsentWithdrawn reports whether u has withdrawn consent since s was created. Ids decide where they are known,
 // because they keep their order across a reset of the time, and dates do not.
 func IsConsentWithdrawn(u *command.Subject, s *command.Session) bool {
+	if s.Imported != nil { // an import brings no new consent
+		return u.GetConsentWithdrawnNs() != 0
+	}
 	if u.GetConsentWithdrawnThrough() != "" && s.Subject == u.Id {
 		return s.Id <= u.ConsentWithdrawnThrough
 	}

@@ -69,6 +69,8 @@ const (
 	sharers           // tenant, index of a document or a list entry ‖ subject → nothing
 	revisions         // tenant, subject → number of changes to its standing
 	followUps         // tenant, subject → revision at which the follow-up became due
+	customerImports   // tenant, import
+	erasedReferences  // tenant, day of the erasure ‖ blind index of the reference → nothing
 	tableCount
 )
 
@@ -155,6 +157,8 @@ var tableSpecs = [tableCount]tableSpec{
 	sharers:           {"sharers", ownedByPrefix, rolledBack},
 	revisions:         {"revisions", ownedByPrefix, rolledBack},
 	followUps:         {"follow_ups", ownedByPrefix, rolledBack},
+	customerImports:   {"customer_imports", ownedByPrefix, takenFromNewest},
+	erasedReferences:  {"erased_references", ownedByPrefix, takenFromNewest},
 }
 
 func (t table) name() string { return tableSpecs[t].name }

@@ -34,7 +34,7 @@ func importedShape(t table) (rowShape, bool) {
 	switch t {
 	case blobs, deadlines:
 		return rowShape{parts: 1}, true
-	case meta, credentials, references, metadata, jobs, simulatedReviews, userNames, leaves, hashes, sharers, revisions, followUps:
+	case meta, credentials, references, metadata, jobs, simulatedReviews, userNames, leaves, hashes, sharers, revisions, followUps, erasedReferences:
 		return rowShape{parts: 2}, true
 	case sessionsBySubject, links, queue, claims, statistics:
 		return rowShape{parts: 3}, true
@@ -55,7 +55,7 @@ var importedMessages = map[table]rowShape{
 	users: {2, &command.User{}}, providers: {1, &command.Provider{}},
 	retentions: {1, &command.Retention{}}, holds: {3, &command.Hold{}}, policies: {3, &command.Policy{}}, policyStatuses: {2, &command.Standing{}},
 	lists: {2, &command.List{}}, judgements: {4, &command.Judgement{}}, identities: {2, &command.Identity{}}, raisedHits: {4, &command.Raised{}},
-	screeningRecords: {3, &command.ScreeningRecord{}}, findings: {3, &command.Finding{}},
+	screeningRecords: {3, &command.ScreeningRecord{}}, findings: {3, &command.Finding{}}, customerImports: {2, &command.CustomerImport{}},
 }
 
 // staysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the

@@ -44,6 +44,7 @@ func tickStages() []tickStage {
 		{"repair", (*applier).repairSessions, func(v *View, _ int64) bool { return isRepairPending(v) }},
 		{"templates", (*applier).sweepTemplates, isSweeping},
 		{"imports", (*applier).purgeAbandonedImports, hasImportToPurge},
+		{"references", (*applier).pruneErasedReferences, nil},
 		{"markers", (*applier).dropStaleParkMarkers, nil},
 		{"proposals", (*applier).dropLapsedProposals, nil},
 		{"statistics", (*applier).pruneStatistics, nil},

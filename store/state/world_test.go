@@ -46,7 +46,9 @@ var actions = map[command.Type]string{
 	command.Type_REPORT_TIER:    "tier.report",
 	command.Type_UNDO_RETENTION: "config.propose",
 	command.Type_SET_RETENTION:  "config.propose", command.Type_SET_HOLD: "retention.hold.set", command.Type_CLEAR_HOLD: "retention.hold.clear",
-	command.Type_SET_RELATIONSHIP:  "subject.relationship",
+	command.Type_SET_RELATIONSHIP:       "subject.relationship",
+	command.Type_CHANGE_CUSTOMER_IMPORT: "monitoring.import", command.Type_IMPORT_CUSTOMER: "monitoring.import.row",
+
 	command.Type_MONITOR_CUSTOMERS: "screening.file",
 	command.Type_END_MONITORING:    "monitoring.end",
 	command.Type_CHANGE_POLICY:     "rules.activate", command.Type_SETTLE_POLICY: "rules.approve", command.Type_SET_QUOTA: "tenant.change",

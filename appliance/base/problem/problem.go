@@ -41,6 +41,7 @@ const (
 	NoRoute         Kind = "no-such-route"
 	NoMethod        Kind = "no-such-method"
 	Exists          Kind = "exists"
+	ImportClosed    Kind = "import-closed"
 	SessionClosed   Kind = "session-closed"
 	SessionExpired  Kind = "session-expired"
 	TicketInvalid   Kind = "ticket-invalid"
@@ -114,6 +115,7 @@ var kinds = map[Kind]struct {
 	NoRoute:         {404, "The route does not exist", "see /v1/openapi.yaml"},
 	NoMethod:        {405, "The route does not support this method", "see /v1/openapi.yaml"},
 	Exists:          {409, "It already exists", "use the existing one"},
+	ImportClosed:    {409, "The import does not accept this now", "'gatehouse customers imports' shows its state"},
 	SessionClosed:   {409, "The session no longer accepts this", "read the session: its state says what it waits for"},
 	SessionExpired:  {409, "The session has expired", "start a new session"},
 	TicketInvalid:   {401, "The capture link or its token is not valid", "ask the bank for a new link"},

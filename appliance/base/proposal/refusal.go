@@ -56,6 +56,10 @@ func Refusal(r state.Refusal) error {
 	case state.TooManyAttachments:
 		return problem.New(problem.TooLarge, "the verification already has %d attachments", state.MaxAttachments).
 			WithAdvice("remove one, or join several in one PDF")
+	case state.NoCustomerImport:
+		return problem.New(problem.NotFound, "the import does not exist; its proposal may have lapsed").WithAdvice("list the imports, or propose it again")
+	case state.CustomerImportState:
+		return problem.New(problem.ImportClosed, "the import awaits a second person, is undone, is older than %d days, or is for other files", state.ImportDays)
 	case state.NoAttachment:
 		return problem.New(problem.NotFound, "the attachment does not exist").WithAdvice("list the customer's attachments again")
 	case state.NotLinked:

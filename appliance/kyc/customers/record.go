@@ -56,6 +56,8 @@ type Record struct {
 	Standing         *standing.Standing
 	// LastScreened is when the person was last compared with the lists, or zero.
 	LastScreened time.Time
+	// Imports holds what imports have said about the person, the oldest first.
+	Imports []records.ImportedFacts
 
 	asked string // the subject by which the person was named
 	facts ruleset.RiskFacts
@@ -98,6 +100,9 @@ func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod
 	}
 	slices.SortStableFunc(r.Notes, func(a, b Note) int { return a.At.Compare(b.At) })
 	if err := s.readSessions(r); err != nil {
+		return nil, err
+	}
+	if err := s.readImports(r); err != nil {
 		return nil, err
 	}
 	r.schedule(periods)

@@ -26,6 +26,9 @@ import (
 // NoticeDays is how long before a review is due, or a document expires, the work lists and webhooks show it.
 const NoticeDays = 30
 
+// overdueSpread is the part of a period over which overdue reviews are spread.
+const overdueSpread = 0.25
+
 // maxNoteText is a note's limit in characters, as for a record of enhanced due diligence.
 const maxNoteText = 4000
 
@@ -67,6 +70,9 @@ type Rating struct {
 func (r *Record) rate(by *ruleset.Risk) (string, Rating) {
 	var out Rating
 	out.ByRules, out.Why = by.Rate(r.facts)
+	if imported := r.importedRisk(); ruleset.CompareRatings(imported, out.ByRules) > 0 {
+		out.ByRules, out.Why = imported, []string{"the customer was imported with this rating"}
+	}
 	least := r.Standing.MinRisk
 	if ruleset.CompareRatings(least, out.ByRules) > 0 {
 		out.ByRules, out.Why = least, []string{"a finding stands against the customer"}
@@ -116,6 +122,8 @@ func (r *Record) lastReview(rating string) time.Time {
 	last := later(r.onboarded, r.accepted)
 	if rating != ruleset.HighRisk {
 		last = later(last, r.verified)
+	} else if len(r.Imports) > 0 && r.Imports[0].At.Before(r.onboarded) { // the first verification here was not the onboarding
+		last = r.accepted
 	}
 	for _, n := range r.Notes {
 		if n.Kind == ReviewNote {
@@ -135,12 +143,12 @@ func (r *Record) dueUnder(p policy.RiskPeriod) time.Time {
 		period := from.AddDate(0, p.Months(rating), 0).Sub(from)
 		return from.AddDate(0, 0, NoticeDays+1).Add(time.Duration(share * part * float64(period)))
 	}
-	due := spread(r.Since, 1)
+	due := r.firstReview(p.Months(rating), spread)
 	if last := r.lastReview(rating); !last.IsZero() {
 		due = last.AddDate(0, p.Months(rating), 0)
 	}
 	if due.Before(p.Since) {
-		return spread(p.Since, 0.25)
+		return spread(p.Since, overdueSpread)
 	}
 	return due
 }

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -55,7 +56,11 @@ func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenan
 	embed := func(p *packs.Pack) (face.Template, error) {
 		return r.Verifier.WithEngine(p.Engine).SimulatedFace(from.session.Id)
 	}
-	if tenant.Test != state.SpecimenTenant {
+	if from.session.Imported != nil && len(from.selfies) == 0 {
+		if embed, err = r.embedderOfScan(ctx, from.session); embed == nil {
+			return nil, err
+		}
+	} else if tenant.Test != state.SpecimenTenant {
 		selfie, found, err := r.findFace(ctx, set, u, f, from)
 		if found == nil || err != nil {
 			return nil, err
@@ -70,6 +75,9 @@ func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenan
 		if err != nil { // the pack's fault, so nothing in it may count as a missing picture
 			return nil, fmt.Errorf("model pack %s: %v", p.Ref.Name, err)
 		}
+		if t.Vector == nil { // this pack finds no portrait in the scan
+			return nil, nil
+		}
 		e, err := faces.SealEmbedding(u, f.Id, t)
 		if clear(t.Vector); err != nil {
 			return nil, err
@@ -77,6 +85,23 @@ func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenan
 		all = append(all, e)
 	}
 	return all, nil
+}
+
+// embedderOfScan returns what computes the template of a face that was imported from a document, or nil if the scan is gone.
+func (r *Recomputer) embedderOfScan(ctx context.Context, row *command.Session) (_ func(*packs.Pack) (face.Template, error), err error) {
+	var in measurement.Evidence
+	for slot, to := range map[string]*[]byte{state.SlotFront: &in.Document, state.SlotBack: &in.DocumentBack} {
+		if e := state.EvidenceIn(row, slot); e != nil && err == nil {
+			*to, err = r.Store.ReadEvidence(ctx, row, e)
+		}
+	}
+	if err != nil || in.Document == nil && in.DocumentBack == nil {
+		return nil, err
+	}
+	return func(p *packs.Pack) (face.Template, error) {
+		found, err := r.Verifier.WithEngine(p.Engine).FindFiledFace(ctx, in)
+		return found.Template, err
+	}, nil
 }
 
 // source is the session that a face comes from.
@@ -114,7 +139,8 @@ func (r *Recomputer) findSource(tenant string, f state.WaitingFace) (from source
 				from.selfies = append(from.selfies, e)
 			}
 		}
-		from.retaken = slices.ContainsFunc(c.GetSteps(), func(s *command.Step) bool { return s.Action == state.StepRetake })
+		mayBeReplaced := from.session.Imported != nil && id != f.Id // by a later import, since the face was blocked
+		from.retaken = mayBeReplaced || slices.ContainsFunc(c.GetSteps(), func(s *command.Step) bool { return s.Action == state.StepRetake })
 		return nil
 	})
 	return from, err

@@ -101,6 +101,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "A younger holder goes to review. 0 means no minimum."},
 		{Path: "reauthentication/max_attempts", Label: "Attempts at re-authentication", Inputs: period(state.DefaultMaxReauthentications, "in a row"),
 			Help: "After this many without an approval, the customer needs a full verification, or a reviewer must unlock them."},
+		{Path: "reauthentication/imported_faces", Label: "Re-authenticate against imported faces", Inputs: toggle,
+			Help: "An imported customer passes with a selfie that matches the photograph or scan from your files. Changing this needs four eyes."},
 
 		{Path: "returning_customers/require_face_on_file", Label: "Require a face on file", Inputs: toggle,
 			Help: "A returning customer goes to review if no template, selfie or portrait is left to compare the new selfie with."},

@@ -366,6 +366,7 @@ format: 1
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # reauthentication:
 #   max_attempts: 5             # failed attempts of one customer in a row
+#   imported_faces: true        # also against a face from an import; needs four eyes
 # returning_customers: {require_face_on_file: true} # else a reviewer compares the faces
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
 # statistics: {keep_days: 730}  # older figures are deleted from the reports

@@ -53,6 +53,8 @@ type Settings struct {
 	Reauthentication struct {
 		// MaxAttempts is how many re-authentications of one customer may fail in a row; 0 means the default.
 		MaxAttempts int `json:"max_attempts"`
+		// ImportedFaces lets a customer who was never verified here be re-authenticated against an imported face.
+		ImportedFaces bool `json:"imported_faces"`
 	} `json:"reauthentication"`
 	ReturningCustomers struct {
 		// RequireFace sends a known customer to review if there is no face on file to compare the selfie with.

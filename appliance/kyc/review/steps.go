@@ -183,7 +183,8 @@ func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, 
 	row, _, err := s.loadCase(c.Tenant, of)
 	if err != nil && id.Check(id.Case, of) == nil { // a decision by the rules gets its case now
 		if x, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil &&
-			(x.State == state.Approved || x.State == state.Rejected || x.AlertsOf != "" && x.State == state.Unmonitored) {
+			(x.State == state.Approved || x.State == state.Rejected || x.AlertsOf != "" && x.State == state.Unmonitored ||
+				state.IsImported(x) && x.State == state.Monitored) {
 			err = s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
 			row = &command.Case{Tenant: c.Tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
 		}

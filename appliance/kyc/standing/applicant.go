@@ -68,11 +68,28 @@ func (s *Service) DocumentIndex(tenant string, d *document.Document) ([][]byte, 
 	return [][]byte{index}, err
 }
 
+// TemplateDocument returns the blind index that a face's template keeps of its document, or nil if the number is not certain. It
+// lacks the type, as those of earlier releases do.
+func (s *Service) TemplateDocument(tenant string, d *document.Document) ([]byte, error) {
+	f := CertainIdentity(d)
+	if f == nil {
+		return nil, nil
+	}
+	t, err := s.Store.TenantKey(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return t.BlindIndex("document", []byte(f.Issuer+"\x00"+f.Number))
+}
+
 // applicantOf returns the applicant of a session that the rules have decided, or of a monitoring record.
-func (s *Service) applicantOf(ctx context.Context, x *command.Session) (*Applicant, error) {
+func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Applicant, err error) {
 	a := &Applicant{Session: x, Documents: x.Marks.GetDocuments()}
 	if state.IsMonitoring(x) {
-		return a, nil
+		if state.HasImportedFace(x) {
+			a.Face, err = s.Faces.SelfieOf(ctx, x)
+		}
+		return a, err
 	}
 	h, err := s.history(x)
 	if err != nil {

@@ -98,6 +98,9 @@ func (r *Assessment) read(v *state.View) error {
 		switch {
 		case i > 0 && errors.Is(err, state.ErrNotFound): // a load test's, deleted since the search
 			continue
+		case a.Session.State == "" && errors.Is(err, state.ErrNotFound): // an import is about to create the subject
+			p = &Standing{Subjects: []string{subject}}
+			r.own = append(r.own, p)
 		case err != nil:
 			return err
 		case i < own:
@@ -230,7 +233,7 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 	if f.isReplay() { // an approval that came later may be the replay that has worked
 		return state.IsReauthentication(a.Session) || slices.ContainsFunc(r.own[0].OnFile, func(x *command.Session) bool { return x.Id < f.row.Origin }), nil
 	}
-	if i := slices.IndexFunc(r.own[0].OnFile, state.VerifiesPerson); a.Face == nil && i >= 0 {
+	if i := slices.IndexFunc(r.own[0].OnFile, state.GivesFace); a.Face == nil && i >= 0 {
 		onFile, err := s.Faces.SelfieOf(ctx, r.own[0].OnFile[i])
 		if err != nil {
 			return false, err

@@ -156,14 +156,25 @@ func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (wors
 	return worst, nil
 }
 
+// withPictures returns the sessions on file that show the customer. An imported face comes after every verified one.
+func withPictures(onFile []*command.Session) []*command.Session {
+	all := slices.DeleteFunc(slices.Clone(onFile), state.IsMonitoring)
+	for _, x := range onFile {
+		if state.IsMonitoring(x) && state.GivesFace(x) {
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
 // checkFace compares the selfie with the best face on file that is still kept.
 func (s *Service) checkFace(ctx context.Context, r *Assessment, onFile []*command.Session) error {
 	a := r.applicant
 	if a.Face == nil || !state.VerifiesPerson(a.Session) {
 		return nil
 	}
-	for _, x := range onFile {
-		if !state.VerifiesPerson(x) {
+	for _, x := range withPictures(onFile) {
+		if !state.GivesFace(x) {
 			continue
 		}
 		k, err := s.compareOnFile(ctx, a, x)
@@ -186,7 +197,7 @@ func (s *Service) checkFace(ctx context.Context, r *Assessment, onFile []*comman
 // checkPortrait is checkFace where one of the two sessions is a document check. A portrait may be ten years old, so only a clear
 // mismatch counts.
 func (s *Service) checkPortrait(ctx context.Context, r *Assessment, onFile []*command.Session) error {
-	onFile = slices.DeleteFunc(slices.Clone(onFile), state.IsMonitoring)
+	onFile = withPictures(onFile)
 	if len(onFile) == 0 || r.Basis == nil || r.KnownFace != nil && r.KnownFace.Comparison != nil {
 		return nil
 	}
@@ -289,5 +300,5 @@ func holds(x *command.Session, document []byte) bool {
 	if all := x.Marks.GetDocuments(); len(all) > 1 && x.State != state.Approved && x.Kind == state.KindDocument {
 		return false
 	}
-	return state.HasDocument(x, document)
+	return state.HasDocument(x, document) && (!state.IsMonitoring(x) || state.GivesFace(x))
 }

@@ -130,7 +130,7 @@ func (p *Standing) isOfStranger(f *Finding) bool {
 	var isKnown, hasFace bool
 	for _, x := range p.OnFile {
 		if x.Id < f.Source {
-			isKnown, hasFace = true, hasFace || state.VerifiesPerson(x)
+			isKnown, hasFace = true, hasFace || state.GivesFace(x)
 		}
 	}
 	return isKnown && (state.IsStranger(f.session) || f.isReplay() || !hasFace && f.session.Marks.GetOtherIdentity())

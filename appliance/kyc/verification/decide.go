@@ -10,7 +10,6 @@ import (
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
-	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -76,7 +75,7 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 // updateSearch adds the faces that were enrolled since the search, and recognises a returning customer who has no reference.
 func (p *Pipeline) updateSearch(ctx context.Context, v *verification) (err error) {
 	row := v.session
-	if v.document, err = p.documentIndex(row.Tenant, v.measured.Document()); err != nil {
+	if v.document, err = p.standing.TemplateDocument(row.Tenant, v.measured.Document()); err != nil {
 		return err
 	}
 	anonymous, err := p.isAnonymous(row)
@@ -120,20 +119,6 @@ func (p *Pipeline) isAnonymous(row *command.Session) (is bool, err error) {
 		return err
 	})
 	return is, err
-}
-
-// documentIndex returns the blind index that a face's template keeps of its document, or nil if the number is not certain. It
-// lacks the type, as those of earlier releases do.
-func (p *Pipeline) documentIndex(tenant string, d *document.Document) ([]byte, error) {
-	f := standing.CertainIdentity(d)
-	if f == nil {
-		return nil, nil
-	}
-	t, err := p.store.TenantKey(tenant)
-	if err != nil {
-		return nil, err
-	}
-	return t.BlindIndex("document", []byte(f.Issuer+"\x00"+f.Number))
 }
 
 // countDocuments counts the documents presented with a face, including the current document.

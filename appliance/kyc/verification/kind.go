@@ -6,13 +6,14 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
 // scopeOf returns what a session's verification checks.
-func (p *Pipeline) scopeOf(v *verification) (measurement.Scope, error) {
+func (p *Pipeline) scopeOf(v *verification, settings *policy.Settings) (measurement.Scope, error) {
 	scope := measurement.Scope{Kind: v.session.Kind, Ambiguous: v.session.Ambiguous}
 	if !state.IsReauthentication(v.session) {
 		return scope, nil
@@ -25,7 +26,7 @@ func (p *Pipeline) scopeOf(v *verification) (measurement.Scope, error) {
 		}
 		return err
 	})
-	if errors.Is(err, state.ErrNotFound) {
+	if errors.Is(err, state.ErrNotFound) || state.IsMonitoring(from) && !settings.Reauthentication.ImportedFaces {
 		return scope, measurement.ErrNoFaceOnFile
 	}
 	if err != nil {

@@ -28,7 +28,7 @@ func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.R
 	if v.other != nil && v.other.Model() != v.pack.Model() {
 		verifier = verifier.WithSecond(v.other.Engine)
 	}
-	scope, err := p.scopeOf(v)
+	scope, err := p.scopeOf(v, active.Settings)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,8 @@ func (r *request) customerResponse(c *customers.Record) api.Customer {
 		DocumentType: opt.Of(c.Document), DocumentNumber: opt.Of(c.Number), DocumentExpiry: opt.Of(customers.Date(c.Expiry)), Session: opt.Of(c.Source),
 		Branch: opt.Of(c.Branch), Status: c.Status, Risk: c.Risk, RiskReason: opt.Of(c.RiskReason()),
 		RiskOfRules: opt.If(c.Rating.ByRules, c.Rating.Override != nil), Pep: opt.Of(c.PEP), TrueMatch: opt.Of(c.TrueMatch),
-		NextReview: opt.Of(customers.Date(c.NextReview)), Since: c.Since, ConsentWithdrawnAt: opt.Of(c.ConsentWithdrawn), Test: opt.Of(r.who.Test != "")}
+		NextReview: opt.Of(customers.Date(c.NextReview)), Since: c.Since, ConsentWithdrawnAt: opt.Of(c.ConsentWithdrawn), Test: opt.Of(r.who.Test != ""),
+		Imports: importedFactsResponse(c.Imports)}
 }
 
 // wholeRecord converts a record with its findings, identities, notes and attachments.

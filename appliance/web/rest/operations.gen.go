@@ -1837,6 +1837,34 @@ func (o operations) ScreenFile(w http.ResponseWriter, req *http.Request) {
 	})
 }
 
+func (o operations) ListCustomerImports(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.listCustomerImports(r)
+		return respond[api.CustomerImports](r, out, err)
+	})
+}
+
+func (o operations) ChangeCustomerImport(w http.ResponseWriter, req *http.Request, params api.ChangeCustomerImportParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.CustomerImportChange
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.changeCustomerImport(r, in)
+		return respond[api.CustomerImport](r, out, err)
+	})
+}
+
+func (o operations) ImportCustomer(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.importCustomer(r)
+		return respond[api.ImportedCustomer](r, out, err)
+	})
+}
+
 func (o operations) EndMonitoring(w http.ResponseWriter, req *http.Request, subject string) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.endMonitoring(r, subject)

@@ -215,6 +215,15 @@ type ServerInterface interface {
 	// DropConnectorSecret Delete a connector's earliest secret
 	// (DELETE /v1/connectors/{connector}/secrets)
 	DropConnectorSecret(w http.ResponseWriter, r *http.Request, connector string)
+	// ListCustomerImports List the imports of existing customers
+	// (GET /v1/customer-imports)
+	ListCustomerImports(w http.ResponseWriter, r *http.Request)
+	// ChangeCustomerImport Propose, approve or undo an import of existing customers
+	// (POST /v1/customer-imports)
+	ChangeCustomerImport(w http.ResponseWriter, r *http.Request, params ChangeCustomerImportParams)
+	// ImportCustomer Import one existing customer, or try that
+	// (PUT /v1/customer-imports/rows)
+	ImportCustomer(w http.ResponseWriter, r *http.Request)
 	// ListCustomers List customers
 	// (GET /v1/customers)
 	ListCustomers(w http.ResponseWriter, r *http.Request, params ListCustomersParams)
@@ -2934,6 +2943,75 @@ func (siw *ServerInterfaceWrapper) DropConnectorSecret(w http.ResponseWriter, r 
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.DropConnectorSecret(w, r, connector)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ListCustomerImports operation middleware
+func (siw *ServerInterfaceWrapper) ListCustomerImports(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ListCustomerImports(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ChangeCustomerImport operation middleware
+func (siw *ServerInterfaceWrapper) ChangeCustomerImport(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ChangeCustomerImportParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ChangeCustomerImport(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ImportCustomer operation middleware
+func (siw *ServerInterfaceWrapper) ImportCustomer(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ImportCustomer(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9201,6 +9279,9 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/connectors/{connector}/secrets", wrapper.DropConnectorSecret)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/connectors/secrets", wrapper.AddConnectorSecret)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/connectors/test", wrapper.TestConnector)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/customer-imports", wrapper.ListCustomerImports)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/customer-imports", wrapper.ChangeCustomerImport)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/customer-imports/rows", wrapper.ImportCustomer)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/customers", wrapper.ListCustomers)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/customers/csv", wrapper.ExportCustomers)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/docs", wrapper.GetDocumentation)

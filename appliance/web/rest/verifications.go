@@ -213,20 +213,27 @@ func (s *Server) RunLimited(c access.Caller, r *http.Request, do func() error) e
 
 // acquireSlot applies the limits of RunLimited to a request until release is called.
 func (s *Server) acquireSlot(c access.Caller, r *http.Request) (release func(), err error) {
-	overloaded := func(what string) error {
-		p := problem.New(problem.Overloaded, "too many %s are already running", what)
-		p.After = max(time.Second, s.Sources.Jobs.RetryAfter(false))
-		return p
-	}
 	if !s.standaloneOps.tryAcquire(c.Client) {
-		return nil, overloaded("single operations")
+		return nil, s.overloadedBy("single operations")
 	}
-	body := &budgetedReader{ReadCloser: r.Body, budget: &s.forms, full: func() error { return overloaded("uploads of large pictures") }}
-	r.Body = body
+	releaseBody := s.budgetBody(r)
 	return func() {
-		s.forms.release(body.n)
+		releaseBody()
 		s.standaloneOps.release(c.Client)
 	}, nil
+}
+
+// budgetBody counts what is read of a request's body against the memory for forms, until release.
+func (s *Server) budgetBody(r *http.Request) (release func()) {
+	body := &budgetedReader{ReadCloser: r.Body, budget: &s.forms, full: func() error { return s.overloadedBy("uploads of large pictures") }}
+	r.Body = body
+	return func() { s.forms.release(body.n) }
+}
+
+func (s *Server) overloadedBy(what string) error {
+	p := problem.New(problem.Overloaded, "too many %s are already running", what)
+	p.After = max(time.Second, s.Sources.Jobs.RetryAfter(false))
+	return p
 }
 
 func (s *Server) compareFaces(r *request) (*api.Comparison, error) {

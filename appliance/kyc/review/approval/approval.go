@@ -31,6 +31,7 @@ const (
 	TenantAction Kind = "tenant"     // the deletion or export of a tenant
 	BackupChange Kind = "backup"     // a new target or recovery secret
 	Detachment   Kind = "detachment" // of a session from its customer
+	Import       Kind = "import"     // of customers, or its undo
 	UserDeletion Kind = "user_deletion"
 	SecondReview Kind = "second_review"
 	Acceptance   Kind = "acceptance" // of a customer who is a true match, such as a PEP
@@ -51,6 +52,7 @@ type Request struct {
 	List      *command.List
 	Models    *command.Models
 	Backup    *command.BackupProposal
+	Import    *command.CustomerImport
 	User      string
 	Session   string
 	Reasons   []string // of the session's case
@@ -100,7 +102,7 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 	return found, s.store.State.View(func(v *state.View) error {
 		found.view = v
 		return cmp.Or(found.addPolicy(Rules, "getRules", "approveRules"), found.addPolicy(Settings, "getSettings", "approveSettings"),
-			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(), found.addDeletions(),
+			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(), found.addDeletions(), found.addImports(),
 			found.addTenantActions(s.store.Now().UnixNano()), found.addBackup(s.store.Now().UnixNano()), found.addCases(ctx, allCases))
 	})
 }
@@ -175,6 +177,19 @@ func (c *collector) addDeletions() error {
 			c.add(Request{Kind: UserDeletion, User: d.Object}, p.By, p.AtNs, "deleteUser")
 		case id.Check(id.Session, d.Object) == nil && c.may("listCases"):
 			c.add(Request{Kind: Detachment, Session: d.Object}, p.By, p.AtNs, "unlinkSubject") // both are for compliance
+		}
+	}
+	return err
+}
+
+func (c *collector) addImports() error {
+	if !c.may("listCustomerImports") {
+		return nil
+	}
+	all, err := c.view.CustomerImports(c.caller.Tenant)
+	for _, m := range all {
+		if p := state.AwaitedProposal(m); c.view.IsPending(c.caller.Tenant, p) {
+			c.add(Request{Kind: Import, Import: m}, p.By, p.AtNs, "changeCustomerImport")
 		}
 	}
 	return err

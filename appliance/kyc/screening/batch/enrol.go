@@ -34,6 +34,8 @@ type enrolment struct {
 	customers []*command.MonitoredCustomer
 	events    []*command.Event // of their alerts
 	size      int
+	// spareEvents is the room that a command leaves for other events than its first.
+	spareEvents int
 }
 
 // enrol puts the customers of a screened page under monitoring, and raises their new alerts.
@@ -96,7 +98,7 @@ func (e *enrolment) addRow(ctx context.Context, c *row) error {
 }
 
 func (e *enrolment) hasRoom(size, events int) bool {
-	return e.size+size <= maxPayload && len(e.events)+events < command.MaxEvents
+	return e.size+size <= maxPayload && len(e.events)+events+e.spareEvents < command.MaxEvents
 }
 
 // openSubject returns a customer's key, and the subject as a command names it. It creates both for a new customer.
@@ -139,13 +141,18 @@ func (e *enrolment) commit(ctx context.Context) error {
 	if len(e.customers) == 0 {
 		return nil
 	}
-	triage, err := e.s.screening.Policies.HitTriage(e.caller.Tenant, screening.HitReason)
-	if err != nil {
-		return err
+	n := len(e.customers)
+	p, events, err := e.take()
+	if err == nil {
+		_, err = e.s.store.Propose(ctx, e.caller, command.Type_MONITOR_CUSTOMERS, p, nil, slices.Insert(events, 0, e.event("enrolled", e.lists, n))...)
 	}
-	p := &command.MonitorCustomers{Customers: e.customers, Screened: e.screened, Triage: triage, Reason: screening.HitReason}
-	events := append([]*command.Event{e.event("enrolled", e.lists, len(e.customers))}, e.events...)
-	e.customers, e.events, e.size = nil, nil, 0
-	_, err = e.s.store.Propose(ctx, e.caller, command.Type_MONITOR_CUSTOMERS, p, nil, events...)
 	return err
+}
+
+// take returns the command for what was collected, and the events of its alerts.
+func (e *enrolment) take() (*command.MonitorCustomers, []*command.Event, error) {
+	triage, err := e.s.screening.Policies.HitTriage(e.caller.Tenant, screening.HitReason)
+	p, events := &command.MonitorCustomers{Customers: e.customers, Screened: e.screened, Triage: triage, Reason: screening.HitReason}, e.events
+	e.customers, e.events, e.size = nil, nil, 0
+	return p, events, err
 }

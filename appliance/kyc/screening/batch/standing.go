@@ -32,7 +32,7 @@ func (r *Run) openIdentities(c *row) error {
 	own := rowQueries(c.Customer)
 	c.queries, c.lostName = keepEarlier(own, c.kept)
 	c.ownQueries = len(own)
-	if len(c.kept) == 0 || c.record.MonitoringEndedNs != 0 || !isOtherPerson(own[0], c.kept) {
+	if len(c.kept) == 0 || c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record) || !isOtherPerson(own[0], c.kept) {
 		return nil
 	}
 	return r.s.store.State.View(func(v *state.View) error {

@@ -91,3 +91,14 @@ func (r *simulation) becomeSignedCard() {
 	values[document.FieldIssuer], values[document.FieldNumber] = "IND", "XXXXXXXX1234"
 	d.Merge(document.Reading{Source: document.FromBarcode, Type: document.IdentityCard, Values: values, Signed: true})
 }
+
+// simulatePhotograph is FindFiledFace for a scene. Any fault hides the face.
+func (v *Verifier) simulatePhotograph(in Evidence) (FiledFace, error) {
+	scene := v.sceneOf(in)
+	if scene.SelfieFault != "" {
+		return filedFaceOf(nil), nil
+	}
+	t, err := v.SimulatedFace("")
+	t.Vector = scene.Selfie
+	return FiledFace{Template: t}, err
+}

@@ -137,7 +137,8 @@ func (s *Store) sessionsByTrust(tenant, subject string) (ids []string, err error
 func ByTrust(all []*command.Session) []*command.Session {
 	rank := func(x *command.Session) int {
 		approved, onFile := x.State == state.Approved, state.IsOnFile(x)
-		return slices.Index([]bool{approved && state.VerifiesPerson(x), approved || state.IsMonitoring(x), onFile, true}, true)
+		yields := x.Imported.GetNewRecord() // an import must not rename a customer whose verification is under review
+		return slices.Index([]bool{approved && state.VerifiesPerson(x), approved || state.IsMonitoring(x) && !yields, onFile && !yields, onFile, true}, true)
 	}
 	named := slices.DeleteFunc(slices.Clone(all), state.IsReauthentication)
 	slices.SortStableFunc(named, func(a, b *command.Session) int { return rank(a) - rank(b) })

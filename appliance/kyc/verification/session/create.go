@@ -59,7 +59,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	}
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err != nil || again == nil {
-		if err := errors.Join(err, s.checkQuota(c.Tenant)); err != nil {
+		if err := errors.Join(err, s.CheckQuota(c.Tenant)); err != nil {
 			return nil, err
 		}
 	}

@@ -33,10 +33,15 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 	if err := s.requireKinds("a session cannot be of the kind "+r.Kind, "use the kind identity"); err != nil || r.Kind != state.KindReauthentication {
 		return err
 	}
-	if len(known) == 0 || s.isOnlyMonitored(tenant, known[0].Id) {
+	active, err := s.policies.Active(tenant)
+	if err != nil {
+		return err
+	}
+	imported := active.Settings.Reauthentication.ImportedFaces
+	if len(known) == 0 || s.isOnlyMonitored(tenant, known[0].Id, imported) {
 		return problem.New(problem.NoFaceOnFile, "no customer has this reference; they were never verified here, or were erased").WithField("subject_ref")
 	}
-	if err := s.checkFaceOnFile(tenant, known[0].Id); err != nil {
+	if err := s.checkFaceOnFile(tenant, known[0].Id, imported); err != nil {
 		return err
 	}
 	limit, err := s.maxReauthentications(tenant)
@@ -52,24 +57,25 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 	})
 }
 
-// isOnlyMonitored reports whether a person has nothing but a monitoring record, of which a branch must not learn.
-func (s *Service) isOnlyMonitored(tenant, subject string) bool {
+// isOnlyMonitored reports whether a person has nothing but a monitoring record, of which a branch must not learn. With imported,
+// one that has a face counts like a verification.
+func (s *Service) isOnlyMonitored(tenant, subject string, imported bool) bool {
 	all, _ := s.store.SessionsOfPerson(tenant, subject) // checkFaceOnFile meets the same error
 	return len(all) > 0 && !slices.ContainsFunc(all, func(id string) bool {
 		row, err := s.store.Session(tenant, id)
-		return err != nil || !state.IsMonitoring(row)
+		return err != nil || !state.IsMonitoring(row) || imported && state.HasImportedFace(row)
 	})
 }
 
 // checkFaceOnFile refuses a customer who has no approved face, or none that a model in use can compare.
-func (s *Service) checkFaceOnFile(tenant, subject string) error {
+func (s *Service) checkFaceOnFile(tenant, subject string, imported bool) error {
 	set, err := s.models.Current()
 	if err != nil {
 		return err
 	}
 	return s.store.State.View(func(v *state.View) error {
 		from, err := v.FaceSession(tenant, subject)
-		if errors.Is(err, state.ErrNotFound) {
+		if errors.Is(err, state.ErrNotFound) || state.IsMonitoring(from) && !imported {
 			return proposal.Refusal(state.NoFaceOnFile)
 		}
 		if err != nil {

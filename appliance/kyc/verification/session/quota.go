@@ -53,9 +53,9 @@ func (s *Service) usage(tenant string) (*Usage, error) {
 	return u, nil
 }
 
-// checkQuota checks that a tenant may start another verification, before its evidence is accepted. A
+// CheckQuota checks that a tenant may start another verification, before its evidence is accepted. A
 // verification in progress is never stopped by the quota.
-func (s *Service) checkQuota(tenant string) error {
+func (s *Service) CheckQuota(tenant string) error {
 	q, err := state.Read(s.store.State, func(v *state.View) (*command.Quota, error) { return v.Quota(tenant) })
 	if err != nil || q.Tenant == "" {
 		return err

@@ -114,7 +114,7 @@ func overloadedError(after time.Duration) error {
 
 // Admit checks whether a submission would be accepted, before its evidence is uploaded.
 func (s *Service) Admit(c access.Caller, batch bool) error {
-	if err := s.checkQuota(c.Tenant); err != nil {
+	if err := s.CheckQuota(c.Tenant); err != nil {
 		return err
 	}
 	if line := verification.IsLowPriority(c.Test, batch); s.jobs.Full(c.Tenant, line) {

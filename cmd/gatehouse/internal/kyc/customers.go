@@ -14,7 +14,7 @@ import (
 // CustomerCommands returns the commands for customers who were not verified here.
 func CustomerCommands() []cli.Command {
 	var o customerOptions
-	return []cli.Command{{
+	return append([]cli.Command{{
 		Name: "customers screen", Args: "FILE --out RESULT", Online: true, Summary: "screen a file of customers, and optionally monitor them",
 		Manual: `
 FILE is a CSV or .xlsx file with a header. Only a column with the name is required;
@@ -53,7 +53,7 @@ Example:
 			fs.StringVar(&o.subjectRefFile, "subject-ref-file", "", "the customer whose reference is in this `FILE` (- is stdin)")
 		},
 		OwnArgs: true, Run: o.runUnmonitor,
-	}}
+	}}, importCommands()...)
 }
 
 type customerOptions struct {

@@ -1,0 +1,69 @@
+package customers
+
+import (
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// readImports adds what imports have said. A document that was checked here prevails.
+func (s *Service) readImports(r *Record) error {
+	for _, x := range r.Standing.Sessions {
+		if !state.IsImported(x) {
+			continue
+		}
+		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
+		if err != nil {
+			return err
+		}
+		facts, err := records.OpenImportedFacts(u, x)
+		if err != nil {
+			return err
+		}
+		r.Imports = append(r.Imports, facts...)
+	}
+	slices.SortStableFunc(r.Imports, func(a, b records.ImportedFacts) int { return a.At.Compare(b.At) })
+	for _, f := range r.Imports {
+		if !f.Expiry.IsZero() && f.Expiry.Year() < 9999 && r.Document == "" {
+			r.Expiry = f.Expiry
+		}
+	}
+	return nil
+}
+
+// importedRisk returns the highest rating in any import, so that none lowers it.
+func (r *Record) importedRisk() string {
+	highest := ruleset.LowRisk
+	for _, f := range r.Imports {
+		if f.Risk != "" && ruleset.CompareRatings(f.Risk, highest) > 0 {
+			highest = f.Risk
+		}
+	}
+	return highest
+}
+
+// firstReview returns when a customer is due who was never reviewed here. It is the earliest date that any file gives, so that none
+// postpones it. spread returns a date within a part of the period, which has so many months.
+func (r *Record) firstReview(months int, spread func(from time.Time, part float64) time.Time) time.Time {
+	var dates []time.Time
+	wasMonitored := func(x *command.Session) bool { return state.IsMonitoring(x) && !x.Imported.GetNewRecord() }
+	if len(r.Imports) == 0 || slices.ContainsFunc(r.Standing.Sessions, wasMonitored) {
+		dates = append(dates, spread(r.Since, 1))
+	}
+	for _, f := range r.Imports {
+		last := later(f.Onboarded, f.LastReview)
+		switch due := last.AddDate(0, months, 0); {
+		case last.IsZero():
+			dates = append(dates, spread(f.At, 1))
+		case due.Before(f.At):
+			dates = append(dates, spread(f.At, overdueSpread))
+		default:
+			dates = append(dates, due)
+		}
+	}
+	return slices.MinFunc(dates, time.Time.Compare)
+}

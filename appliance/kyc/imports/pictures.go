@@ -1,0 +1,110 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/document"
+	"gatehouse/engine/face"
+	"gatehouse/engine/onnx"
+	"gatehouse/store/state"
+)
+
+// pictures holds those of a row's pictures that can be used, and what they show.
+type pictures struct {
+	files    map[string][]byte // by slot; empty if there is no face
+	face     *faces.Probe
+	document *document.Document // may be nil
+	problems []string
+}
+
+// leaveOut drops all pictures, because it is not certain whom they show.
+func (p *pictures) leaveOut(why string) { *p = pictures{problems: append(p.problems, why)} }
+
+func faceSource(hasPhotograph bool) string {
+	if hasPhotograph {
+		return records.FromPhotograph
+	}
+	return records.FromDocument
+}
+
+// measure finds the face in a row's pictures. A photograph is preferred to a portrait. Pictures that contradict each other, or the
+// row's identity, have probably been mixed up.
+func (s *Service) measure(ctx context.Context, tenant string, files map[string][]byte, identity []measurement.Identity) (*pictures, error) {
+	set, err := s.Standing.Models.Current()
+	if err != nil {
+		return nil, err
+	}
+	end, err := s.pacer.beginMeasuring(ctx, set.Active.Workers())
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	ctx = onnx.Claim{Owner: tenant, Background: true}.Context(ctx)
+	p := &pictures{files: maps.Clone(files)}
+	photograph, err1 := s.findFace(ctx, tenant, set.Active, p, state.SlotSelfie)
+	scan, err2 := s.findFace(ctx, tenant, set.Active, p, state.SlotFront, state.SlotBack)
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	chosen := photograph.Template
+	if chosen.Vector == nil {
+		chosen = scan.Template
+	} else if scan.Template.Vector != nil {
+		if c, err := set.Active.Faces.Compare(chosen, scan.Template); err != nil || !c.Match && !c.Review {
+			p.leaveOut("the photograph and the document show different people")
+			return p, err
+		}
+	}
+	if standing.CertainIdentity(scan.Document) != nil && measurement.Differ(identity, measurement.IdentityOf(scan.Document)) == measurement.OtherIdentity {
+		p.leaveOut("the document has another name and date of birth than the row")
+	} else if chosen.Vector != nil {
+		second := s.secondTemplate(ctx, set, p)
+		p.face, p.document = &faces.Probe{Template: chosen, Second: func() face.Template { return second }}, scan.Document
+	}
+	return p, ctx.Err()
+}
+
+// findFace returns the face in the photograph or in the scan, whichever the slots name. It drops them from p if there is none.
+func (s *Service) findFace(ctx context.Context, tenant string, by *packs.Pack, p *pictures, slots ...string) (found measurement.FiledFace, err error) {
+	some := maps.Clone(p.files)
+	maps.DeleteFunc(some, func(slot string, _ []byte) bool { return !slices.Contains(slots, slot) })
+	active, err := s.Standing.Policies.For(tenant, by.Calibration())
+	if err != nil || len(some) == 0 {
+		return found, err
+	}
+	found, err = s.Verifier.WithLayouts(active.Layouts).WithEngine(by.Engine).FindFiledFace(ctx, evidenceOf(some))
+	if unusable, ok := errors.AsType[*measurement.InputError](err); ok {
+		found.Fault, err = fmt.Sprintf("cannot be read: %v", unusable.Err), nil
+	}
+	if found.Fault != "" {
+		p.problems, found.Document = append(p.problems, "the "+faceSource(slots[0] == state.SlotSelfie)+" "+found.Fault), nil
+		maps.DeleteFunc(p.files, func(slot string, _ []byte) bool { return some[slot] != nil })
+	}
+	return found, err
+}
+
+func evidenceOf(files map[string][]byte) measurement.Evidence {
+	return measurement.Evidence{Selfie: files[state.SlotSelfie], Document: files[state.SlotFront], DocumentBack: files[state.SlotBack]}
+}
+
+// secondTemplate returns the face by the remaining pack of a migration. If that fails, the recomputation supplies it.
+func (s *Service) secondTemplate(ctx context.Context, set *packs.Set, p *pictures) face.Template {
+	if set.Other == nil || set.Other.Model() == set.Active.Model() {
+		return face.Template{}
+	}
+	found, err := s.Verifier.WithEngine(set.Other.Engine).FindFiledFace(ctx, evidenceOf(p.files))
+	if err != nil && ctx.Err() == nil {
+		s.store.Log.Warn("an imported face's second template is left to the recomputation", "pack", set.Other.Ref.Name, "error", err)
+	}
+	return found.Template
+}

@@ -1,0 +1,111 @@
+package banktest
+
+import (
+	"fmt"
+
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/imports"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/store/state"
+)
+
+// Row is a line of the bank's file of customers.
+type Row struct {
+	Reference        string
+	Person           Person
+	Risk, LastReview string
+	Pictures         []Picture
+}
+
+// Row returns a line with the person's data.
+func (p Person) Row(reference string, pictures ...Picture) Row {
+	return Row{Reference: reference, Person: p, Pictures: pictures}
+}
+
+// Plan writes a file of customers that differs from every earlier one, and reads it for an import.
+func (b *Bank) Plan(rows ...Row) *imports.Plan {
+	b.t.Helper()
+	content := fmt.Appendf(nil, "reference,name,birth_date,documents,risk,last_review,selfie,document_front,export %d\n", b.shots.Add(1))
+	var pictures []Picture
+	for _, r := range rows {
+		paths := map[string]string{}
+		for _, p := range r.Pictures {
+			paths[p.Slot], pictures = fmt.Sprintf("%d.jpg", len(pictures)), append(pictures, b.Take(p))
+		}
+		content = fmt.Appendf(content, "%s,%s,%s,%s,%s,%s,%s,%s,\n", r.Reference, r.Person.Name(), r.Person.Birth, r.Person.Number, r.Risk, r.LastReview,
+			paths[state.SlotSelfie], paths[state.SlotFront])
+	}
+	file, err := list.ReadCustomers(b.t.Context(), "customers.csv", content, list.CustomerOptions{History: true, Unique: true}, b.Cluster.Now())
+	require.NoError(b.t, err, "reading the file of customers")
+	read := func(path string) ([]byte, error) {
+		var i int
+		_, err := fmt.Sscanf(path, "%d.jpg", &i)
+		return b.File(pictures[i]), err
+	}
+	plan, err := imports.NewPlan(b.t.Context(), content, file, read, b.Cluster.Now(), func(int, int) {})
+	require.NoError(b.t, err, "planning the import")
+	require.Empty(b.t, plan.Bad, "bad rows")
+	return plan
+}
+
+func (b *Bank) changeImport(c access.Caller, change api.CustomerImportChange) *api.CustomerImport {
+	b.t.Helper()
+	m, err := b.CustomerImports.Change(b.t.Context(), c, change, nil)
+	require.NoError(b.t, err, "the import's step %s", change.Step)
+	return m
+}
+
+// ApproveImport lets both officers agree to a plan, and returns the import's id.
+func (b *Bank) ApproveImport(plan *imports.Plan) string {
+	b.t.Helper()
+	m := b.changeImport(b.Officer, api.CustomerImportChange{Step: state.StepPropose, Files: &plan.Files, LegalBasis: new("legal_obligation")})
+	if m.State == state.ImportProposed {
+		b.changeImport(b.SecondOfficer, api.CustomerImportChange{Step: state.StepApprove, Import: &m.Id, Files: &plan.Files})
+	}
+	return m.Id
+}
+
+// SendRow sends the i-th row of an import, or tries it if of is empty.
+func (b *Bank) SendRow(plan *imports.Plan, of string, i int) (*api.ImportedCustomer, error) {
+	s, err := plan.Submission(of, i)
+	if err != nil {
+		return nil, err
+	}
+	return b.CustomerImports.Import(b.t.Context(), b.Officer, s)
+}
+
+// Import approves and imports a file, and returns the import's id and what became of each row.
+func (b *Bank) Import(rows ...Row) (of string, results []*api.ImportedCustomer) {
+	b.t.Helper()
+	plan := b.Plan(rows...)
+	of = b.ApproveImport(plan)
+	for i := range rows {
+		result, err := b.SendRow(plan, of, i)
+		require.NoError(b.t, err, "importing row %d", i)
+		results = append(results, result)
+	}
+	return of, results
+}
+
+// UndoImport lets both officers undo an import.
+func (b *Bank) UndoImport(of string) *api.CustomerImport {
+	b.t.Helper()
+	b.changeImport(b.Officer, api.CustomerImportChange{Step: state.StepProposeUndo, Import: &of})
+	m := b.changeImport(b.SecondOfficer, api.CustomerImportChange{Step: state.StepApproveUndo, Import: &of})
+	for m.State != state.ImportUndone {
+		m = b.changeImport(b.Officer, api.CustomerImportChange{Step: state.StepContinueUndo, Import: &of})
+	}
+	return m
+}
+
+// AllowImportedFaces lets both officers replace the settings with ones that allow re-authentication against imported faces.
+func (b *Bank) AllowImportedFaces() {
+	b.t.Helper()
+	waiting := b.SetSettings("reauthentication: {imported_faces: true}\n").Standing.Waiting
+	require.NotNil(b.t, waiting, "the proposal")
+	_, err := b.Policies.ResolveChange(b.t.Context(), b.SecondOfficer, state.Settings, waiting.Change, true, nil)
+	require.NoError(b.t, err, "approving the settings")
+}

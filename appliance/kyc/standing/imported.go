@@ -1,0 +1,69 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// ImportConflicts says in what a row of an import is clearly somebody else than is on file.
+type ImportConflicts struct {
+	Identity, Face bool // under the row's reference
+	Holder         bool // the document is on file with another face
+}
+
+// CompareImport compares a row with what is on file, apart from the pictures that it would replace. The applicant's session is
+// the monitoring record, which need not exist yet.
+func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConflicts, err error) {
+	r := &Assessment{applicant: a}
+	if err := s.Store.State.View(r.read); err != nil {
+		return c, err
+	}
+	for _, x := range r.own[0].OnFile {
+		if x.Id == a.Session.Id {
+			continue
+		}
+		d, _, err := s.difference(a, x)
+		if err != nil {
+			return c, err
+		}
+		c.Identity = c.Identity || d == measurement.OtherIdentity && !r.isWeighed(identityKeys(x.Id, d)[0])
+	}
+	others := slices.DeleteFunc(slices.Clone(r.own[0].OnFile), func(x *command.Session) bool { return x.Id == a.Session.Id })
+	err = cmp.Or(s.checkPortrait(ctx, r, others), s.checkHolder(ctx, r))
+	c.Face, c.Holder = r.Has(ReasonOtherFace), r.Has(ReasonOtherHolder)
+	return c, err
+}
+
+// AssessImport adds to a row's command the case that a shared finding calls for, and the revisions that this rests on. As with
+// other customers, a victim is spared, and the screening sees to their own alerts.
+func (s *Service) AssessImport(ctx context.Context, a *Applicant, p *command.ImportCustomer) (err error) {
+	r := &Assessment{applicant: a}
+	if r.matching, err = s.matching(a.Found); err != nil {
+		return err
+	}
+	if err := s.Store.State.View(r.read); err != nil {
+		return err
+	}
+	if err := s.checkFindings(ctx, r); err != nil {
+		return err
+	}
+	p.Bases = append(p.Bases, r.Basis)
+	for _, o := range r.Objections {
+		if o.Victim || o.Reason == screening.HitReason || o.Finding != nil && o.Finding.Source == a.Session.Id {
+			continue
+		}
+		p.Hold = &command.FollowUp{Reason: state.ReasonSharedFinding}
+		if o.Reason == state.ReasonSameFace {
+			p.Hold.Reason, p.Hold.SameFaceAs = o.Reason, o.Session
+		}
+		p.Hold.Triage, err = s.Screening.MonitoringTriage(a.Session.Tenant, triageReason(p.Hold.Reason))
+		break
+	}
+	return err
+}

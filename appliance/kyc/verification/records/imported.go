@@ -1,0 +1,49 @@
+package records
+
+import (
+	"time"
+
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+)
+
+// Sources of an imported face.
+const (
+	FromPhotograph = "photograph"
+	FromDocument   = "document"
+)
+
+// ImportedFacts is what one import says about a customer, besides the identity. It is stored sealed, as JSON.
+type ImportedFacts struct {
+	Import string    `json:"import"`
+	At     time.Time `json:"at,omitzero"`
+
+	LegalBasis string    `json:"legal_basis,omitempty"`
+	Face       string    `json:"face,omitempty"` // its source; empty unless the face on the record is this import's
+	Risk       string    `json:"risk,omitempty"`
+	Onboarded  time.Time `json:"onboarded,omitzero"`
+	LastReview time.Time `json:"last_review,omitzero"`
+	Expiry     time.Time `json:"document_expiry,omitzero"`
+	// Problem says why pictures were left out, so that a resumed import can still report it. It is for staff only.
+	Problem string `json:"problem,omitempty"`
+}
+
+// ImportedPlace returns the location that an import's facts in a monitoring record are bound to.
+func ImportedPlace(session, of string) keys.FieldLocation {
+	return Place("sessions", "imported", session+"/"+of)
+}
+
+// OpenImportedFacts decrypts what imports have added to a monitoring record, the oldest first.
+func OpenImportedFacts(u *keys.Subject, row *command.Session) (all []ImportedFacts, err error) {
+	for _, e := range row.Imported.GetEntries() {
+		var f ImportedFacts
+		if err := OpenJSON(u, ImportedPlace(row.Id, e.Import), e.Sealed, &f); err != nil {
+			return nil, DamagedError(err, "what was imported into session "+row.Id)
+		}
+		if f.At = time.Unix(0, e.AtNs).UTC(); !e.Pictures {
+			f.Face = ""
+		}
+		all = append(all, f)
+	}
+	return all, nil
+}

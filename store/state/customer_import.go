@@ -1,0 +1,197 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"strconv"
+
+	"gatehouse/store/command"
+)
+
+// States of an import of customers.
+const (
+	ImportProposed = "proposed"
+	ImportApproved = "approved"
+	ImportUndoing  = "undoing"
+	ImportUndone   = "undone"
+)
+
+// Steps of an import of customers, besides StepPropose, StepApprove and StepWithdraw.
+const (
+	StepProposeUndo  = "undo"
+	StepApproveUndo  = "approve_undo"
+	StepContinueUndo = "continue_undo"
+)
+
+const (
+	// ImportDays is how long an import accepts rows, and so how long an erased reference is remembered. The largest file takes a few days.
+	ImportDays = 30
+	// IndexedImport is the number of pictures from which an import enables the tenant's HNSW index. Without it, looking for the
+	// duplicates takes quadratic time.
+	IndexedImport = 5000
+)
+
+// SupportsCustomerImports reports whether every node knows imported customers.
+func (v *View) SupportsCustomerImports() bool {
+	return v.Version() >= uint64(command.MinVersion(command.Type_IMPORT_CUSTOMER))
+}
+
+// ImportClosesNs returns when an import stops accepting rows.
+func ImportClosesNs(m *command.CustomerImport) int64 {
+	return m.Proposal.GetAtNs() + ImportDays*nsPerDay
+}
+
+// AcceptsRows reports whether an import may add customers at time ns. A proposed undo pauses it.
+func AcceptsRows(m *command.CustomerImport, ns int64) bool {
+	return m.State == ImportApproved && m.Undo == nil && ns < ImportClosesNs(m)
+}
+
+// AwaitedProposal returns the proposal of an import, or of its undo, that awaits a second person, or nil.
+func AwaitedProposal(m *command.CustomerImport) *command.Proposal {
+	switch m.State {
+	case ImportProposed:
+		return m.Proposal
+	case ImportApproved:
+		return m.Undo
+	}
+	return nil
+}
+
+// CustomerImport returns an import, or ErrNotFound.
+func (v *View) CustomerImport(tenant, id string) (*command.CustomerImport, error) {
+	return load[command.CustomerImport](v, customerImports, key(tenant, id))
+}
+
+// CustomerImports returns a tenant's imports, the oldest first.
+func (v *View) CustomerImports(tenant string) ([]*command.CustomerImport, error) {
+	return loadCustomerImports(v, tenant)
+}
+
+func loadCustomerImports(r scanner, tenant string) (all []*command.CustomerImport, err error) {
+	r.scan(customerImports, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		var m *command.CustomerImport
+		if m, err = load[command.CustomerImport](r, customerImports, k); err == nil {
+			all = append(all, m)
+		}
+		return err == nil
+	})
+	return all, err
+}
+
+func (a *applier) loadCustomerImport(id string) (*command.CustomerImport, error) {
+	m, err := loadOptional[command.CustomerImport](a, customerImports, key(a.Tenant, id))
+	if m == nil {
+		return nil, cmp.Or(err, refuse(NoCustomerImport))
+	}
+	return m, nil
+}
+
+func haveSameFiles(m, other *command.CustomerImport) bool {
+	return bytes.Equal(m.Digest, other.Digest) && bytes.Equal(m.FileSha256, other.FileSha256) && m.Rows == other.Rows && m.Pictures == other.Pictures
+}
+
+// changeCustomerImport takes one step in the life of an import.
+func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
+	a.answer.Id, a.Events[0].Reason = p.Of.GetId(), p.Step
+	if p.Step == StepPropose {
+		return a.proposeCustomerImport(p.Of)
+	}
+	m, err := a.loadCustomerImport(p.Of.GetId())
+	if err != nil {
+		return err
+	}
+	awaited := AwaitedProposal(m)
+	if awaited != nil {
+		addFact(a.Events[0], "proposed_by", awaited.By.GetId())
+	}
+	switch {
+	case p.Step == StepWithdraw && awaited != nil:
+		return a.dropImportProposal(m)
+	case p.Step == StepApprove && m.State == ImportProposed && haveSameFiles(m, p.Of):
+		err = a.approveCustomerImport(m)
+	case p.Step == StepProposeUndo && m.State == ImportApproved && awaited == nil:
+		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}
+	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
+		m.State, err = ImportUndoing, a.requireFourEyes(OwnChange, awaited)
+	case p.Step == StepContinueUndo && m.State == ImportUndoing:
+		err = a.continueUndo(m)
+	default:
+		return refuse(CustomerImportState)
+	}
+	if err != nil {
+		return err
+	}
+	return a.store(customerImports, key(a.Tenant, m.Id), m)
+}
+
+// proposeCustomerImport stores a new import. Only pictures can plant a face, so one without them needs no second person.
+func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	if !isValidName(of.GetId()) || len(of.Digest) != sha256.Size || len(of.FileSha256) != sha256.Size || of.Rows == 0 ||
+		of.Pictures > 0 && of.LegalBasis == "" || t.Test != "" {
+		return refuse(Malformed)
+	}
+	earlier, err := loadCustomerImports(a, a.Tenant)
+	if err != nil {
+		return err
+	}
+	for _, m := range earlier {
+		if m.Id == of.Id || haveSameFiles(m, of) && m.State != ImportUndone {
+			return refuse(Exists)
+		}
+	}
+	m := &command.CustomerImport{Id: of.Id, Digest: of.Digest, FileSha256: of.FileSha256, Rows: of.Rows, Pictures: of.Pictures,
+		LegalBasis: of.LegalBasis, State: ImportProposed, Proposal: &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}}
+	if m.Pictures == 0 {
+		m.State = ImportApproved
+	}
+	describeImport(a.Events[0], m)
+	t.ImportingUntilNs = ImportClosesNs(m)
+	return cmp.Or(a.store(tenants, key(a.Tenant), t), a.store(customerImports, key(a.Tenant, m.Id), m))
+}
+
+func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
+	m.State, m.ApprovedBy = ImportApproved, a.Actor
+	describeImport(a.Events[0], m)
+	if err := a.requireFourEyes(OwnChange, m.Proposal); err != nil || m.Pictures < IndexedImport {
+		return err
+	}
+	return a.setFaceIndex(&command.SetFaceIndex{Enabled: true})
+}
+
+func describeImport(e *command.Event, m *command.CustomerImport) {
+	e.ObjectSha256 = m.Digest
+	addFact(e, "file_sha256", hex.EncodeToString(m.FileSha256))
+	addFact(e, "rows", strconv.FormatUint(m.Rows, 10))
+	addFact(e, "pictures", strconv.FormatUint(m.Pictures, 10))
+	if m.LegalBasis != "" {
+		addFact(e, "legal_basis", m.LegalBasis)
+	}
+}
+
+func (a *applier) dropImportProposal(m *command.CustomerImport) error {
+	if m.State == ImportProposed {
+		a.del(customerImports, key(a.Tenant, m.Id))
+		return nil
+	}
+	m.Undo = nil
+	return a.store(customerImports, key(a.Tenant, m.Id), m)
+}
+
+func pendingCustomerImports(r scanner, tenant string) (all []pending, err error) {
+	stored, err := loadCustomerImports(r, tenant)
+	for _, m := range stored {
+		if p := AwaitedProposal(m); p != nil {
+			all = append(all, pending{p, tenant, "import", m.Id, false, func(a *applier) error { return a.dropImportProposal(m) }})
+		}
+	}
+	return all, err
+}
+
+// HasJobs reports whether one of a tenant's sessions awaits its decision on any node.
+func (v *View) HasJobs(tenant string) bool { return v.lastKey(jobs, tenant) != nil }

@@ -1,0 +1,114 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// maxUndone limits the customers that one entry of an undo changes, so that verifications do not wait for it.
+const maxUndone = 16
+
+// continueUndo takes an import away from the next customers.
+func (a *applier) continueUndo(m *command.CustomerImport) error {
+	ids, more := a.keySuffixes(sessions, tenantPrefix(a.Tenant), m.UndoneThrough, maxRowsScanned)
+	limit := m.Erased + m.Kept + maxUndone
+	for _, id := range ids {
+		if m.Erased+m.Kept == limit {
+			return nil
+		}
+		s, err := a.loadLiveSession(id)
+		if err == nil && ImportEntry(s, m.Id) != nil {
+			err = a.undoRow(m, s)
+		}
+		if err != nil {
+			return err
+		}
+		m.UndoneThrough = id
+	}
+	if !more {
+		m.State, m.UndoneThrough = ImportUndone, ""
+	}
+	return nil
+}
+
+// undoRow erases a customer who exists only because of an import. Any other loses what the import has added.
+func (a *applier) undoRow(m *command.CustomerImport, s *command.Session) error {
+	u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
+	if err != nil {
+		return err
+	}
+	untouched, err := a.isUntouched(u, s)
+	if err != nil {
+		return err
+	}
+	e := &command.Event{Id: a.deriveEventID(0), Action: string(audit.MonitoringImportRow), ObjectType: "session", ObjectId: s.Id, Subject: u.Id,
+		Result: string(audit.OK), Reason: "import_undone", Facts: map[string]string{"import": m.Id}}
+	a.Events = append(a.Events, e)
+	if untouched {
+		m.Erased++
+		e.Action, e.ObjectType, e.ObjectId = string(audit.SubjectEraseRestrict), "subject", u.Id
+		return a.erasePerson(u, e)
+	}
+	m.Kept++
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	return a.withdrawImportEntry(s, m.Id)
+}
+
+// isUntouched reports whether nobody has done anything with a customer since one import created them. An alert that nobody has
+// worked on does not count.
+func (a *applier) isUntouched(u *command.Subject, s *command.Session) (bool, error) {
+	c, err1 := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	judged, err2 := loadJudgements(a, s.Tenant, []string{u.Id})
+	byStaff := func(step *command.Step) bool { return step.Action != StepReopen || step.Reason == "" }
+	isWorked := len(judged) > 0 || len(c.GetComments()) > 0 || slices.ContainsFunc(c.GetSteps(), byStaff)
+	isAlone := len(s.Imported.Entries) == 1 && len(sessionsOfPerson(a, s.Tenant, u.Id)) == 1 && len(linkedSubjects(a, s.Tenant, u.Id)) == 1
+	isAnnotated := len(u.Notes) > 0 || len(Attachments(s)) > 0 || a.hasAnyHold(u) || !hasImportedRelationship(u, s)
+	return s.Imported.NewSubject && isAlone && !isWorked && !isAnnotated, errors.Join(err1, err2)
+}
+
+// withdrawImportEntry takes an import's risk, dates and face from a record. Pictures that are needed as evidence stay, but are
+// no longer the face on file.
+func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
+	s.Imported.Entries = slices.DeleteFunc(s.Imported.Entries, func(e *command.ImportEntry) bool { return e.Import == id })
+	needed, err := needsImportedPictures(a, s)
+	switch {
+	case err != nil || HasImportedFace(s):
+	case needed:
+		err = a.forgetImportedFace(s)
+	default:
+		err = a.deleteImportedPictures(s)
+	}
+	if err == nil && !IsImported(s) {
+		s.Imported.NewSubject = false
+		err = a.dropImportedRelationship(s)
+	}
+	return cmp.Or(err, a.saveSession(s))
+}
+
+// repeatUndoneImports keeps a restore from bringing back the faces that an undo has withdrawn.
+func (m *restoreMerger) repeatUndoneImports() error {
+	undone := map[string]string{} // the last session that each undo has reached
+	err := eachRow(m.rows, customerImports, func(_ []byte, of *command.CustomerImport) error {
+		if of.State == ImportUndone || of.UndoneThrough != "" {
+			undone[of.Id] = cmp.Or(of.UndoneThrough, "\xff")
+		}
+		return nil
+	})
+	if err != nil || len(undone) == 0 {
+		return err
+	}
+	return m.eachRestoredRow(sessions, func(k, _ []byte) error {
+		a := m.newApplier(firstPart(k))
+		s, err := load[command.Session](a, sessions, k)
+		for _, e := range slices.Clone(s.GetImported().GetEntries()) {
+			if s.Id <= undone[e.Import] {
+				err = cmp.Or(err, a.withdrawImportEntry(s, e.Import))
+			}
+		}
+		return errors.Join(err, m.flushWrites(&a.tx))
+	})
+}
