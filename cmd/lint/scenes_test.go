@@ -12,8 +12,18 @@ import (
 
 // A verifier with scenes believes whatever a file says, so no program may create one.
 func TestOnlyBanktestSimulatesScenes(t *testing.T) {
+	want := []string{"appliance/kyc/kyctest/banktest/bank.go", "appliance/kyc/verification/measurement/simulate_scene.go"}
+	assert.ElementsMatch(t, want, filesThatName(t, "WithScenes("), "files that declare or call WithScenes")
+}
+
+// A live session that chose its day could pass with an expired document. No part of a node may import the pilot.
+func TestOnlyThePilotJudgesAsOfAPastDay(t *testing.T) {
+	want := []string{"appliance/workstation/pilot/judge.go", "appliance/kyc/verification/measurement/past.go"}
+	assert.ElementsMatch(t, want, filesThatName(t, "WithPastDay"), "files that declare or call WithPastDay")
+}
+
+func filesThatName(t *testing.T, text string) (users []string) {
 	t.Chdir(root)
-	var users []string
 	for _, p := range packages(t) {
 		dir, _ := local(p.ImportPath)
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
@@ -21,11 +31,10 @@ func TestOnlyBanktestSimulatesScenes(t *testing.T) {
 		for _, file := range files {
 			source, err := os.ReadFile(file)
 			require.NoError(t, err)
-			if !strings.HasSuffix(file, "_test.go") && strings.Contains(string(source), "WithScenes(") {
+			if !strings.HasSuffix(file, "_test.go") && strings.Contains(string(source), text) {
 				users = append(users, file)
 			}
 		}
 	}
-	want := []string{"appliance/kyc/kyctest/banktest/bank.go", "appliance/kyc/verification/measurement/simulate_scene.go"}
-	assert.ElementsMatch(t, want, users, "files that declare or call WithScenes")
+	return users
 }

@@ -10,11 +10,11 @@ import (
 	"gatehouse/engine/calibrate"
 )
 
-// The plot area within the SVG's view box, which report.html draws.
+// The plot area within the SVG's view box, which parts.html draws.
 const plotLeft, plotRight, plotTop, plotBottom = 80, 690, 15, 365
 
-// chart holds the geometry of curves over the FMR.
-type chart struct {
+// Chart holds the geometry of curves over the FMR.
+type Chart struct {
 	Caption, YTitle string
 	X, Y            []tick
 	Lines           []line
@@ -64,17 +64,22 @@ func (a axis) ticks(from, to float64) []tick {
 	return ticks
 }
 
-// charts returns the DET curves, if there are misses, and the thresholds, which need no mated pairs.
-func (m *Measurement) charts() []*chart {
+// DET returns the chart of misses over false matches. It has no lines if nobody is missed.
+func (m *Measurement) DET() *Chart {
 	det := newChart(m.Curves, true, func(p calibrate.Point) float64 { return p.FNMR })
 	det.Caption, det.YTitle = "Detection error trade-off (DET) by group; lower is better", "missed pairs of one person (FNMR)"
+	return det
+}
+
+// charts returns the DET curves, if there are misses, and the thresholds, which need no mated pairs.
+func (m *Measurement) charts() []*Chart {
 	thresholds := newChart(m.Curves, false, func(p calibrate.Point) float64 { return p.Threshold })
 	thresholds.Caption, thresholds.YTitle = "The threshold that each group needs; closer together is fairer", "threshold on the similarity"
-	return slices.DeleteFunc([]*chart{det, thresholds}, func(c *chart) bool { return len(c.Lines) == 0 })
+	return slices.DeleteFunc([]*Chart{m.DET(), thresholds}, func(c *Chart) bool { return len(c.Lines) == 0 })
 }
 
 // newChart leaves out the points that rest on too few false matches, and zeros on a logarithmic axis.
-func newChart(curves []calibrate.Curve, isLog bool, value func(calibrate.Point) float64) *chart {
+func newChart(curves []calibrate.Curve, isLog bool, value func(calibrate.Point) float64) *Chart {
 	xs, ys := make([][]float64, len(curves)), make([][]float64, len(curves))
 	for i, c := range curves {
 		for _, p := range c.Points {
@@ -84,10 +89,10 @@ func newChart(curves []calibrate.Curve, isLog bool, value func(calibrate.Point) 
 		}
 	}
 	if len(slices.Concat(xs...)) == 0 {
-		return &chart{}
+		return &Chart{}
 	}
 	x, y := newAxis(slices.Concat(xs...), true), newAxis(slices.Concat(ys...), isLog)
-	c := &chart{X: x.ticks(plotLeft, plotRight), Y: y.ticks(plotBottom, plotTop)}
+	c := &Chart{X: x.ticks(plotLeft, plotRight), Y: y.ticks(plotBottom, plotTop)}
 	for i, curve := range curves {
 		var points []string
 		for k := range xs[i] {

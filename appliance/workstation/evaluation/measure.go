@@ -13,7 +13,7 @@ import (
 type Measurement struct {
 	Pack        string `json:"pack"`
 	EmbeddingID string `json:"embedding_id"`
-	// Thresholds are the pack's defaults: review, match and duplicate.
+	// Thresholds are the pack's defaults: review, match and duplicate. Further ones follow.
 	Thresholds []Threshold `json:"thresholds"`
 	// FalseMatches and Misses are measured at the match threshold. Their last row is for everybody.
 	FalseMatches []FalseMatches    `json:"false_matches"`
@@ -67,7 +67,17 @@ type Misses struct {
 	High float64 `json:"high"`
 }
 
-func measure(ctx context.Context, p *pack.Pack, samples []calibrate.Sample) (Measurement, error) {
+// MeasureTemplates measures templates that the caller has computed, also at further thresholds. If there are too few
+// people, the error wraps calibrate.ErrData.
+func MeasureTemplates(ctx context.Context, p *pack.Pack, samples []calibrate.Sample, further []Threshold) (*Measurement, error) {
+	if err := checkEnoughPeople(samples, false); err != nil {
+		return nil, err
+	}
+	m, err := measure(ctx, p, samples, further...)
+	return &m, err
+}
+
+func measure(ctx context.Context, p *pack.Pack, samples []calibrate.Sample, further ...Threshold) (Measurement, error) {
 	c := &p.Calibration.Match
 	m := Measurement{Pack: p.Name(), EmbeddingID: c.EmbeddingID, Misses: []Misses{}}
 	impostors, err := calibrate.WithinGroups(ctx, samples)
@@ -78,7 +88,8 @@ func measure(ctx context.Context, p *pack.Pack, samples []calibrate.Sample) (Mea
 	if err != nil {
 		return m, err
 	}
-	for _, t := range []Threshold{{Name: "review", Similarity: c.Review}, {Name: "match", Similarity: c.Match}, {Name: "duplicate", Similarity: c.Duplicate}} {
+	defaults := []Threshold{{Name: "review", Similarity: c.Review}, {Name: "match", Similarity: c.Match}, {Name: "duplicate", Similarity: c.Duplicate}}
+	for _, t := range append(defaults, further...) {
 		t.PublishedFMR = c.FalseMatchRate(t.Similarity)
 		t.FalseMatches, t.ImpostorPairs = impostors.Count(t.Similarity), impostors.Pairs
 		t.Misses, t.MatedPairs = mated.Pairs-mated.Count(t.Similarity), mated.Pairs
@@ -137,12 +148,12 @@ func measureMisses(ctx context.Context, samples []calibrate.Sample, group string
 		}
 	}
 	m.Rate = float64(m.Misses) / float64(m.Pairs)
-	m.Low, m.High = wilsonInterval(m.Rate, float64(m.People))
+	m.Low, m.High = WilsonInterval(m.Rate, float64(m.People))
 	return m, nil
 }
 
-// wilsonInterval returns the 95 % interval of a proportion of n observations.
-func wilsonInterval(p, n float64) (low, high float64) {
+// WilsonInterval returns the 95 % interval of a proportion of n observations.
+func WilsonInterval(p, n float64) (low, high float64) {
 	const z = 1.96
 	centre, half := p+z*z/(2*n), z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
 	return max(0, (centre-half)/(1+z*z/n)), min(1, (centre+half)/(1+z*z/n))

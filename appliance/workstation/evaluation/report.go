@@ -6,6 +6,7 @@ import (
 	_ "embed"
 	"fmt"
 	"html/template"
+	"io"
 	"math"
 	"strconv"
 	"strings"
@@ -15,6 +16,19 @@ import (
 
 //go:embed report.html
 var layout string
+
+//go:embed parts.html
+var parts string
+
+// Render writes a page, whose layout may use the templates "head", "table" and "chart".
+func Render(w io.Writer, layout string, data any) error {
+	style := func() template.CSS { return template.CSS(printable.Style()) }
+	t, err := template.New("report").Funcs(template.FuncMap{"style": style}).Parse(layout + parts)
+	if err != nil {
+		return err
+	}
+	return t.Execute(w, data)
+}
 
 // Table is a table of the report, for the page and for a terminal.
 type Table struct {
@@ -26,24 +40,19 @@ type Table struct {
 
 // HTML returns the report: one file without scripts or links.
 func (r *Result) HTML() ([]byte, error) {
-	t, err := template.New("report").Parse(layout)
-	if err != nil {
-		return nil, err
-	}
 	type section struct {
 		*Measurement
-		Charts []*chart
+		Charts []*Chart
 	}
 	page := struct {
 		*Result
-		Style    template.CSS
 		Sections []section
-	}{Result: r, Style: template.CSS(printable.Style())}
+	}{Result: r}
 	for i := range r.Packs {
 		page.Sections = append(page.Sections, section{&r.Packs[i], r.Packs[i].charts()})
 	}
 	var out bytes.Buffer
-	err = t.Execute(&out, page)
+	err := Render(&out, layout, page)
 	return bytes.ToValidUTF8(out.Bytes(), []byte("\ufffd")), err // file names may have any encoding
 }
 
@@ -104,6 +113,13 @@ func (m *Measurement) Tables() []Table {
 			[]string{groupName(g.Group, ""), strconv.Itoa(g.People), outOf(g.Misses, g.Pairs), withInterval(percent, g.Rate, g.Low, g.High)})
 	}
 	return []Table{thresholds, falseMatches, misses}
+}
+
+// Headline states everybody's false match rate at the match threshold.
+func (m *Measurement) Headline() string {
+	all := m.FalseMatches[len(m.FalseMatches)-1]
+	return fmt.Sprintf("Among %d people, the default threshold gives %s false matches per 1,000 pairs. The published rate is %s.",
+		all.People, withInterval(perThousand, all.Rate, all.Low, all.High), perThousand(m.match().PublishedFMR))
 }
 
 // FileTables returns the files that need attention.

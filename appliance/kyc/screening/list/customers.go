@@ -64,6 +64,7 @@ type CustomerFile struct {
 	Columns   []Column
 	Totals    []int    // lines that were skipped because they sum up other rows
 	Bad       []BadRow // with CustomerOptions.History, all rows that were left out, by line
+	Groups    []Column // those of CustomerOptions.GroupBy
 }
 
 // CustomerOptions says how a file of customers is read.

@@ -218,6 +218,9 @@ func (r *customerReader) withoutBadRows() (*CustomerFile, error) {
 		return nil, markOwn(r.own.findings[before])
 	}
 	f := &CustomerFile{Columns: r.columns, Totals: r.totals}
+	for _, i := range r.groups {
+		f.Groups = append(f.Groups, r.columns[i])
+	}
 	findings, _ := r.own.findingsAt(r.now)
 	isBad := map[int]bool{}
 	for _, finding := range findings {

@@ -32,7 +32,7 @@ func Groups(yield func(string, []cli.Command) bool) {
 
 func (a *app) groups() []group {
 	return []group{
-		{"On this machine", slices.Concat([]cli.Command{local.VerifyCommand()}, local.FaceCommands(),
+		{"On this machine", slices.Concat([]cli.Command{local.VerifyCommand(), local.PilotCommand()}, local.FaceCommands(),
 			[]cli.Command{local.DocumentCommand()}, local.ModelCommands(), []cli.Command{local.SpecimenCommand(), local.SpecimenTestCommand()})},
 		{"This server", slices.Concat(host.InstallCommands(), []cli.Command{host.DoctorCommand()}, host.ConfigCommands())},
 		{"A node", slices.Concat([]cli.Command{host.RunCommand()}, host.DataCommands())},

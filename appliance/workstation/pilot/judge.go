@@ -1,0 +1,167 @@
+package pilot
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/verification/measurement"
+)
+
+// askedAgain is the outcome of a retake. The others are those of a list.History.
+const askedAgain = "asked again"
+
+func outcomes() []string { return []string{list.Approved, askedAgain, list.Review, list.Rejected} }
+
+// verdict is what the report needs of a verification.
+type verdict struct {
+	Outcome                string   // empty if the row was not judged
+	Reasons                []string // their codes
+	Day                    string
+	Type, Issuer, Age, Sex string
+	Similarity             *float64 // of portrait and selfie; nil if they were not fit to be compared
+	OnlyFace               bool     // nothing but a doubtful face match keeps the row from being approved
+	Milliseconds           float64
+}
+
+// judge fills in a row's verdict, or why it has none. The verdict comes from the working file if nothing that it depends
+// on has changed. An error is not the row's fault.
+func (p *pilot) judge(ctx context.Context, r *row) (resumed bool, err error) {
+	in := p.loadEvidence(r)
+	if r.skipped != "" {
+		return false, nil
+	}
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %d %x %x %x", in.Expected, r.past.Onboarded.Unix(),
+		sha256.Sum256(in.Document), sha256.Sum256(in.DocumentBack), sha256.Sum256(in.Selfie)))
+	var rec *record
+	if r.at, resumed = p.journal.earlier[key]; resumed {
+		rec, err = p.journal.read(r.at)
+	} else if rec, err = p.verify(ctx, in, cmp.Or(r.past.Onboarded, p.Now().UTC())); err == nil {
+		r.at, err = p.journal.append(key, rec)
+	}
+	if errors.As(err, new(*measurement.InputError)) {
+		r.skipped, r.detail = undecodable, err.Error()
+		return false, nil
+	}
+	if err == nil {
+		r.verdict = rec.Verdict
+	}
+	return resumed, err
+}
+
+func (p *pilot) loadEvidence(r *row) measurement.Evidence {
+	switch {
+	case r.skipped != "":
+	case r.past.Front == "":
+		r.skipped = noDocument
+	case r.past.Selfie == "":
+		r.skipped = noSelfie
+	}
+	read := func(path string) []byte {
+		if path == "" || r.skipped != "" {
+			return nil
+		}
+		content, err := p.Read(path)
+		if err != nil {
+			r.skipped, r.detail = unopened, err.Error()
+		}
+		return content
+	}
+	return measurement.Evidence{Document: read(r.past.Front), DocumentBack: read(r.past.Back), Selfie: read(r.past.Selfie), Expected: r.expected}
+}
+
+// verify decides as a node does that has no customers and no lists.
+func (p *pilot) verify(ctx context.Context, in measurement.Evidence, day time.Time) (*record, error) {
+	run, err := p.Verifier.WithPolicy(&p.Rules.policy).WithPastDay(day).Start(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	m, err := run.Wait()
+	if err != nil {
+		return nil, err
+	}
+	m.SkipCounterfactual()
+	var nobody *measurement.SearchResult
+	if m.Template().Vector != nil {
+		nobody = &measurement.SearchResult{Applicants: &measurement.ListResult{}, Documents: 1, MaxDocuments: 2}
+	}
+	result, err := m.WithConnectorAnswers(p.Rules.answers).Decide(ctx, nobody)
+	if err != nil {
+		return nil, err
+	}
+	rec := &record{
+		Verdict:  newVerdict(result, day),
+		Identity: measurement.IdentityOf(result.Document),
+		Selfie:   encodeVector(m.UsableTemplate().Vector),
+		Portrait: encodeVector(m.PortraitTemplate().Vector),
+	}
+	if rec.Identity == nil && in.Expected.Name != "" {
+		rec.Identity = append(rec.Identity, measurement.NewIdentity(in.Expected.Name, in.Expected.Birth))
+	}
+	return rec, nil
+}
+
+func newVerdict(r *measurement.Result, day time.Time) verdict {
+	a := measurement.Attributes(r.Document, day)
+	v := verdict{
+		Outcome:      outcomeOf(r),
+		Day:          day.Format(time.DateOnly),
+		Type:         a.DocumentType,
+		Issuer:       a.Issuer,
+		Age:          ageBand(a.Age),
+		Milliseconds: r.TimingsMS["total"],
+	}
+	if holder := r.Document.UsableIdentity(); holder != nil {
+		v.Sex = map[string]string{"F": "female", "M": "male"}[holder.Sex]
+	}
+	v.OnlyFace = v.Outcome == list.Review
+	for _, reason := range r.Reasons {
+		v.OnlyFace = v.OnlyFace && reason.Signal == ruleset.Match
+		if !slices.Contains(v.Reasons, reason.Code) {
+			v.Reasons = append(v.Reasons, reason.Code)
+		}
+	}
+	isCopy := slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool { return reason.Signal == ruleset.NotDocument })
+	for _, s := range r.Signals {
+		if s.Name == ruleset.Match && !isCopy {
+			v.Similarity = s.Value
+		}
+	}
+	return v
+}
+
+// outcomeOf returns what becomes of a session's first try.
+func outcomeOf(r *measurement.Result) string {
+	needsRetake := func(reason ruleset.Reason) bool {
+		return reason.Class == ruleset.Retake && len(r.Pictures(reason.Signal)) > 0
+	}
+	switch {
+	case r.Decision == ruleset.Accepted:
+		return list.Approved
+	case r.Decision == ruleset.Rejected:
+		return list.Rejected
+	case !r.Triage.Escalate && slices.ContainsFunc(r.Reasons, needsRetake):
+		return askedAgain
+	}
+	return list.Review
+}
+
+// ageBand returns names that sort by age.
+func ageBand(age *int) string {
+	switch {
+	case age == nil:
+		return ""
+	case *age < 25:
+		return "24 and under"
+	case *age >= 65:
+		return "65 and over"
+	}
+	from := (*age-5)/10*10 + 5
+	return fmt.Sprintf("%d to %d", from, from+9)
+}

@@ -1,0 +1,91 @@
+package pilot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/workstation/evaluation"
+	"gatehouse/engine/calibrate"
+)
+
+// maxSample limits the people whose faces are compared with each other. They give four million pairs, which are enough
+// to count a rate of 1 in 100,000.
+const maxSample = 2000
+
+// isMated reports whether a row's portrait and selfie count as one person's. Whom the bank rejected may be an impostor.
+func (r *row) isMated() bool { return r.Similarity != nil && r.past.Outcome != list.Rejected }
+
+// thresholds returns the match threshold in use, between those of other values of the setting match_fmr.
+func (p *pilot) thresholds() []evaluation.Threshold {
+	match := &p.Engine.Pack().Calibration.Match
+	all := []evaluation.Threshold{{Name: "the default", Similarity: match.Match}}
+	for _, rate := range []float64{1e-2, 3e-3, 3e-4, 1e-4, 1e-5} {
+		if similarity := match.MatchThreshold(rate); similarity >= match.Review && rate >= match.SettingFMR(1) {
+			all = append(all, evaluation.Threshold{Name: strconv.FormatFloat(rate, 'f', -1, 64), Similarity: similarity})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b evaluation.Threshold) int { return cmp.Compare(a.Similarity, b.Similarity) })
+	return all
+}
+
+// measureMatching counts false matches in an even sample of the people. A returning customer counts once. A face under
+// several identities stays in, because removing the most similar pairs would flatter the models.
+func (p *pilot) measureMatching(ctx context.Context) error {
+	rows := slices.DeleteFunc(p.judged(), func(r *row) bool { return !r.isMated() || r.likeness.first != nil && !r.likeness.isOther })
+	var samples []calibrate.Sample
+	taken := map[string]bool{}
+	size := min(len(rows), maxSample)
+	for i := range size {
+		r := rows[i*len(rows)/size]
+		rec, err := p.journal.read(r.at)
+		if err != nil {
+			return err
+		}
+		if len(rec.Portrait) == 0 || len(rec.Selfie) == 0 || taken[r.person()] {
+			continue
+		}
+		taken[r.person()] = true
+		for _, v := range []vector{rec.Portrait, rec.Selfie} {
+			samples = append(samples, calibrate.Sample{Person: strconv.Itoa(r.line), Sex: r.Sex, Vector: v.floats()})
+		}
+	}
+	m, err := evaluation.MeasureTemplates(ctx, p.Engine.Pack(), samples, p.thresholds())
+	if errors.Is(err, calibrate.ErrData) { // the page says that there are too few people
+		return nil
+	}
+	p.matching = m
+	return err
+}
+
+// thresholdTable shows what other thresholds would change. Misses and approvals are counted in all rows.
+func (p *pilot) thresholdTable(rows []*row) evaluation.Table {
+	t := newTable("What another threshold would change", "match_fmr", "similarity", "false matches", "misses", "rate of misses (95 %)", "approved")
+	mated := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return !r.isMated() })
+	if !isLargeEnough(mated) {
+		return t
+	}
+	inUse := p.Engine.Pack().Calibration.Match.Match
+	for _, threshold := range p.thresholds() {
+		falseMatches := "not measured"
+		if p.matching != nil {
+			i := slices.IndexFunc(p.matching.Thresholds, func(m evaluation.Threshold) bool { return m.Name == threshold.Name })
+			falseMatches = fmt.Sprintf("%d of %d", p.matching.Thresholds[i].FalseMatches, p.matching.Thresholds[i].ImpostorPairs)
+		}
+		at := threshold.Similarity
+		misses := count(mated, func(r *row) bool { return *r.Similarity < at })
+		gained := count(rows, func(r *row) bool { return r.OnlyFace && r.isBetween(at, inUse) })
+		lost := count(rows, func(r *row) bool { return r.Outcome == list.Approved && r.isBetween(inUse, at) })
+		t.Rows = append(t.Rows, []string{threshold.Name, fmt.Sprintf("%.3f", at), falseMatches, fmt.Sprintf("%d of %d", misses, len(mated)),
+			newShare("", misses, len(mated)).String(), fmt.Sprintf("%+d", gained-lost)})
+	}
+	return t
+}
+
+func (r *row) isBetween(low, high float64) bool {
+	return r.Similarity != nil && low <= *r.Similarity && *r.Similarity < high
+}
