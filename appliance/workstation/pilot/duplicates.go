@@ -13,8 +13,8 @@ import (
 // searchBatch is the number of selfies that share a pass over the gallery.
 const searchBatch = 32
 
-// likeness ties a row to the first row with its face.
-type likeness struct {
+// sameFace ties a row to the first row with its face.
+type sameFace struct {
 	first      *row // nil if this is the first
 	similarity float64
 	isOther    bool // the two have different identities
@@ -60,8 +60,8 @@ func (p *pilot) findDuplicates(ctx context.Context) error {
 	}
 	faces := map[*row]bool{}
 	for _, r := range rows {
-		if r.likeness.isOther {
-			faces[r.likeness.first] = true
+		if r.sameFace.isOther {
+			faces[r.sameFace.first] = true
 			d.Pairs++
 		}
 	}
@@ -99,7 +99,7 @@ func (p *pilot) search(ctx context.Context, g *gallery.Gallery, rows []*row) err
 		return err
 	}
 	for i, line := range lines {
-		best := slices.IndexFunc(found[i], func(c gallery.Candidate) bool { return c.Number < line && p.rowAt(c.Number).likeness.first == nil })
+		best := slices.IndexFunc(found[i], func(c gallery.Candidate) bool { return c.Number < line && p.rowAt(c.Number).sameFace.first == nil })
 		if best < 0 {
 			continue
 		}
@@ -120,7 +120,7 @@ func (p *pilot) link(r *row, c gallery.Candidate) error {
 	if err != nil {
 		return err
 	}
-	r.likeness = likeness{first, c.Similarity, measurement.Differ(own.Identity, earlier.Identity) != measurement.SameIdentity}
+	r.sameFace = sameFace{first, c.Similarity, measurement.Differ(own.Identity, earlier.Identity) != measurement.SameIdentity}
 	return nil
 }
 

@@ -43,7 +43,7 @@ type row struct {
 
 	verdict
 	at       int64 // of its record in the working file
-	likeness likeness
+	sameFace sameFace
 }
 
 // FromFile returns the rows of a file that was read with a History. Like the caller of a node, the

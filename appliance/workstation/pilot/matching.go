@@ -36,7 +36,7 @@ func (p *pilot) thresholds() []evaluation.Threshold {
 // measureMatching counts false matches in an even sample of the people. A returning customer counts once. A face under
 // several identities stays in, because removing the most similar pairs would flatter the models.
 func (p *pilot) measureMatching(ctx context.Context) error {
-	rows := slices.DeleteFunc(p.judged(), func(r *row) bool { return !r.isMated() || r.likeness.first != nil && !r.likeness.isOther })
+	rows := slices.DeleteFunc(p.judged(), func(r *row) bool { return !r.isMated() || r.sameFace.first != nil && !r.sameFace.isOther })
 	var samples []calibrate.Sample
 	taken := map[string]bool{}
 	size := min(len(rows), maxSample)

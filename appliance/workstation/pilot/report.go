@@ -188,7 +188,7 @@ func (r *row) cells() []string {
 	if r.Similarity != nil {
 		similarity = fmt.Sprintf("%.3f", *r.Similarity)
 	}
-	if l := r.likeness; l.isOther {
+	if l := r.sameFace; l.isOther {
 		sameAs, sameBy = strconv.Itoa(l.first.line), fmt.Sprintf("%.3f", l.similarity)
 	}
 	if r.Outcome != "" {

@@ -40,8 +40,8 @@ type BadRow struct {
 }
 
 var (
-	// zonedTime matches a time of day with its zone. The day counts as it is written.
-	zonedTime = regexp.MustCompile(`(?i),?[ T]\d{1,2}:\d\d(:\d\d([.,]\d+)?)?( ?[AP]M)?( ?[A-Z]{1,4})?( ?[+-]\d\d(:?\d\d)?)?$`)
+	// timeWithOffset matches a time of day with its offset from UTC. The day counts as it is written.
+	timeWithOffset = regexp.MustCompile(`(?i),?[ T]\d{1,2}:\d\d(:\d\d([.,]\d+)?)?( ?[AP]M)?( ?[A-Z]{1,4})?( ?[+-]\d\d(:?\d\d)?)?$`)
 	// serialDay matches a spreadsheet's number for a day from 1954 to 2119, which a cell shows after losing its format.
 	serialDay = regexp.MustCompile(`^([2-7]\d{4})([.,]\d+)?$`)
 	// driveOrScheme matches the start of a Windows path or a URL.
@@ -139,7 +139,7 @@ func (r *customerReader) readPath(field string) string {
 func (r *customerReader) readDay(field string) time.Time {
 	text := clean(r.filledCell(field))
 	if strings.Contains(text, ":") {
-		text = zonedTime.ReplaceAllString(text, "")
+		text = timeWithOffset.ReplaceAllString(text, "")
 	}
 	if m := serialDay.FindStringSubmatch(text); m != nil {
 		days, _ := strconv.Atoi(m[1])
@@ -166,7 +166,7 @@ func (r *customerReader) readDay(field string) time.Time {
 
 func (r *customerReader) readPastDay(field string) time.Time {
 	day := r.readDay(field)
-	if day.After(r.now.Add(earliestZone)) {
+	if day.After(r.now.Add(maxUTCOffset)) {
 		r.own.report("the %s %s is in the future: correct it, or leave it empty", field, day.Format(time.DateOnly))
 	}
 	return day

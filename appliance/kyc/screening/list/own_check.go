@@ -16,8 +16,8 @@ const (
 	maxNamed    = 10
 	// lateYear is before every import, so that earlier births need not be remembered for Check.
 	lateYear = 2020
-	// earliestZone is how long before UTC a day begins somewhere.
-	earliestZone = 14 * time.Hour
+	// maxUTCOffset is how long before UTC a day begins somewhere.
+	maxUTCOffset = 14 * time.Hour
 	// roundedNumber explains a number such as 1.23457E+11.
 	roundedNumber = "is a long number that a spreadsheet has rounded: format the column as text and enter the number again"
 	// continuation matches what Windows-1252 shows for the later bytes of a UTF-8 character.
@@ -59,7 +59,7 @@ func (l *List) Check(now time.Time) error {
 // findingsAt returns the findings that are kept, by line, and the number of all. They include the births after now.
 func (r *Reading) findingsAt(now time.Time) (all []*Error, found int) {
 	all, found = slices.Clone(r.findings), r.found
-	today := now.UTC().Add(earliestZone).Format(time.DateOnly)
+	today := now.UTC().Add(maxUTCOffset).Format(time.DateOnly)
 	for _, b := range r.births {
 		if b.date.String() <= today {
 			continue
