@@ -53,7 +53,9 @@ func (g *generator) customerImportMove() {
 	id := g.name("imp")
 	of := &command.CustomerImport{Id: id, Digest: hash(id), FileSha256: hash(id), Rows: 9, Pictures: oneOf[uint64](g, 0, 9, 9, 9), LegalBasis: "contract"}
 	step := func(who, name string) {
-		g.step(by(who, g.command(command.Type_CHANGE_CUSTOMER_IMPORT, "ten_a", &command.ChangeCustomerImport{Step: name, Of: of})))
+		c := g.command(command.Type_CHANGE_CUSTOMER_IMPORT, "ten_a", &command.ChangeCustomerImport{Step: name, Of: of})
+		c.Events[0].ObjectType, c.Events[0].ObjectId = "import", of.Id
+		g.step(by(who, c))
 	}
 	switch {
 	case len(all) > 0 && g.oneIn(6):
