@@ -2829,7 +2829,7 @@ paths:
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
       x-handler: [large-body]
-      x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
+      x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, changes `proofs` or `reauthentication.imported_faces`, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
       x-audit: config.activate
       tags: [policy]
       summary: Replace the tenant's settings
@@ -5075,6 +5075,7 @@ paths:
       x-roles: [compliance]
       x-while: {suspended: true, locked: false}
       x-audit: monitoring.import
+      x-four-eyes: for an import with pictures, and for every undo
       x-client: ChangeCustomerImport
       tags: [screening]
       summary: Propose, approve or undo an import of existing customers

@@ -2,6 +2,8 @@ package appliancetest
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -141,6 +143,11 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(map[string]string{"version": have["version"]})
 	case "judgeHit":
 		body = JSON(`{"list":"watch","entry":"w-1","judgement":"other"}`)
+	case "changeCustomerImport":
+		digest := fmt.Sprintf("%x", sha256.Sum256([]byte(rand.Text())))
+		body = JSON(map[string]any{"step": "propose", "files": map[string]any{"rows": 1, "pictures": 0, "digest": digest, "file_sha256": digest}})
+	case "importCustomer":
+		body = Form(t, Part{Name: "row", Bytes: []byte(`{"reference":"c-1","names":["Utopia Trading"]}`)})
 	case "screenFile":
 		body = CustomersForm(t, "c-1,Utopia Trading")
 	case "searchSubjects":

@@ -83,7 +83,8 @@ func (a *applier) importCustomer(p *command.ImportCustomer) error {
 		return err
 	}
 	m := p.Monitor.Customers[0]
-	first := &command.Imported{NewSubject: a.get(subjects, key(a.Tenant, m.Subject.GetId())) == nil, NewRecord: a.get(sessions, key(a.Tenant, m.Session)) == nil}
+	first := &command.Imported{NewSubject: a.get(subjects, key(a.Tenant, m.Subject.GetId())) == nil,
+		NewRecord: a.get(sessions, key(a.Tenant, m.Session)) == nil}
 	if first.NewSubject && wasErased(a, a.Tenant, m.Subject.GetReference(), a.monotonicTime()) {
 		return refuse(SearchAgain)
 	}

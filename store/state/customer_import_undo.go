@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
@@ -110,5 +112,21 @@ func (m *restoreMerger) repeatUndoneImports() error {
 			}
 		}
 		return errors.Join(err, m.flushWrites(&a.tx))
+	})
+}
+
+// reportCustomerImports tells the operator of imports that were open at, or have changed since, the restore time.
+func (m *restoreMerger) reportCustomerImports() error {
+	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err1 := loadOptional[command.Tenant](m.rows, tenants, k)
+		were, err2 := loadCustomerImports(m.rows, now.Id)
+		are, err3 := loadCustomerImports(m.newestRows, now.Id)
+		isSame := slices.EqualFunc(were, are, func(a, b *command.CustomerImport) bool { return proto.Equal(a, b) })
+		wasOpen := int64(metaUint64(m.rows, metaTime)) < now.ImportingUntilNs
+		if !isSame || wasOpen || then.GetImportingUntilNs() != now.ImportingUntilNs {
+			m.report.add(customerImportKept, now.Id, "",
+				"Imports of customers stay approved or undone. Rows that were imported later are gone: run those imports again.")
+		}
+		return errors.Join(err1, err2, err3)
 	})
 }

@@ -186,7 +186,7 @@ func (g *generator) advance(ns int64) {
 			g.violated("TICKs without end")
 		}
 		g.step(g.tick(g.now + 1))
-		g.view(func(v *state.View) { due = v.HasDueWork(g.now) })
+		g.view(func(v *state.View) { due = v.HasDueWork(min(g.now, v.Time())) }) // just after a reset, a TICK may be taken for a straggler
 	}
 }
 

@@ -77,7 +77,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	s.index, s.term = newest.index, newest.term
 	s.version.Store(0) // mergeMeta may raise it
 	for _, do := range []func() error{
-		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
+		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers, h.reportCustomerImports,
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.dropInvitations, h.mergeMeta, h.mergeTier,
 		h.takeNewestTables, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeUnlinks, h.mergeDetachments, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,

@@ -16,14 +16,15 @@ import (
 	"gatehouse/store/testtier"
 )
 
-const erasureKinds = "session_detached subject_unlinked subject_erased subject_deleted_by_retention blocklist_entry_removed "
+const erasureKinds = "session_detached subject_unlinked subject_erased subject_deleted_by_retention blocklist_entry_removed customer_import_kept "
 
 const trustKinds = "trust_store_kept trust_change_gone "
 
 // reportedAs maps each table or meta row that is not rolled back to the kinds, one of which must then be in
 // its report. An empty list marks bookkeeping that no operator has set.
 var reportedAs = map[string]string{
-	"tenants": trustKinds + "tenant_kept keys_kept", "clients": "client_revoked client_kept", "credentials": "client_revoked client_kept",
+	"tenants": trustKinds + "tenant_kept keys_kept customer_import_kept", "customer_imports": "customer_import_kept", "erased_references": "",
+	"clients": "client_revoked client_kept", "credentials": "client_revoked client_kept",
 	"users": "user_kept keys_kept", "user_names": "user_kept", "logins": "signed_out", "providers": "identity_provider_kept identity_provider_gone",
 	"webhooks": "webhook_kept webhook_removed", "policies": "keys_kept", "retention": "retention_kept retention_gone", "lists": "list_kept",
 	"holds": "held_subject_erased hold_expired hold_kept subject_unlinked", "members": "cluster_kept", "invitations": "cluster_kept",

@@ -79,7 +79,7 @@ func parentSummary(name string) string {
 		"cluster":     "manage the nodes of a cluster",
 		"config":      "check and show a node's configuration",
 		"connector":   "ask the bank's own services about customers",
-		"customers":   "screen and monitor customers from a file",
+		"customers":   "screen, monitor and import customers from a file",
 		"data":        "check or recover the data of a stopped node",
 		"document":    "read identity documents",
 		"face":        "detect, compare and embed faces",
