@@ -89,7 +89,7 @@ type Customer struct {
 	Identity            []Pair
 	Source              string // the session that the identity is from
 	SourceText          string
-	Metadata            []Pair
+	Metadata, Imported  []Pair
 	Consent             *Consent
 	Kept                string // retention periods; empty if nothing is deleted automatically
 	Timeline            []TimelineEntry

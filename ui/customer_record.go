@@ -85,7 +85,7 @@ type Correction struct {
 	ID, Name, Reference string
 	Status              Status
 	Case                string // that reopening would open; empty if the user cannot
-	Rejected            bool
+	Rejected, Imported  bool
 	Identities          []CoveredIdentity
 	Held                bool // a legal hold prevents the approval; never set for a teller
 	MayDetach           bool

@@ -127,6 +127,8 @@ type Applicant struct {
 	EarlierSession              string // session in which the customer had another identity or face
 
 	Monitored *MonitoredCustomer // nil unless the customer is from a file
+	Imported  []Pair
+	Undone    string // warns of pictures whose import was undone
 }
 
 // Picture is a picture of a person or a document.

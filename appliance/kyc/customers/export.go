@@ -56,10 +56,11 @@ type sessionExport struct {
 	Document    map[string]string            `json:"document,omitempty"`
 	Entered     []records.Identity           `json:"entered_identities,omitempty"` // typed by a reviewer
 	Customer    *records.Customer            `json:"monitored_customer,omitempty"` // from a file of the bank
-	Pictures    []string                     `json:"pictures,omitempty"`           // paths in the archive
-	Replaced    []string                     `json:"replaced_pictures,omitempty"`  // likewise
-	Chip        string                       `json:"chip,omitempty"`               // path in the archive
-	Attachments []string                     `json:"attachments,omitempty"`        // paths in the archive
+	Imports     []records.ImportedFacts      `json:"imports,omitempty"`
+	Pictures    []string                     `json:"pictures,omitempty"`          // paths in the archive
+	Replaced    []string                     `json:"replaced_pictures,omitempty"` // likewise
+	Chip        string                       `json:"chip,omitempty"`              // path in the archive
+	Attachments []string                     `json:"attachments,omitempty"`       // paths in the archive
 	// SelfieDiscarded means that the selfie was deleted after the decision.
 	SelfieDiscarded bool `json:"selfie_discarded,omitempty"`
 
@@ -189,6 +190,9 @@ func (s *Service) exportSession(v *visit) (r *sessionExport, err error) {
 	if state.IsMonitoring(row) && len(v.history.Queries) > 0 {
 		r.Customer = records.NewCustomer(v.history.Queries)
 	}
+	if r.Imports, err = exportImports(v); err != nil {
+		return nil, err
+	}
 	for _, e := range v.history.Entered {
 		r.Entered = append(r.Entered, e.Identity)
 	}
@@ -225,10 +229,14 @@ func (s *Service) listFiles(r *sessionExport, v *visit) error {
 		return name
 	}
 	for _, e := range records.SortedEvidence(v.Evidence) {
-		if name := add(e, e.Slot); state.LookupSlot(e.Slot).IsPicture() {
-			r.Pictures = append(r.Pictures, name)
-		} else {
-			r.Chip = name
+		switch {
+		case v.picturesWithheld:
+		case state.IsMonitoring(v.Session) && e.Slot == state.SlotSelfie:
+			r.Pictures = append(r.Pictures, add(e, records.FromPhotograph))
+		case state.LookupSlot(e.Slot).IsPicture():
+			r.Pictures = append(r.Pictures, add(e, e.Slot))
+		default:
+			r.Chip = add(e, e.Slot)
 		}
 	}
 	for i, e := range state.Pictures(v.review.GetEarlier()) {

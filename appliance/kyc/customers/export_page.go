@@ -7,8 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -109,6 +111,11 @@ func describeSession(x *sessionExport, texts map[string]policy.ConsentText) docu
 	}
 	if c := x.Customer; c != nil {
 		facts = append(facts, factsOf("From the bank's records", strings.Join(slices.Concat(c.Names, c.Births, c.Nationalities, c.Documents), ", "))...)
+	}
+	for _, one := range x.Imports {
+		for _, f := range wording.Import(one, time.DateOnly) {
+			facts = append(facts, factsOf(f.Name, f.Value)...)
+		}
 	}
 	if c := x.Consent; c.TextVersion != "" {
 		facts = append(facts, factsOf("Consent", fmt.Sprintf("%s, %s, text version %s", Date(c.GivenAt), c.Channel, c.TextVersion))...)

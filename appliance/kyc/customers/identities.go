@@ -56,6 +56,8 @@ type visit struct {
 	// shown is the state that it would have without alerts and shared findings, of which the customer must not learn.
 	shown    string
 	withheld bool
+	// picturesWithheld means that a monitoring record's pictures may show another person, although its data is the customer's.
+	picturesWithheld bool
 }
 
 // readVisits returns the sessions of a person, the oldest first.
@@ -76,10 +78,15 @@ func (s *Service) readVisits(r *Record) (all []*visit, err error) {
 			}
 		}
 	}
-	shows := map[string]bool{}
+	shows := map[string]*visit{}
 	for _, v := range all {
-		v.withheld = v.mayShowAnother(own, approved) || v.FaceSession != "" && v.shown == state.Approved && !shows[v.FaceSession]
-		shows[v.Id] = !v.withheld
+		face := shows[v.FaceSession]
+		matchedOwn := face != nil && face.Imported.GetFaceNs() <= v.SubmittedNs // or another import has replaced the face
+		v.withheld = v.mayShowAnother(own, approved) || v.FaceSession != "" && v.shown == state.Approved && !matchedOwn
+		v.picturesWithheld = state.IsMonitoring(v.Session) && !r.showsCustomer(v.Session)
+		if !v.withheld && !v.picturesWithheld {
+			shows[v.Id] = v
+		}
 	}
 	return all, nil
 }

@@ -35,6 +35,29 @@ func (s *Service) readImports(r *Record) error {
 	return nil
 }
 
+// firstImport returns when the customer was imported, or zero.
+func (r *Record) firstImport() time.Time {
+	if len(r.Imports) == 0 {
+		return time.Time{}
+	}
+	return r.Imports[0].At
+}
+
+// showsCustomer reports whether nothing suggests that the pictures of a monitoring record are of somebody else: their import stands,
+// and people have neither revoked them nor approved another face.
+func (r *Record) showsCustomer(record *command.Session) bool {
+	return state.GivesFace(record) && !slices.ContainsFunc(r.Standing.OnFile, func(x *command.Session) bool { return x.Marks.GetOtherFace() })
+}
+
+// exportImports returns what imports have said about a customer, without what a data copy omits: ratings, reviews and suspicions.
+func exportImports(v *visit) ([]records.ImportedFacts, error) {
+	all, err := records.OpenImportedFacts(v.key, v.Session)
+	for i, f := range all {
+		all[i] = records.ImportedFacts{Import: f.Import, At: f.At, LegalBasis: f.LegalBasis, Face: f.Face, Onboarded: f.Onboarded, Expiry: f.Expiry}
+	}
+	return all, err
+}
+
 // importedRisk returns the highest rating in any import, so that none lowers it.
 func (r *Record) importedRisk() string {
 	highest := ruleset.LowRisk

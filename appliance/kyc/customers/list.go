@@ -145,7 +145,7 @@ func (s *Service) ExportList(ctx context.Context, c access.Caller, q Query, sepa
 		_, err := io.WriteString(w, "\uFEFF") // without a byte order mark, Excel misreads accents
 		out := usertext.NewCSVWriter(w, separator)
 		err = cmp.Or(err, out.Write([]string{"customer", "reference", "name", "birth_date", "country", "document_type", "document_number",
-			"document_expiry", "branch", "status", "risk", "risk_reason", "pep", "true_match", "next_review", "since"}))
+			"document_expiry", "branch", "status", "risk", "risk_reason", "pep", "true_match", "next_review", "since", "imported"}))
 		for _, subject := range found.Subjects {
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return err
@@ -153,7 +153,8 @@ func (s *Service) ExportList(ctx context.Context, c access.Caller, q Query, sepa
 			var r *Record
 			if r, err = s.readRecord(c.Tenant, subject, periods); err == nil {
 				err = out.Write([]string{r.Subject, r.Reference, r.Name, r.Birth, r.Country, r.Document, r.Number, Date(r.Expiry), r.Branch, r.Status,
-					r.Risk, r.RiskReason(), strconv.FormatBool(r.PEP), strconv.FormatBool(r.TrueMatch), Date(r.NextReview), Date(r.Since)})
+					r.Risk, r.RiskReason(), strconv.FormatBool(r.PEP), strconv.FormatBool(r.TrueMatch), Date(r.NextReview), Date(r.Since),
+					Date(r.firstImport())})
 			} else if records.IsUnreadable(err) {
 				err = nil
 			}

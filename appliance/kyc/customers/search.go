@@ -27,6 +27,7 @@ type Match struct {
 	records.Label
 	// State and Kind are those of the newest session that is no re-authentication, or empty if there is none.
 	State, Kind string
+	Imported    bool // that session is an imported record
 	CreatedNs   int64
 }
 
@@ -66,7 +67,7 @@ func (s *Service) Search(ctx context.Context, c access.Caller, text string) (*Ma
 					return err
 				}
 				if !state.IsReauthentication(newest) {
-					m.State, m.Kind = state.ShownState(newest), newest.Kind
+					m.State, m.Kind, m.Imported = state.ShownState(newest), newest.Kind, state.IsImported(newest)
 					break
 				}
 			}

@@ -40,8 +40,14 @@ func (s *Service) addCustomer(c *Case) error {
 	return err
 }
 
-// FitsMonitoring reports whether a reason can decide a monitoring record, which has neither a document nor a face.
-func FitsMonitoring(reason string) bool {
+// FitsMonitoring reports whether a reason can decide a monitoring record, which has a document or a face only from an import.
+func FitsMonitoring(record *command.Session, reason string) bool {
+	switch reason {
+	case "confirmed":
+		return record.Imported != nil
+	case state.ReasonOtherOnFile, state.ReasonOtherPerson, state.ReasonForged, "blocklisted", "several_identities":
+		return state.HasImportedFace(record)
+	}
 	return slices.Contains([]string{"not_listed", "match_accepted", "listed", "not_established", "withdrawn"}, reason)
 }
 
@@ -61,8 +67,12 @@ func (s *Service) DecidesOnlyMonitoring(tenant, session string) (bool, error) {
 
 // checkMonitoringReason refuses a reason that would record a finding about an identity that nobody has examined.
 func (s *Service) checkMonitoringReason(c *command.Case, reason string) error {
+	record, err := s.store.Session(c.Tenant, c.Session)
+	if err != nil {
+		return err
+	}
 	isAppeal := slices.Contains(c.Reasons, state.ReasonAppealed) // of a detached verification
-	if FitsMonitoring(reason) || isAppeal || reason == "confirmed" && slices.Contains(c.Reasons, state.ReasonSharedFinding) {
+	if FitsMonitoring(record, reason) || isAppeal || reason == "confirmed" && slices.Contains(c.Reasons, state.ReasonSharedFinding) {
 		return nil
 	}
 	if only, err := s.DecidesOnlyMonitoring(c.Tenant, c.Session); err != nil || !only {

@@ -125,6 +125,9 @@ func (r *KYC) identityGrid(x *Session) document.Grid {
 	if m := x.Monitored; m != nil {
 		read["nationality"] = strings.Join(m.Nationalities, ", ")
 	}
+	for _, one := range x.Imports {
+		read["expiry"] = cmp.Or(customers.Date(one.Expiry), read["expiry"])
+	}
 	all := document.Facts{fact("Name", u.Name), fact("Date of birth", u.Birth), fact("Nationality", read["nationality"]), fact("Bank's reference", u.Reference),
 		fact("Document", kind), fact("Document number", u.Number), fact("Issued by", read["issuer"]), fact("Expires", read["expiry"])}
 	for i := range all {
@@ -139,6 +142,8 @@ func (r *KYC) customerGrid() document.Grid {
 		switch x := r.Sessions[i]; {
 		case len(x.Corrections) > 0:
 			source = "Entered or corrected by " + x.Corrections[len(x.Corrections)-1].By.String()
+		case len(x.Imports) > 0:
+			source = "Imported from the bank's file, not verified here"
 		case x.Monitored != nil:
 			source = "From the bank's file, not verified here"
 		default:

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
@@ -18,6 +19,9 @@ import (
 )
 
 func (x *Session) kind() string {
+	if len(x.Imports) > 0 {
+		return "Imported record"
+	}
 	if x.Monitored != nil {
 		return "Monitoring record"
 	}
@@ -144,6 +148,9 @@ func (x *Session) mainPictures() []document.Block {
 	if x.PicturesDeleted {
 		blocks = append(blocks, document.Paragraph("The pictures were deleted at the end of their retention period."))
 	}
+	if x.PicturesUndone {
+		blocks = append(blocks, document.Paragraph(wording.UndonePictures))
+	}
 	if x.SelfieDiscarded {
 		blocks = append(blocks, document.Paragraph("The selfie was discarded after the decision, as the organisation’s settings require."))
 	}
@@ -162,7 +169,8 @@ func (x *Session) pictureBlocks(show func(Picture) bool) []document.Block {
 		if !show(p) {
 			continue
 		}
-		one := document.Picture{Data: p.JPEG, Caption: wording.Slot(p.Slot), Note: formatTime(p.AddedAt), Small: isFrame(p) || p.Slot == state.SlotChip}
+		one := document.Picture{Data: p.JPEG, Caption: wording.SlotIn(x.Kind, p.Slot), Note: formatTime(p.AddedAt),
+			Small: isFrame(p) || p.Slot == state.SlotChip}
 		if p.Slot == state.SlotChip {
 			one.Caption = "Chip portrait"
 		}
@@ -194,6 +202,13 @@ func (x *Session) identityBlocks() (blocks []document.Block) {
 		blocks = append(blocks, facts(fact("Type", words(m.Kind)), fact("Names", strings.Join(m.Names, "\n")), fact("Born", strings.Join(m.Births, "; ")),
 			fact("Nationality", strings.Join(m.Nationalities, ", ")), fact("Documents", strings.Join(m.Documents, "; ")),
 			fact("Also screened", strings.Join(m.Others, "\n"))))
+	}
+	for _, one := range x.Imports {
+		all := facts(code("Import ID", one.Import))
+		for _, f := range wording.Import(one, time.DateOnly) {
+			all = append(all, fact(f.Name, f.Value))
+		}
+		blocks = append(blocks, grid(3, all...))
 	}
 	if d := x.Document; d != nil {
 		t := fieldTable(d.Fields)

@@ -57,6 +57,11 @@ func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Ses
 // addInput adds what the bank has sent.
 func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (err error) {
 	if state.IsMonitoring(row) {
+		if x.Imports, err = records.OpenImportedFacts(u, row); err != nil {
+			return err
+		}
+		x.Pictures = listPictures(row.Evidence, false)
+		x.PicturesDeleted, x.PicturesUndone = len(x.Pictures) == 0 && state.HasImportedFace(row), len(x.Pictures) > 0 && !state.HasImportedFace(row)
 		identities, err := s.Store.MonitoredIdentities(u, row.Tenant, row.Id)
 		if len(identities) > 0 {
 			x.Monitored = records.NewCustomer(identities)

@@ -50,7 +50,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	if err := v.addCustomerToCase(p, c); err != nil {
 		return nil, err
 	}
-	mayBlock := v.mayOpen("blockFace") && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
+	mayBlock := v.mayOpen("blockFace") && hasFaceToBlock(s.Session)
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
@@ -93,6 +93,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
 		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers,
 		MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
+	p.Imported = state.IsImported(s.Session)
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1
 	}

@@ -36,13 +36,13 @@ func (v *requestContext) addChoices(p *ui.Case, s *session.Session, c *review.Ca
 		if only, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id); only { // after an error, the decision itself refuses the others
 			shares := slices.Contains(c.Reasons, state.ReasonSharedFinding) || c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
 			unfit := func(o ui.Option) bool {
-				return o.Value != "" && !review.FitsMonitoring(o.Value) && !(shares && o.Value == "confirmed")
+				return o.Value != "" && !review.FitsMonitoring(s.Session, o.Value) && !(shares && o.Value == "confirmed")
 			}
 			p.Approve, p.Reject = slices.DeleteFunc(p.Approve, unfit), slices.DeleteFunc(p.Reject, unfit)
 		}
 	}
 	for _, slot := range state.SlotsOfKind(state.PictureSlot) {
-		if hasEvidence(s.Session, slot) {
+		if hasEvidence(s.Session, slot) && !p.Monitoring {
 			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: v.reasonOptions(review.Retake, slot)})
 		}
 	}
@@ -109,10 +109,14 @@ func (v *requestContext) checkBlockOnReject(of string) error {
 			WithAdvice("the case is unchanged: send the decision without the blocklist")
 	}
 	c, err := v.Reviews.Get(v.ctx(), v.who, of)
+	if err != nil {
+		return err
+	}
+	s, err := v.Sessions.Get(v.ctx(), v.who, c.Session)
 	switch {
 	case err != nil:
 		return err
-	case c.Monitoring:
+	case c.Monitoring && !hasFaceToBlock(s.Session):
 		return problem.New(problem.BadValue, "a monitored customer has no face to block").WithField("blocklist")
 	case isFirstOfTwo(c):
 		return problem.New(problem.BadValue, "a face can be blocked only with the second decision").WithField("blocklist")

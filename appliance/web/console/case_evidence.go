@@ -52,6 +52,9 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	}
 	applicant := &facesOf{Session: s, purpose: v.who.Purpose, role: "Applicant", who: records.Identity(p.Identity)}
 	applicant.who.Name = p.Name
+	if c.Monitoring {
+		applicant.role, p.Applicant.Undone = "Customer", undoneNotice(s.Session)
+	}
 	compared := comparedFaces(c, p.Objections, seen)
 	if err := v.addComparedFaces(p, applicant, seen, compared); err != nil {
 		return nil, err
@@ -226,7 +229,7 @@ func hasFailed(d *records.Decision, signal string) bool {
 }
 
 // compareCandidate compares the applicant's document with that of a person who has a similar face. It returns no
-// faces for a monitoring record, nor for a blocklist entry that was made from a picture, or from a customer who was erased.
+// faces for a blocklist entry that was made from a picture, or from a customer who was erased.
 func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultDetail) (*ui.SimilarPerson, *facesOf, error) {
 	of, o := c.ID, &ui.SimilarPerson{Name: c.Subject, Link: "/console/customers/" + c.Subject}
 	isEntry := id.Check(id.Block, c.ID) == nil
@@ -259,10 +262,12 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		return nil, nil, err
 	}
 	o.Name = cmp.Or(label.Name, o.Name)
-	if theirs.Customer != nil { // a monitoring record has no document
+	faces := &facesOf{Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}
+	if theirs.Customer != nil || this.Customer != nil { // a monitoring record has no fields of a document
 		a, b := documentPerson(this), documentPerson(theirs)
-		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: a.born, Other: b.born}}
-		return o, nil, nil
+		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: a.born, Other: b.born},
+			{Name: "Document number", This: a.document, Other: b.document}}
+		return o, faces, nil
 	}
 	for _, f := range wording.Fields() {
 		row := ui.Comparison{Name: f.Text, This: this.Document.Fields[f.Code].Value, Other: theirs.Document.Fields[f.Code].Value, Says: "Same"}
@@ -276,7 +281,7 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		}
 		o.Fields = append(o.Fields, row)
 	}
-	return o, &facesOf{Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}, nil
+	return o, faces, nil
 }
 
 // rectifiedSuffix turns the name of a slot into that of its rectified view.

@@ -5,8 +5,10 @@ import (
 	"fmt"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -18,18 +20,53 @@ type facesOf struct {
 	purpose, role, link string
 }
 
+// hasCrop reports whether a face can be cut from a session's pictures. view is faceView or portraitView.
+func hasCrop(s *command.Session, view string) bool {
+	switch {
+	case s.Outcome == "" && !state.IsMonitoring(s):
+		return false
+	case view == faceView:
+		return hasEvidence(s, state.SlotSelfie)
+	}
+	return hasEvidence(s, state.SlotFront) || state.IsMonitoring(s) && hasEvidence(s, state.SlotBack)
+}
+
+// bestCrop returns the view that shows a session's person best.
+func bestCrop(s *command.Session) string {
+	if hasCrop(s, faceView) {
+		return faceView
+	}
+	return portraitView
+}
+
+// hasFaceToBlock reports whether a decided session or a monitoring record may have a face for the blocklist.
+func hasFaceToBlock(s *command.Session) bool {
+	if state.IsMonitoring(s) {
+		return state.HasImportedFace(s)
+	}
+	return hasEvidence(s, state.SlotSelfie) || s.DiscardSelfie
+}
+
 // face returns one of the session's two crops, and whether it exists.
 func (f *facesOf) face(view string) (ui.Face, bool) {
-	slot, what := state.SlotSelfie, "Selfie"
+	what := wording.SlotIn(f.Kind, state.SlotSelfie)
 	if view == portraitView {
-		slot, what = state.SlotFront, "Document portrait"
+		what = "Document portrait"
 	}
 	out := ui.Face{Path: picturePath(f.Id, view, f.purpose), Alt: what + ": " + f.role, Role: f.role, Name: cmp.Or(f.who.Name, "Name not read"), Link: f.link}
 	if f.who.Birth != "" {
 		out.Lines = append(out.Lines, "Born "+f.who.Birth+" · "+cmp.Or(f.who.Number, "no number"))
 	}
-	out.Lines = append(out.Lines, what+" of "+timeFromNs(f.SubmittedNs).UTC().Format("2 Jan 2006"))
-	return out, hasEvidence(f.Session.Session, slot) && f.Outcome != ""
+	switch {
+	case state.HasImportedFace(f.Session.Session):
+		what += ", imported on " + timeFromNs(f.Imported.FaceNs).UTC().Format(dayLayout)
+	case state.IsMonitoring(f.Session.Session):
+		what += " from an import that was undone"
+	default:
+		what += " of " + timeFromNs(f.SubmittedNs).UTC().Format(dayLayout)
+	}
+	out.Lines = append(out.Lines, what)
+	return out, hasCrop(f.Session.Session, view)
 }
 
 // ownPair returns the document's portrait beside the selfie, or nil if one is missing.
@@ -39,9 +76,9 @@ func (f *facesOf) ownPair() *ui.FacePair {
 	if !hasPortrait || !hasSelfie {
 		return nil
 	}
-	portrait.Role, selfie.Role, selfie.Name = "Document", "Selfie", "Applicant"
+	portrait.Role, selfie.Role, selfie.Name = "Document", wording.SlotIn(f.Kind, state.SlotSelfie), f.role
 	selfie.Lines, portrait.Lines = selfie.Lines[len(selfie.Lines)-1:], portrait.Lines[:len(portrait.Lines)-1]
-	return &ui.FacePair{Name: "Applicant", Faces: []ui.Face{portrait, selfie}, Scale: f.matchScale()}
+	return &ui.FacePair{Name: f.role, Faces: []ui.Face{portrait, selfie}, Scale: f.matchScale()}
 }
 
 // matchScale returns the result of the session's face match, or nil if there is none.
@@ -65,16 +102,23 @@ func (f *facesOf) scaleOf(signal string) (scale *ui.Scale) {
 	return scale
 }
 
-// pairsWith returns the two persons' selfies, which the search has compared, and their portraits.
+// pairsWith returns the two persons' selfies, which the search has compared, and their portraits. An imported face is a
+// photograph or a portrait.
 func (f *facesOf) pairsWith(other *facesOf, selfies *ui.Scale) (all []ui.FacePair) {
-	add := func(name, view string, scale *ui.Scale) {
-		a, hasA := f.face(view)
-		if b, hasB := other.face(view); hasA && hasB {
+	add := func(name, own, theirs string, scale *ui.Scale) {
+		a, hasA := f.face(own)
+		if b, hasB := other.face(theirs); hasA && hasB {
 			all = append(all, ui.FacePair{Name: name, Faces: []ui.Face{a, b}, Scale: scale})
 		}
 	}
-	add("Selfies", faceView, selfies)
-	add("Portraits", portraitView, nil)
+	name, own, theirs := "Selfies", faceView, faceView
+	if state.IsMonitoring(f.Session.Session) || state.IsMonitoring(other.Session.Session) {
+		name, own, theirs = "Faces", bestCrop(f.Session.Session), bestCrop(other.Session.Session)
+	}
+	add(name, own, theirs, selfies)
+	if own == faceView || theirs == faceView {
+		add("Portraits", portraitView, portraitView, nil)
+	}
 	return all
 }
 

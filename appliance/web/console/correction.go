@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -38,6 +39,11 @@ func (v *requestContext) identitiesOf(subject string) (all []ui.CoveredIdentity,
 	return all, err
 }
 
+// mayReopen reports whether the user can take a session back to review.
+func (v *requestContext) mayReopen(s *command.Session) bool {
+	return v.who.HasRole(access.Compliance) && (s.State == state.Approved || s.State == state.Rejected || s.State == state.Monitored && state.IsImported(s))
+}
+
 // correctionPage offers what can be done about a verification. A teller sees only their own label of it.
 func (v *requestContext) correctionPage() (*ui.Correction, error) {
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session"))
@@ -49,9 +55,9 @@ func (v *requestContext) correctionPage() (*ui.Correction, error) {
 		return nil, err
 	}
 	p := &ui.Correction{Form: newForm(), ID: s.Id, Name: labels[s.Id].Name, Reference: labels[s.Id].Reference, Status: statusOf(s.Session),
-		MayDetach: s.State != state.Erased && !state.IsMonitoring(s.Session)}
+		MayDetach: s.State != state.Erased && !state.IsMonitoring(s.Session), Imported: state.IsImported(s.Session)}
 	compliance := v.who.HasRole(access.Compliance)
-	if compliance && (s.State == state.Approved || s.State == state.Rejected) {
+	if v.mayReopen(s.Session) {
 		p.Case, p.Rejected = cmp.Or(s.Case, state.CaseID(s.Id)), s.State == state.Rejected
 	}
 	pending, err := v.Subjects.PendingDetachment(v.who, s.Id)

@@ -80,6 +80,8 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 			p.Badges = append(p.Badges, row.Status)
 			if s.State == state.Approved && hasEvidence(s.Session, state.SlotSelfie) {
 				p.Picture = picturePath(s.Id, faceView, p.Purpose)
+			} else if view := bestCrop(s.Session); state.IsImported(s.Session) && state.GivesFace(s.Session) && hasCrop(s.Session, view) {
+				p.Picture = picturePath(s.Id, view, p.Purpose)
 			}
 		}
 	}
@@ -103,7 +105,8 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 	p.Source, p.SourceText, p.Identity, p.OpenCases = u.Label.Source, identitySource(u), identityFacts(u), v.openCases(u)
 	p.MayErase, p.MayExport, p.MayHold = v.mayOpen("eraseCustomer"), v.mayOpen("exportCustomer"), v.mayOpen("setHold")
 	p.MayUnmonitor = u.Monitoring != nil && u.Monitoring.MonitoringEndedNs == 0 && v.mayOpen("endMonitoring")
-	p.MayBlock, p.MayRelate = v.mayOpen("addBlocked") && u.Document != nil, v.mayOpen("setRelationship")
+	hasFace := u.Document != nil || state.HasImportedFace(u.Monitoring) && u.Monitoring.Id == p.Source
+	p.MayBlock, p.MayRelate = v.mayOpen("addBlocked") && hasFace, v.mayOpen("setRelationship")
 	p.FailedAttempts, p.MayUnlock = int(u.Person.Reauthentications), v.mayOpen("unlockCustomer")
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
@@ -164,6 +167,9 @@ func (v *requestContext) addBlocklist(p *ui.Customer) error {
 func relationshipText(u *customers.Profile) string {
 	if u.Person.Relationship == "" {
 		return ""
+	}
+	if ns := u.Person.RelationshipNs; u.Person.Relationship == state.RelationshipActive && ns == u.Monitoring.GetImported().GetActiveNs() {
+		return "Existing customer, imported on " + timeFromNs(ns).Format(dayLayout)
 	}
 	return map[string]string{state.RelationshipActive: "Customer since ", state.RelationshipEnded: "Relationship ended on "}[u.Person.Relationship] +
 		timeFromNs(u.Person.RelationshipNs).Format(dayLayout)

@@ -39,7 +39,11 @@ func (v *requestContext) dueDay(t time.Time) (d ui.DueDay) {
 }
 
 func (v *requestContext) customerRow(r *customers.Record) ui.CustomerRow {
-	return ui.CustomerRow{ID: r.Subject, Name: r.Name, Reference: r.Reference, Status: customerStatus(r.Status), Since: r.Since, Country: r.Country,
+	status := customerStatus(r.Status)
+	if r.Status == customers.Monitored && len(r.Imports) > 0 {
+		status = importedStatus()
+	}
+	return ui.CustomerRow{ID: r.Subject, Name: r.Name, Reference: r.Reference, Status: status, Since: r.Since, Country: r.Country,
 		Document: capitalise(strings.ReplaceAll(r.Document, "_", " ")), Expiry: v.dueDay(r.Expiry), Branch: r.Branch, Risk: riskStatus(r.Risk),
 		RiskReason: capitalise(r.RiskReason()), PEP: r.PEP, TrueMatch: r.TrueMatch, Review: v.dueDay(r.NextReview)}
 }
@@ -79,7 +83,9 @@ func (v *requestContext) customersPage(in url.Values) *ui.Customers {
 	p.MayReview = v.mayOpen("openReview")
 	p.Filters = []ui.Filter{
 		{Name: "status", Label: "Status", Options: options("status", "Any status", customers.Statuses(),
-			func(s string) string { return customerStatus(s).Text })},
+			func(s string) string {
+				return strings.Replace(customerStatus(s).Text, "Monitored", "Monitored or imported", 1)
+			})},
 		{Name: "risk", Label: "Risk", Options: options("risk", "Any risk", ruleset.Ratings(), func(s string) string { return capitalise(s) + " risk" })},
 		{Name: "match", Label: "True matches", Options: selectOption(in.Get("match"), ui.Option{Text: "Listed or not"}, ui.Option{Value: "pep", Text: "PEPs"},
 			ui.Option{Value: "other", Text: "Other true matches"})},

@@ -47,7 +47,7 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 		return err
 	}
 	p.Record, p.ConsentWithdrawn = new(v.customerRow(r)), r.ConsentWithdrawn
-	p.Timeline = append(p.Timeline, v.noteEntries(r)...)
+	p.Timeline, p.Imported = slices.Concat(p.Timeline, v.noteEntries(r), importEntries(r.Imports)), importFacts(r.Imports)
 	if p.Identities, err = v.identities(r); err != nil {
 		return err
 	}

@@ -95,8 +95,12 @@ func (v *requestContext) facesInCase(of string) (ids []string, err error) {
 	}
 	seen, err1 := v.loadResult(c.Session)
 	verdict, err2 := v.Reviews.Verdict(v.ctx(), c)
-	if err := cmp.Or(err1, err2); err != nil {
+	s, err3 := v.Sessions.Get(v.ctx(), v.who, c.Session)
+	if err := cmp.Or(err1, err2, err3); err != nil {
 		return nil, err
+	}
+	if s.FaceSession != "" {
+		ids = append(ids, s.FaceSession)
 	}
 	objections, err := v.objectionViews(c, verdict)
 	for _, one := range comparedFaces(c, objections, seen) {

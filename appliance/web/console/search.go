@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/id"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -59,8 +60,12 @@ func (v *requestContext) findCustomers(p *ui.Search) error {
 	}
 	p.Found = &ui.Found{Total: m.Total, Building: m.Building, Indexed: m.Indexed, Unreadable: m.Unreadable}
 	for _, c := range m.Customers {
+		status := kindStatus(c.Kind, c.State)
+		if c.Imported && c.State == state.Monitored {
+			status = importedStatus()
+		}
 		p.Found.Customers = append(p.Found.Customers,
-			ui.CustomerRow{ID: c.Subject, Name: c.Name, Reference: c.Reference, Status: kindStatus(c.Kind, c.State), Since: timeFromNs(c.CreatedNs)})
+			ui.CustomerRow{ID: c.Subject, Name: c.Name, Reference: c.Reference, Status: status, Since: timeFromNs(c.CreatedNs)})
 	}
 	return nil
 }

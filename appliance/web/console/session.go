@@ -29,7 +29,7 @@ func (v *requestContext) showSession() error {
 	}
 	p := &ui.Session{ID: s.Id, Status: statusOf(s.Session), Kind: kindView(s.Kind), FaceSession: s.FaceSession, Created: timeFromNs(s.CreatedNs),
 		Finished: timeFromNs(s.FinishedNs), Decision: decisionView(s.Decision), Monitoring: state.IsMonitoring(s.Session)}
-	if s.State == state.InReview { // the time is that of its referral
+	if s.State == state.InReview || p.Monitoring && s.Outcome == "" { // the time is that of its referral, or of a file
 		p.Finished = time.Time{}
 	}
 	if session.IsStaff(v.who) {
@@ -39,7 +39,7 @@ func (v *requestContext) showSession() error {
 		p.Case = s.Case
 	}
 	if v.mayOpen("openCorrection") {
-		p.MayCorrect, p.CheckReference = s.State != state.Erased && !state.IsMonitoring(s.Session), s.CheckReference
+		p.MayCorrect, p.CheckReference = s.State != state.Erased && !p.Monitoring || state.IsImported(s.Session) && v.mayReopen(s.Session), s.CheckReference
 	}
 	p.AlertsOf, p.Detached = s.AlertsOf, s.DetachedNs != 0
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
@@ -47,7 +47,7 @@ func (v *requestContext) showSession() error {
 		p.Branch = s.Branch
 	}
 	p.Erased, p.HasLink = s.State == state.Erased, s.Ticket != nil
-	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
+	p.MayBlock = v.mayOpen("addBlocked") && (s.Decision != nil || p.Monitoring) && hasFaceToBlock(s.Session)
 	for _, one := range s.Votes {
 		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason), Location: one.Location.Value().String()}
 		if session.IsStaff(v.who) {
@@ -90,7 +90,7 @@ func (v *requestContext) showSession() error {
 	if seen != nil {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
 		p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(p.Pictures, s.Session, p.Purpose)
-		p.Challenge = seen.challengeView()
+		p.Challenge, p.Applicant.Undone = seen.challengeView(), undoneNotice(s.Session)
 		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
 	}
 	return v.render("Session", p)
@@ -123,6 +123,7 @@ type resultDetail struct {
 	Outlines       records.Outlines
 	Likeness       *measurement.SearchResult `json:"likeness"`
 	Customer       *records.Customer         `json:"monitored_customer"`
+	Imports        []records.ImportedFacts
 	Print          []measurement.PrintedField
 	Chip           *measurement.ChipReport
 	Challenge      []measurement.ChallengeTry
@@ -152,9 +153,10 @@ func pictureViews(s *command.Session, purpose string, first int) (all []ui.Pictu
 		}
 	}
 	add(hasEvidence(s, state.SlotFront), state.SlotFront, "Document", "", false)
-	add(hasEvidence(s, state.SlotFront) && s.Outcome != "", portraitView, "Portrait", "cut from the document", true)
-	add(hasEvidence(s, state.SlotSelfie) && s.Outcome != "", faceView, "Face", "cut from the selfie", true)
-	add(hasEvidence(s, state.SlotSelfie), state.SlotSelfie, "Selfie", "", false)
+	add(hasCrop(s, portraitView), portraitView, "Portrait", "cut from the document", true)
+	selfie := wording.SlotIn(s.Kind, state.SlotSelfie)
+	add(hasCrop(s, faceView), faceView, "Face", "cut from the "+strings.ToLower(selfie), true)
+	add(hasEvidence(s, state.SlotSelfie), state.SlotSelfie, selfie, "", false)
 	add(hasEvidence(s, state.SlotBack), state.SlotBack, "Document, back", "", false)
 	for _, slot := range state.SlotsOfKind(state.FrameSlot) {
 		add(hasEvidence(s, slot), slot, wording.Slot(slot), "", false)
@@ -259,7 +261,7 @@ func (d *resultDetail) fieldRows() []ui.Field {
 // applicantView returns the expected identity that the document was compared with.
 func (d *resultDetail) applicantView() ui.Applicant {
 	if c := d.Customer; c != nil {
-		return ui.Applicant{Monitored: (*ui.MonitoredCustomer)(c)}
+		return ui.Applicant{Monitored: (*ui.MonitoredCustomer)(c), Imported: importFacts(d.Imports)}
 	}
 	return ui.Applicant{ExpectedName: d.Expected.Name, ExpectedBirth: d.Expected.Birth, EarlierSession: d.EarlierSession}
 }

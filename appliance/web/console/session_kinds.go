@@ -34,6 +34,9 @@ func statusOf(s *command.Session) ui.Status {
 	if s.DetachedNs != 0 {
 		return ui.Status{Text: "Detached", Icon: "erase"}
 	}
+	if state.IsImported(s) && s.State == state.Monitored {
+		return importedStatus()
+	}
 	if state.AwaitsStaff(s) {
 		return ui.Status{Text: "Asks for staff", Tone: "warn", Icon: "help"}
 	}
@@ -74,7 +77,7 @@ func (v *requestContext) addFaceOnFile(p *ui.Case, applicant *facesOf) error {
 	if err != nil && !errors.Is(err, problem.New(problem.NotFound, "")) {
 		return err
 	}
-	if err != nil || !hasEvidence(from.Session, state.SlotSelfie) && !hasEvidence(from.Session, state.SlotFront) {
+	if err != nil || !hasEvidence(from.Session, state.SlotSelfie) && !hasEvidence(from.Session, state.SlotFront) && !hasCrop(from.Session, portraitView) {
 		p.Gone = append(p.Gone, "No picture of the customer is kept any more, so the selfie was compared only with the stored template.")
 		return nil
 	}
@@ -86,8 +89,12 @@ func (v *requestContext) addFaceOnFile(p *ui.Case, applicant *facesOf) error {
 			p.Pairs = append(p.Pairs, ui.FacePair{Name: name, Faces: []ui.Face{known, selfie}, Scale: scale})
 		}
 	}
-	add("Selfie on file", faceView, applicant.matchScale())
-	add("Portrait on file", portraitView, nil)
+	var ofPortrait *ui.Scale
+	if state.IsMonitoring(from.Session) && bestCrop(from.Session) == portraitView {
+		ofPortrait = applicant.matchScale()
+	}
+	add(wording.SlotIn(from.Kind, state.SlotSelfie)+" on file", faceView, applicant.matchScale())
+	add("Portrait on file", portraitView, ofPortrait)
 	p.Pairs = p.Pairs[:min(len(p.Pairs), maxPairs)]
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/picture"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -50,11 +51,49 @@ func (s *Service) monitoringResult(ctx context.Context, c access.Caller, row *co
 	if err != nil {
 		return nil, err
 	}
+	imports, err := records.OpenImportedFacts(u, row)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.store.AuditAccess(ctx, c, row.Subject, proposal.Event(c, audit.AccessResult, "session", row.Id)); err != nil {
 		return nil, err
 	}
 	return json.Marshal(struct {
-		Customer  *records.Customer `json:"monitored_customer"`
-		Screening *screening.Result `json:"screening,omitempty"`
-	}{records.NewCustomer(identities), hits})
+		Customer  *records.Customer       `json:"monitored_customer"`
+		Screening *screening.Result       `json:"screening,omitempty"`
+		Imports   []records.ImportedFacts `json:"imports,omitempty"`
+	}{records.NewCustomer(identities), hits, imports})
+}
+
+// importedFace is Face for a monitoring record, which has no result that says where the face is. If it finds none, it returns the
+// whole picture, so that a reviewer can still compare.
+func (s *Service) importedFace(ctx context.Context, c access.Caller, row *command.Session, portrait bool) (*picture.Picture, error) {
+	set, err := s.models.Current()
+	if err != nil {
+		return nil, err
+	}
+	var all []*picture.Picture
+	for _, slot := range state.ImportSlots() {
+		if portrait == (slot == state.SlotSelfie) || state.EvidenceIn(row, slot) == nil {
+			continue
+		}
+		pages, err := s.decodePages(ctx, c, row.Id, slot)
+		if err != nil {
+			return nil, err
+		}
+		for _, page := range pages {
+			found, err := set.Active.Faces.Detect(ctx, page)
+			if err != nil {
+				return nil, err
+			}
+			if len(found) > 0 {
+				return page.CropPortrait(found[0].Landmarks[0], found[0].Landmarks[1]), nil
+			}
+		}
+		all = append(all, pages...)
+	}
+	if len(all) == 0 {
+		return nil, problem.New(problem.NotFound, "no such picture was imported, or it is no longer kept")
+	}
+	return picture.StackVertically(all), nil
 }

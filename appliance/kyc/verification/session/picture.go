@@ -70,6 +70,9 @@ func (s *Service) Face(ctx context.Context, c access.Caller, session string, por
 	if err != nil {
 		return nil, err
 	}
+	if state.IsMonitoring(row) {
+		return s.importedFace(ctx, c, row, portrait)
+	}
 	found := places.Face
 	face, slot, page := found.Selfie, state.SlotSelfie, 0
 	if portrait {
@@ -129,7 +132,7 @@ func (s *Service) loadPlaces(ctx context.Context, c access.Caller, session strin
 	}
 	places := new(storedPlaces)
 	row, err := s.store.Session(c.Tenant, session)
-	if err != nil || row.Outcome == "" || row.State == state.Erased {
+	if err != nil || row.Outcome == "" || row.State == state.Erased || state.IsMonitoring(row) {
 		return row, places, err
 	}
 	u, _, err := s.store.Subject(row.Tenant, row.Subject)

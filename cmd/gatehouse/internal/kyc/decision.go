@@ -40,6 +40,9 @@ func describeSession(s *api.Session) string {
 	}
 	for _, e := range s.Evidence {
 		text := fmt.Sprintf("%s, %s, %d bytes, try %d", e.Slot, e.MediaType, e.Bytes, e.Tries)
+		if s.Kind == "monitoring" {
+			text = fmt.Sprintf("imported photograph or scan in the slot %s, %s, %d bytes", e.Slot, e.MediaType, e.Bytes)
+		}
 		if e.Refused != nil {
 			text += "; REFUSED: " + *e.Refused
 		}

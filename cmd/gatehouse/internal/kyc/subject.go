@@ -23,7 +23,7 @@ last screened. The access and its purpose are logged before the node answers.
 
 Example:
   gatehouse subject get sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose subject_request`,
-		Purpose: true, Run: cli.MethodForPurpose((*client.Client).Subject, describeSubject),
+		Purpose: true, Run: runSubjectGet,
 	}, {
 		Name: "subject search", Args: "FILE --purpose WHY", Online: true, Summary: "find people by name, date of birth, document number or reference",
 		Manual: `
@@ -118,6 +118,34 @@ type subjectOptions struct {
 	out, reason string
 	force, yes  bool
 	since       *time.Time
+}
+
+func runSubjectGet(ctx context.Context, c *cli.Call, args []string) error {
+	return cli.MethodForPurpose((*client.Client).Subject, func(s *api.Subject) string {
+		if s.Monitoring == nil {
+			return describeSubject(s)
+		}
+		return describeSubject(s) + describeImportedFacts(cli.ValueOr(recordOf(ctx, c, s.Id, c.Purpose).Imports, nil))
+	})(ctx, c, args)
+}
+
+func describeImportedFacts(all []api.ImportedFacts) string {
+	var w cli.Text
+	day := func(name string, t *time.Time) {
+		if t != nil {
+			w.Field(name, t.Format(time.DateOnly))
+		}
+	}
+	for _, f := range all {
+		w.Printf("\nImported %s, in %s\n", cli.FormatTime(f.At), cli.OneLine(f.Import))
+		w.Optional("face from", f.Face)
+		w.Optional("legal basis", f.LegalBasis)
+		w.Optional("risk", f.Risk)
+		day("onboarded", f.Onboarded)
+		day("last review", f.LastReview)
+		day("expiry", f.DocumentExpiry)
+	}
+	return w.String()
 }
 
 func runSubjectSearch(ctx context.Context, c *cli.Call, args []string) error {
@@ -230,8 +258,8 @@ func describeSubjectMatches(m *api.SubjectMatches) string {
 	return w.String()
 }
 
-// recordOf returns a customer's record, or an empty one. It leaves all errors to the erasure or data copy that follows, so
-// that an earlier release's node, or damaged data, prevents neither.
+// recordOf returns a customer's record, or an empty one. It leaves all errors to the command's main call, so
+// that an earlier release's node, or damaged data, does not prevent that.
 func recordOf(ctx context.Context, c *cli.Call, subject string, why api.Purpose) *api.Customer {
 	if n, err := c.Node.Client(); err == nil {
 		if record, err := n.Customer(ctx, subject, why); err == nil {
