@@ -56,7 +56,7 @@ type sessionExport struct {
 	Document    map[string]string            `json:"document,omitempty"`
 	Entered     []records.Identity           `json:"entered_identities,omitempty"` // typed by a reviewer
 	Customer    *records.Customer            `json:"monitored_customer,omitempty"` // from a file of the bank
-	Imports     []records.ImportedFacts      `json:"imports,omitempty"`
+	Imports     []importExport               `json:"imports,omitempty"`
 	Pictures    []string                     `json:"pictures,omitempty"`          // paths in the archive
 	Replaced    []string                     `json:"replaced_pictures,omitempty"` // likewise
 	Chip        string                       `json:"chip,omitempty"`              // path in the archive

@@ -13,9 +13,10 @@ func TestDataCopyHasOnlyListedFields(t *testing.T) {
 	listed := map[string]string{
 		"personExport": "subject subject_ref created_at relationship relationship_since consent_withdrawn_at sessions withheld_sessions",
 		"sessionExport": "session created_at kind state branch reasons checks consent metadata expected document entered_identities " +
-			"monitored_customer pictures replaced_pictures chip attachments selfie_discarded",
+			"monitored_customer imports pictures replaced_pictures chip attachments selfie_discarded",
 		"check":            "name status value",
 		"consent":          "text_version given_at channel",
+		"importExport":     "at legal_basis onboarded document_expiry",
 		"ExpectedIdentity": "name birth_date",
 		"Identity":         "name birth_date document_number",
 		"Customer":         "type names births nationalities documents also_screened",

@@ -7,10 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -113,9 +111,8 @@ func describeSession(x *sessionExport, texts map[string]policy.ConsentText) docu
 		facts = append(facts, factsOf("From the bank's records", strings.Join(slices.Concat(c.Names, c.Births, c.Nationalities, c.Documents), ", "))...)
 	}
 	for _, one := range x.Imports {
-		for _, f := range wording.Import(one, time.DateOnly) {
-			facts = append(facts, factsOf(f.Name, f.Value)...)
-		}
+		facts = append(facts, factsOf("Imported", Date(one.At), "Legal basis", inWords(one.LegalBasis), "Customer since", Date(one.Onboarded),
+			"Document valid until", Date(one.Expiry))...)
 	}
 	if c := x.Consent; c.TextVersion != "" {
 		facts = append(facts, factsOf("Consent", fmt.Sprintf("%s, %s, text version %s", Date(c.GivenAt), c.Channel, c.TextVersion))...)

@@ -49,11 +49,18 @@ func (r *Record) showsCustomer(record *command.Session) bool {
 	return state.GivesFace(record) && !slices.ContainsFunc(r.Standing.OnFile, func(x *command.Session) bool { return x.Marks.GetOtherFace() })
 }
 
-// exportImports returns what imports have said about a customer, without what a data copy omits: ratings, reviews and suspicions.
-func exportImports(v *visit) ([]records.ImportedFacts, error) {
-	all, err := records.OpenImportedFacts(v.key, v.Session)
-	for i, f := range all {
-		all[i] = records.ImportedFacts{Import: f.Import, At: f.At, LegalBasis: f.LegalBasis, Face: f.Face, Onboarded: f.Onboarded, Expiry: f.Expiry}
+// importExport is what an import has said about a customer, without what a data copy omits: ratings, reviews and suspicions.
+type importExport struct {
+	At         time.Time `json:"at"`
+	LegalBasis string    `json:"legal_basis,omitempty"`
+	Onboarded  time.Time `json:"onboarded,omitzero"`
+	Expiry     time.Time `json:"document_expiry,omitzero"`
+}
+
+func exportImports(v *visit) (all []importExport, err error) {
+	facts, err := records.OpenImportedFacts(v.key, v.Session)
+	for _, f := range facts {
+		all = append(all, importExport{At: f.At, LegalBasis: f.LegalBasis, Onboarded: f.Onboarded, Expiry: f.Expiry})
 	}
 	return all, err
 }
@@ -69,12 +76,28 @@ func (r *Record) importedRisk() string {
 	return highest
 }
 
+// beforeImportedRisk returns the record as it was before an import last raised its risk, or nil if none has raised that of a customer.
+func (r *Record) beforeImportedRisk() *Record {
+	highest := r.importedRisk()
+	i := slices.IndexFunc(r.Imports, func(f records.ImportedFacts) bool { return f.Risk == highest })
+	if highest == ruleset.LowRisk || i == 0 && r.onboarded.IsZero() && !r.wasMonitored() {
+		return nil
+	}
+	before := *r
+	before.Imports = r.Imports[:i]
+	return &before
+}
+
+// wasMonitored reports whether a file has put the customer under monitoring before any import.
+func (r *Record) wasMonitored() bool {
+	return slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool { return state.IsMonitoring(x) && !x.Imported.GetNewRecord() })
+}
+
 // firstReview returns when a customer is due who was never reviewed here. It is the earliest date that any file gives, so that none
 // postpones it. spread returns a date within a part of the period, which has so many months.
 func (r *Record) firstReview(months int, spread func(from time.Time, part float64) time.Time) time.Time {
 	var dates []time.Time
-	wasMonitored := func(x *command.Session) bool { return state.IsMonitoring(x) && !x.Imported.GetNewRecord() }
-	if len(r.Imports) == 0 || slices.ContainsFunc(r.Standing.Sessions, wasMonitored) {
+	if len(r.Imports) == 0 || r.wasMonitored() {
 		dates = append(dates, spread(r.Since, 1))
 	}
 	for _, f := range r.Imports {

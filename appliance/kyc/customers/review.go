@@ -148,7 +148,10 @@ func (r *Record) dueUnder(p policy.RiskPeriod) time.Time {
 		due = last.AddDate(0, p.Months(rating), 0)
 	}
 	if due.Before(p.Since) {
-		return spread(p.Since, overdueSpread)
+		due = spread(p.Since, overdueSpread)
+	}
+	if before := r.beforeImportedRisk(); before != nil { // a higher risk may make it overdue, and so spread it to a later day
+		return slices.MinFunc([]time.Time{due, before.dueUnder(p)}, time.Time.Compare)
 	}
 	return due
 }

@@ -28,6 +28,10 @@ var actions = []action{
 	{3, "WAITING is cancelled", (*world).cancel, "cancelSession"},
 	{9, "NEW imports ROW under REFERENCE", (*world).importRow, "screenFile"},
 	{2, "the monitoring of IMPORTED ends", (*world).endMonitoring, "endMonitoring"},
+	{22, "NEW brings IDENTITY with PICTURES under REFERENCE at RISK risk, reviewed AGE days ago", (*world).bring, "changeCustomerImport importCustomer"},
+	{4, "the import FILE is resumed", (*world).resume, ""},
+	{5, "the import FILE is undone", (*world).undo, ""},
+	{30, "imported FACES may re-authenticate", (*world).allowImportedFaces, ""},
 
 	{40, "STAFF approves CASE as APPROVAL", onCase((*world).vote), "claimCase releaseCase decideCase"},
 	{26, "STAFF rejects CASE as REJECTION", onCase((*world).vote), ""},
@@ -91,11 +95,13 @@ func isPlaceholder(word string) bool { return word == strings.ToUpper(word) }
 
 // sessionWords holds the placeholders for a session, with the sessions that are worth trying.
 var sessionWords = map[string]func(*model, *visit) bool{
-	"SESSION":  func(*model, *visit) bool { return true },
-	"WAITING":  func(_ *model, v *visit) bool { return v.state == state.Collecting },
-	"CASE":     func(_ *model, v *visit) bool { return v.state == state.InReview },
-	"ALERTED":  func(_ *model, v *visit) bool { return v.state == state.InReview && v.hasAlertCase },
-	"DECIDED":  func(_ *model, v *visit) bool { return v.state == state.Approved || v.state == state.Rejected },
+	"SESSION": func(*model, *visit) bool { return true },
+	"WAITING": func(_ *model, v *visit) bool { return v.state == state.Collecting },
+	"CASE":    func(_ *model, v *visit) bool { return v.state == state.InReview },
+	"ALERTED": func(_ *model, v *visit) bool { return v.state == state.InReview && v.hasAlertCase },
+	"DECIDED": func(_ *model, v *visit) bool {
+		return v.state == state.Approved || v.state == state.Rejected || v.isImportedFace()
+	},
 	"IMPORTED": func(_ *model, v *visit) bool { return v.kind == imported },
 	"LINKED":   func(_ *model, v *visit) bool { return v.person != v.subject },
 	"HELD":     func(m *model, v *visit) bool { return m.held[v.subject] },
@@ -156,6 +162,8 @@ var choices = map[string]string{
 	"REJECTION":    strings.Join(fraudReasons, " ") + " document_not_valid not_established withdrawn withdrawn",
 	"JUDGEMENT":    "false_positive false_positive true_match",
 	"RELATIONSHIP": "active ended",
+	"RISK":         "low low low medium high",
+	"AGE":          "0 300 1090 1820 4000",
 	"DAYS":         "2 2 40 40 400 2000",
 }
 
@@ -189,10 +197,20 @@ func (a *author) word(w *world, who, placeholder string) string {
 		return name
 	case "CUSTOMER":
 		for _, v := range w.visits {
-			add(v.reference, v.state == state.Approved && strings.Contains(habit.references, v.reference))
+			add(v.reference, (v.state == state.Approved || v.wasPictured) && strings.Contains(habit.references, v.reference))
 		}
 	case "LISTED", "UNLISTED":
 		add(who, (topics[who] != "" || who == "impostor") && w.listed[who] == (placeholder == "LISTED"))
+	case "PICTURES":
+		scan, _, _ := strings.Cut(a.pick(habit.passports), "/")
+		photograph := a.pickOf([]string{who, who, a.pickOf(a.people)})
+		add(a.pickOf([]string{"photo:" + who, "photo:" + photograph, "scan:" + scan, "photo:" + photograph + "+scan:" + scan, "nothing"}), !w.old)
+	case "FILE":
+		for _, f := range w.files {
+			add(f.name, !f.undone)
+		}
+	case "FACES":
+		add("faces", len(w.files) > 0 && !w.allowsImportedFaces)
 	case "BACKUP":
 		add("backup", w.backup != nil)
 	case "UPGRADE":

@@ -8,6 +8,7 @@
 //	E  Operators and customers learn nothing of a finding.
 //	F  Honest people are not punished.
 //	G  Erasure stays erasure.
+//	H  An import adds to what is on file, and can be repeated and undone.
 //
 // The model knows who is who, and follows docs/compliance/findings.md. It must never take its expectations from the
 // product's standing logic. It does not predict decisions, but bounds them from both sides: what certainly speaks

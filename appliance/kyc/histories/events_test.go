@@ -235,7 +235,7 @@ func (w *world) overrule(v *visit, reason string) {
 		return
 	}
 	for _, o := range w.visits {
-		if o.kind == v.kind && o.face == v.face && o.before.state == state.Approved && o.before.person != v.before.person {
+		if (o.kind == v.kind || o.kind == imported) && o.face == v.face && o.before.isCleared() && o.before.person != v.before.person {
 			v.lookAlikes = append(v.lookAlikes, o.subject)
 		}
 	}
@@ -244,7 +244,7 @@ func (w *world) overrule(v *visit, reason string) {
 func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
 	v.faceless = w.isFaded(v) || w.old && w.days-v.day >= applicantDays
-	v.live, v.notLive = v.live || v.kind == state.KindIdentity, false
+	v.live, v.notLive, v.revoked = v.live || v.kind == state.KindIdentity, false, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names
 		v.owns = true
@@ -256,6 +256,7 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.state == state.Rejected && v.before.state != state.Rejected }) {
 		if slices.Contains(revokingReasons, by.reason) {
 			v.owns, v.overruled = v.owns && v.kind == imported, nil
+			v.revoked = v.kind == imported
 		}
 		v.disputed = v.disputed || v.notLive
 		if by.reason == "not_live" || by.reason == "other_person" && v.face == "" {

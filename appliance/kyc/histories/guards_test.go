@@ -25,6 +25,7 @@ var guards = []guard{
 	{"E", "appliance/kyc/customers/attachments.go", "!info.Internal && !info.Disclose", "false"},
 	{"F", "appliance/kyc/standing/assess.go", "o.Victim && ", "false && "},
 	{"G", "store/state/subject_erase.go", "a.unmark(s)", ""},
+	{"H", "appliance/kyc/customers/imported.go", "slices.MinFunc(dates", "slices.MaxFunc(dates"},
 }
 
 // overlay returns a file for go's flag -overlay that removes the guard.

@@ -28,16 +28,20 @@ func (w *world) expect(rule string, holds bool, format string, args ...any) {
 // conflicts says in what a session differs from everything on file.
 type conflicts struct{ name, identity, face, documentFace bool }
 
+// showsOwner reports whether a visit's pictures are on file. An imported face stays so when the monitoring ends.
+func (v *visit) showsOwner() bool { return v.mayOwn() && !v.revoked }
+
 func (m *model) conflicts(v *visit) (c conflicts) {
 	owners := m.owners(v)
 	if i := v.identity(); i.name != "" {
 		c.name = only(owners, func(o *visit) bool { return only(o.approved, i.differsFrom) })
 		c.identity = only(owners, func(o *visit) bool { return only(o.approved, i.isStrangerTo) })
 	}
+	owners = filter(m.visitsOf(v), (*visit).showsOwner)
 	isOther := func(o *visit) bool { return o.look() != v.look() && !m.isFaded(o) && !m.isFaded(v) && !o.wasRetaken }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
 	c.face = c.face || v.kind != state.KindReauthentication && only(filter(owners, func(o *visit) bool { return o.look() != "" }), isOther)
-	holders := filter(m.visits, func(o *visit) bool { return o.owns && o.state != state.Erased && same(o.document, v.document) })
+	holders := filter(m.visits, func(o *visit) bool { return o.showsOwner() && same(o.document, v.document) })
 	c.documentFace = only(holders, isOther)
 	return c
 }
@@ -53,7 +57,8 @@ func (w *world) checkRules(v *visit) {
 	}
 	if v.kind == state.KindReauthentication && !held {
 		onFile := some(w.visitsOf(v), func(o *visit) bool { return o.customer && o.state == state.Approved && o.face == v.face })
-		w.expect("B: only an approved face re-authenticates", onFile, "%s has passed", v)
+		w.expect("B: only an approved face re-authenticates", onFile || some(w.visitsOf(v), func(o *visit) bool { return w.vouchesFor(o) && o.face == v.face }),
+			"%s has passed", v)
 	}
 }
 
@@ -87,7 +92,7 @@ func (w *world) checkCauses(v *visit) {
 	if v.has("duplicate.face") {
 		isNew := func(o *visit) bool {
 			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
-			return o.state == state.Approved && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+			return o.isCleared() && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
 		}
 		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}
@@ -114,6 +119,8 @@ func (w *world) checkRefusal(v *visit, err error) {
 			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless
 		})
 		w.expect("F: a verified customer can re-authenticate", !verified || w.days > retentionDays, "%s has no face on file", v.reference)
+		isImported := some(w.visits, func(o *visit) bool { return o.reference == v.reference && w.vouchesFor(o) && !w.isFaded(o) })
+		w.expect("H: an imported customer can re-authenticate", !isImported || w.wasRestored, "%s has no face on file", v.reference)
 	}
 }
 
@@ -256,7 +263,8 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		}
 		w.expect(rule, r.Risk == "high" || r.Risk == "medium" && !f.confirmed && f.kind != alert, "the risk is %s in spite of %s", r.Risk, w.name(f))
 	}
-	if !hasCause {
+	isRated := some(w.visitsOf(v), func(o *visit) bool { return some(o.files, func(f *importFile) bool { return f.risk != "low" }) })
+	if !hasCause && !isRated {
 		w.expect("F: only a finding of their own raises a customer's risk", r.Risk == "low", "the risk of %s is %s", v, r.Risk)
 	}
 }

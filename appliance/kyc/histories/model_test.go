@@ -22,6 +22,9 @@ type model struct {
 	gone     map[string]bool // the IDs of erased sessions and of removed blocklist entries
 	held     map[string]bool // by subject; false once it was lifted, which a restore may undo
 	lowered  map[string]int  // the step in which a subject was last rated low
+
+	files               []*importFile
+	allowsImportedFaces bool
 }
 
 func newModel() model {
@@ -81,6 +84,12 @@ type visit struct {
 	faceless   bool     // it was approved after its template may have been deleted
 	lookAlikes []string // the subjects from which its approval has told it apart
 	successor  string   // the ID of the visit that keeps its findings, once it is detached
+
+	files       []*importFile // the imports that have brought it, and stand
+	faceFrom    *importFile   // the one of them that its pictures are from
+	wasPictured bool          // it has or had imported pictures
+	revoked     bool          // staff have rejected it as fraud or error
+	withdrawn   bool          // its person has withdrawn consent
 }
 
 // observed is what the product says about a visit.
@@ -101,6 +110,8 @@ func (v *visit) look() string { return cmp.Or(v.face, v.portrait) }
 
 // mayOwn reports whether later sessions may be compared with a visit. That includes imported rows that name nobody.
 func (v *visit) mayOwn() bool { return v.state != state.Erased && (v.owns || v.kind == imported) }
+
+func (v *visit) isImportedFace() bool { return v.state == state.Monitored && v.faceFrom != nil }
 
 func (v *visit) hasShown(faceOrDocument string) bool {
 	return faceOrDocument != "" && slices.Contains(v.shown, faceOrDocument)
@@ -215,6 +226,9 @@ func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 
 // isFaded reports whether retention may have deleted a session's selfie and its template.
 func (m *model) isFaded(v *visit) bool {
+	if v.kind == imported {
+		return v.relationship != state.RelationshipActive && m.days-v.day >= retentionDays
+	}
 	return v.faceless || m.days-v.day >= pictureDays && (v.before.state != state.Approved || v.kind != state.KindIdentity)
 }
 
@@ -275,7 +289,9 @@ func (m *model) mayShare(v *visit, f *finding) bool {
 // hasAbused reports whether a session has used the reference or the document of the customer who has v's face.
 func (m *model) hasAbused(by, v *visit) bool {
 	return !by.owns && !by.wasRetaken &&
-		some(m.owners(v), func(o *visit) bool { return slices.Contains(by.victims, o.id) && o.face == v.face && !m.isFaded(o) })
+		some(m.owners(v), func(o *visit) bool {
+			return slices.Contains(by.victims, o.id) && o.face == v.face && !m.isFaded(o) && !o.revoked
+		})
 }
 
 // isVictim reports whether a finding is about somebody who has abused v. Whoever holds a listed document is no victim of its alert.

@@ -110,6 +110,7 @@ func (w *world) restore(step) error {
 	w.memory, w.backup, w.wasRestored = w.backup.memory, nil, true
 	w.observe()
 	w.restored(newest)
+	w.forgetUndone()
 	if wasOld {
 		w.upgraded()
 	}

@@ -107,7 +107,11 @@ func (w *world) unlock(s step) error {
 }
 
 func (w *world) withdrawConsent(s step) error {
-	return w.bank.Subjects.WithdrawConsent(w.ctx, w.bank.Officer, s.visit.subject, nil)
+	err := w.bank.Subjects.WithdrawConsent(w.ctx, w.bank.Officer, s.visit.subject, nil)
+	if err == nil {
+		s.visit.withdrawn = true
+	}
+	return err
 }
 
 func (w *world) setRelationship(s step) error {
@@ -142,6 +146,9 @@ func (w *world) erase(s step) error {
 	}
 	for _, v := range w.visitsOf(s.visit) {
 		w.gone[v.id] = true
+		for _, f := range w.files {
+			f.erased = f.erased || f.reference == v.reference
+		}
 	}
 	return nil
 }

@@ -130,6 +130,8 @@ func (a *attempt) readFile(v *state.View) (err error) {
 		a.out.Result = Created
 	case state.ImportEntry(a.found.Record(), a.of.GetId()) != nil:
 		a.out.Result = Repeated
+	case a.hasReturned(v):
+		a.out.Result = Erased
 	default:
 		a.out.Result, a.basis = Updated, v.Basis(tenant, []string{subject}, nil)
 		a.bar, err = v.PictureBar(tenant, subject)
@@ -141,6 +143,13 @@ func (a *attempt) readFile(v *state.View) (err error) {
 	}
 	a.out.Subject = opt.Of(subject)
 	return err
+}
+
+// hasReturned reports whether the reference was erased, and has got a new subject since the import was proposed. The row then
+// still has the data that was erased.
+func (a *attempt) hasReturned(v *state.View) bool {
+	u, _ := v.Subject(a.caller.Tenant, a.found.Subject()) // PictureBar meets the same error
+	return a.of != nil && u.GetCreatedNs() >= a.of.Proposal.GetAtNs() && v.WasErased(a.caller.Tenant, a.found.Index())
 }
 
 // recall reports what became of a repeated row's pictures the first time.

@@ -43,6 +43,14 @@ func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConf
 // AssessImport adds to a row's command the case that a shared finding calls for, and the revisions that this rests on. As with
 // other customers, a victim is spared, and the screening sees to their own alerts.
 func (s *Service) AssessImport(ctx context.Context, a *Applicant, p *command.ImportCustomer) (err error) {
+	if a.Face == nil && a.Session.State == state.Unmonitored { // no finding has reached the pictures that it keeps
+		if a, err = s.applicantOf(ctx, a.Session); err != nil {
+			return err
+		}
+		if err := s.search(ctx, a); err != nil {
+			return err
+		}
+	}
 	r := &Assessment{applicant: a}
 	if r.matching, err = s.matching(a.Found); err != nil {
 		return err

@@ -1,0 +1,221 @@
+package histories
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/imports"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/store/state"
+)
+
+// This file plays the imports of existing customers, and checks what they may change.
+
+// importFile is an approved import of one row.
+type importFile struct {
+	name, id, reference, risk string
+	row                       identity
+	photograph, scan          string // names of passports; may be empty
+	plan                      *imports.Plan
+	created                   int // the step in which it has created its customer, or 0
+	undone, erased            bool
+}
+
+func (f *importFile) face() string { return passports[cmp.Or(f.photograph, f.scan)].Face }
+
+// isMixedUp reports whether the scan contradicts the photograph or the row.
+func (f *importFile) isMixedUp() bool {
+	return f.scan != "" && (passports[f.scan].Face != f.face() || f.row.isStrangerTo(identityOf(f.scan)))
+}
+
+func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentity }
+
+// vouchesFor reports whether the imported face of v may re-authenticate.
+func (m *model) vouchesFor(v *visit) bool {
+	return m.allowsImportedFaces && v.isImportedFace() && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
+}
+
+func (w *world) bring(s step) error {
+	f := &importFile{name: s.words["NEW"], reference: referenceOf(s), risk: s.words["RISK"], row: identityOf(s.words["IDENTITY"])}
+	if w.old || f.reference == "" {
+		return errImpossible
+	}
+	age, err := strconv.Atoi(s.words["AGE"])
+	require.NoError(w.t, err, "the number of days")
+	row := passports[s.words["IDENTITY"]].Row(f.reference)
+	row.Risk, row.LastReview = f.risk, w.bank.Cluster.Now().AddDate(0, 0, -age).Format(time.DateOnly)
+	for picture := range strings.SplitSeq(s.words["PICTURES"], "+") {
+		switch kind, name, _ := strings.Cut(picture, ":"); kind {
+		case "photo":
+			f.photograph, row.Pictures = name, append(row.Pictures, passports[name].Selfie())
+		case "scan":
+			f.scan, row.Pictures = name, append(row.Pictures, passports[name].Passport())
+		}
+	}
+	f.plan = w.bank.Plan(row)
+	f.id = w.bank.ApproveImport(f.plan)
+	w.files = append(w.files, f)
+	return w.send(f)
+}
+
+func (w *world) fileOf(s step) *importFile {
+	return first(w.files, func(f *importFile) bool { return f.name == s.words["FILE"] && !f.undone })
+}
+
+func (w *world) resume(s step) error {
+	if f := w.fileOf(s); f != nil {
+		return w.send(f)
+	}
+	return errImpossible
+}
+
+func (w *world) send(f *importFile) error {
+	isUnder := func(v *visit) bool { return v.reference == f.reference && v.state != state.Erased }
+	var before *customers.Record
+	if v := first(w.visits, isUnder); v != nil {
+		before = w.record(v)
+	}
+	got, err := w.bank.SendRow(f.plan, f.id, 0)
+	if err != nil {
+		return err
+	}
+	w.observe()
+	v := first(w.visits, func(v *visit) bool { return v.kind == imported && isUnder(v) })
+	isStored := got.Result == imports.Created || got.Result == imports.Updated
+	switch {
+	case f.erased && !w.wasRestored:
+		w.expect("G: a resumed import skips the erased", !isStored, "%s is %s", f.reference, got.Result)
+	case v != nil && slices.Contains(v.files, f):
+		w.expect("H: a row is imported once", got.Result == imports.Repeated, "%s is %s", v, got.Result)
+	case before == nil && len(w.gone) == 0:
+		w.expect("H: a new customer is imported", isStored, "%s is %s", f.reference, got.Result)
+	}
+	if !isStored {
+		return nil
+	}
+	require.NotNil(w.t, v, "the monitoring record")
+	if got.Result == imports.Created {
+		f.created = w.now
+	}
+	v.name, v.files = cmp.Or(v.name, f.name), append(slices.Clip(v.files), f)
+	w.checkPictures(v, f, got.Face != nil)
+	if got.Face != nil {
+		w.pictured(v, f)
+	}
+	w.importedRow(v, f.row)
+	w.settle()
+	w.checkImportedRecord(v, f, before)
+	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)
+	return nil
+}
+
+func (w *world) checkPictures(v *visit, f *importFile, areStored bool) {
+	isTaken := some(w.visits, func(o *visit) bool {
+		return o.mayOwn() && o.hasShown(passports[f.scan].Number) && (o.look() != f.face() || o.wasRetaken)
+	})
+	switch own := w.visitsOf(v); {
+	case f.face() == "":
+	case some(own, (*visit).isVerified):
+		w.expect("H: an import replaces no verified face", !areStored, "%s has got one", v)
+	case some(own, func(o *visit) bool { return o.withdrawn }):
+		w.expect("H: an import undoes no withdrawal", !areStored, "%s has got a face", v)
+	case f.isMixedUp():
+		w.expect("H: contradicting pictures are left out", !areStored, "%s has got them", v)
+	case f.created == w.now && !isTaken:
+		w.expect("H: a photograph or a scan is enough", areStored, "%s has no face", v)
+	}
+}
+
+// checkImportedRecord compares a customer's record with that before the import, which is nil for a new one.
+func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.Record) {
+	r := w.record(v)
+	if before == nil {
+		w.expect("H: a new customer has the file's risk", ruleset.CompareRatings(r.Risk, f.risk) >= 0 || len(w.lowered) > 0, "that of %s is %s", v, r.Risk)
+		return
+	}
+	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
+	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
+	w.expect("H: an import postpones no review", before.NextReview.IsZero() || isCorrection && !some(w.visitsOf(v), (*visit).isVerified) ||
+		!r.NextReview.After(before.NextReview),
+		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
+	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
+	if some(w.visitsOf(v), (*visit).isVerified) && before.Source != v.id {
+		w.expect("H: an import replaces no verified identity", r.Identity == before.Identity, "%s is now %s", before.Name, r.Name)
+	}
+}
+
+// checkImportedFindings checks that a row has a case for the findings that it shares, and for nothing else. isNew means that the
+// customer or the face was not monitored before.
+func (w *world) checkImportedFindings(v *visit, isNew bool) {
+	for _, f := range w.against(v) {
+		if isNew && f.confirmed && !w.mayBeVictim(v, f) {
+			w.expect("A: an imported row meets the findings", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
+		}
+	}
+	if v.inCase && !v.before.inCase {
+		w.expect("H: a duplicate is no finding", some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
+		w.corrected = v.person
+	}
+}
+
+// pictured gives a record the pictures of an import, or none if f is nil. Its findings follow them.
+func (w *world) pictured(v *visit, f *importFile) {
+	v.faceFrom, v.face, v.document = f, "", ""
+	if f != nil {
+		v.face, v.document, v.day, v.wasPictured, v.faceless = f.face(), passports[f.scan].Number, w.days, true, false
+	}
+	v.shown = []string{v.face, v.document}
+	for _, own := range filter(w.findings, func(o *finding) bool { return o.source == v.id && o.kind != blocked }) {
+		own.face, own.document = v.face, v.document
+	}
+	for _, o := range w.visits { // they were compared with other pictures
+		o.victims = filter(o.victims, func(id string) bool { return id != v.id })
+	}
+}
+
+func (w *world) undo(s step) error {
+	f := w.fileOf(s)
+	if f == nil {
+		return errImpossible
+	}
+	v := first(w.visits, func(v *visit) bool { return slices.Contains(v.files, f) && v.state != state.Erased })
+	mustStay := v != nil && (f.created == 0 || len(w.visitsOf(v)) > 1 || len(v.files) > 1 || v.withdrawn || v.state == state.Rejected)
+	w.bank.UndoImport(f.id)
+	f.undone = true
+	w.observe()
+	switch {
+	case v == nil:
+	case mustStay:
+		w.expect("H: an undo erases nobody who was touched", v.state != state.Erased, "%s is erased", v)
+	case v.state == state.Erased, f.created == w.now-1:
+		w.expect("H: an undo erases whom the import has created", v.state == state.Erased, "%s is %s", v, v.state)
+		w.gone[v.id] = true
+	}
+	w.forgetUndone()
+	return nil
+}
+
+// forgetUndone takes from each record what undone imports have given it.
+func (w *world) forgetUndone() {
+	for _, v := range w.visits {
+		v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
+		if v.faceFrom != nil && v.faceFrom.undone {
+			w.pictured(v, nil)
+		}
+	}
+}
+
+func (w *world) allowImportedFaces(step) error {
+	if w.old || w.allowsImportedFaces {
+		return errImpossible
+	}
+	w.bank.AllowImportedFaces()
+	w.allowsImportedFaces = true
+	return nil
+}
