@@ -44,7 +44,12 @@ func startWithBackup(t *testing.T, options ...appliancetest.Option) *backedUpNod
 	return s
 }
 
-func frequentBackups(c *appliance.Config) { c.BackupEvery = 50 * time.Millisecond }
+func frequentBackups(c *appliance.Config) {
+	c.BackupEvery = 50 * time.Millisecond
+	if testtier.RaceDetector { // Each round takes many times as long, and would leave Raft too little CPU.
+		c.BackupEvery = 200 * time.Millisecond
+	}
+}
 
 // enableBackup enables the backup of a node's cluster.
 func enableBackup(t *testing.T, n *appliancetest.Node, target, keys string) offline.Source {

@@ -43,6 +43,8 @@ type Response struct {
 	Status int
 	Header http.Header
 	Body   []byte
+
+	repeat func(testing.TB) *Response // nil unless the request is idempotent
 }
 
 // JSON decodes the body.
@@ -83,13 +85,26 @@ func (a *Response) Problem(t testing.TB) string {
 	return strings.TrimPrefix(a.Text(t, "type"), "urn:gatehouse:problem:")
 }
 
-// Want fails the test unless the response has the given status.
+// Want fails the test unless the response has the given status. On a busy machine, a cluster may not answer in time. Unless that is
+// wanted, Want repeats an idempotent request as often as the real client does. A test that forbids any interruption checks Status.
 func (a *Response) Want(t testing.TB, status int) *Response {
 	t.Helper()
+	for range 3 {
+		if a.Status == status || a.repeat == nil || !a.isTimeout() {
+			break
+		}
+		t.Logf("repeating a request: %s", a.Body)
+		*a = *a.repeat(t) // It needs no pause, because the node waits for a leader.
+	}
 	if a.Status != status {
 		t.Fatalf("%d, want %d: %.500s", a.Status, status, a.Body)
 	}
 	return a
+}
+
+// isTimeout reports whether the node gave up waiting for other nodes.
+func (a *Response) isTimeout() bool {
+	return a.Status == http.StatusServiceUnavailable && bytes.Contains(a.Body, []byte("may or may not have taken effect"))
 }
 
 // Refused fails the test unless the response is a problem of the given kind.
@@ -161,6 +176,9 @@ func (c *Client) Do(t testing.TB, method, path string, body *Body, headers ...st
 	} else {
 		c.node.contract.check(t, r, a)
 	}
+	if method == http.MethodGet || method == http.MethodPut || r.Header.Get("Idempotency-Key") != "" {
+		a.repeat = func(t testing.TB) *Response { return c.Do(t, method, path, body, headers...) }
+	}
 	if strings.HasSuffix(path, longestWait) {
 		return c.Decided(t, a)
 	}
@@ -229,7 +247,7 @@ func (c *Client) Send(r *http.Request) (*Response, error) {
 	}
 	defer res.Body.Close()
 	b, err := io.ReadAll(res.Body)
-	return &Response{res.StatusCode, res.Header, b}, err
+	return &Response{Status: res.StatusCode, Header: res.Header, Body: b}, err
 }
 
 // As returns a client of the node that uses the given key.

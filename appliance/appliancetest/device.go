@@ -53,7 +53,7 @@ func (d *Device) Do(t testing.TB, method, url string, body *Body, headers ...str
 	defer a.Body.Close()
 	text, err := io.ReadAll(a.Body)
 	require.NoError(t, err)
-	return &Response{a.StatusCode, a.Header, text}
+	return &Response{Status: a.StatusCode, Header: a.Header, Body: text}
 }
 
 // ChallengeStep returns the body that answers the running step of a challenge with copies of one frame. They claim
