@@ -60,6 +60,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	} else {
+		os.Unsetenv("GOGC") // The nodes run with their own setting.
 		code = m.Run()
 	}
 	os.RemoveAll(dir)
@@ -121,6 +122,7 @@ func build(to, release string, tags ...string) error {
 	}
 	kept := filepath.Join("../../build/test-programs", filepath.Base(to)) // go build does not link a program that is up to date
 	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache"), ","), "-ldflags="+link, "-o", kept, ".")
+	c.Env = append(os.Environ(), "GOGC=300") // as in cmd/tests/run.sh
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}

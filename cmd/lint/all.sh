@@ -1,6 +1,8 @@
 #!/bin/sh
 # Runs the linters that 'make lint-quick' leaves out, and fails if a generated file is stale. 'make lint' sets STATICCHECK.
 set -eu
+# The linters spend much of their time collecting garbage.
+export GOGC=300 GOMEMLIMIT=4GiB
 go vet -cgocall=false ./...
 # This check opens the sources by a path that, under -trimpath, may be cached from another checkout.
 go vet -cgocall -trimpath=false $(go list -f '{{if .CgoFiles}}{{.Dir}}{{end}}' ./...)

@@ -3,7 +3,8 @@
 //	go test -json ... | tests report FILE   show progress and failures, keep the events in FILE, and count the tests
 //	go test -exec 'tests meter FILE' ...    append the CPU time of each test to FILE
 //	tests times FILE                        print the costliest packages and tests in that file
-//	go test -exec 'tests full' ...          run only what -short leaves out
+//	go test -exec 'tests full' ...          run only what -short leaves out, and the race detector does not make up for
+//	go test -exec 'tests sweeps' ...        run only the tests that CI samples
 package main
 
 import (
@@ -45,7 +46,9 @@ func run(args []string) error {
 	case len(args) >= 3 && args[0] == "meter":
 		return meter(args[1], args[2:])
 	case len(args) >= 2 && args[0] == "full":
-		return runFullTier(args[1:])
+		return runSelected(args[1:], fullTierTests)
+	case len(args) >= 2 && args[0] == "sweeps":
+		return runSelected(args[1:], sweepTests)
 	}
-	return errors.New("usage: tests report FILE | meter FILE BINARY [FLAG ...] | times FILE | full BINARY [FLAG ...]")
+	return errors.New("usage: tests report FILE | meter FILE BINARY [FLAG ...] | times FILE | full BINARY [FLAG ...] | sweeps BINARY [FLAG ...]")
 }

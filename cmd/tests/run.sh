@@ -6,7 +6,8 @@ set -eu -o pipefail
 hangs=40m
 # More packages, and tests in each, run at once than there are cores, because the cluster tests mostly wait.
 atonce=$(($(nproc) + 1))
-gotest() { go test -vet=off -timeout $hangs -p $((atonce + 1)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
+# Collecting less often saves up to a third of a package's time. Debug information would double that of linking.
+gotest() { GOGC=300 go test -vet=off -ldflags='-s -w' -timeout $hangs -p $((atonce + 1)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
 # The random seed of the chaos tests differs on every run.
 seed=${SEED:-$(date +%s)}
 
@@ -23,16 +24,26 @@ lines() { printf '%s\n' "$@"; }
 packages() { go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$@" | sed 's/^gatehouse/./'; }
 product() { lines $longest; packages ./... | grep -vxFf <(lines $longest; packages $tools); }
 
-# race runs the race detector on every library whose code or tests may be concurrent. It leaves out the tests marked
-# testtier.Sequential. It would make loops over pixels take ten times as long, so their packages are compiled without it.
-race() {
-	concurrent=$(grep -rlE --include='*.go' '^\s*go |\.Go\W|AfterFunc|"sync|synctest|httptest|appliancetest' ./appliance ./cluster ./engine ./store | xargs dirname)
-	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document/{geom,grey,outline,mrzscan},face,recapture,specimen/...} image/... golang.org/x/image/...)
-	gotest -json -short -race -p $atonce -parallel 2 $pixels $(product | grep -xFf <(lines $concurrent) | grep -vxFf <(lines $slow))
+# libraries lists those whose code or tests match the expression $1.
+libraries() { product | grep -xFf <(grep -rlE --include='*.go' "$1" ./appliance ./cluster ./engine ./store | xargs dirname); }
+# raced lists the libraries that start goroutines or servers, except the slow ones. 'make chaos' races those that only have locks.
+raced() {
+	libraries '^\s*go |\.Go\W|AfterFunc|synctest|httptest|appliancetest' | grep -vxFf <(lines $slow)
+	lines ./appliance/kyc/verification # The packages below it start its goroutines.
 }
 
+# race runs the race detector, which leaves out the tests marked testtier.Sequential. It would make loops over pixels take ten
+# times as long, so their packages are compiled without it.
+race() {
+	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document/{geom,grey,outline,mrzscan},face,recapture,specimen/...} image/... golang.org/x/image/...)
+	gotest -json -short -race -p $atonce -parallel 2 $pixels $(raced)
+}
+
+# using filters a list of packages for those whose tests match the expression $1.
+using() { grep -xFf <(grep -rlE --include='*_test.go' --exclude-dir=build "$1" . | xargs dirname); }
+
 # marked filters a list of packages for those that have a full tier (store/testtier). That of cmd/lint is 'make lint-quick'.
-marked() { grep -xFf <(grep -rlE --include='*_test.go' --exclude-dir=build 'testtier\.Full|testing\.Short' . | xargs dirname) | grep -vx ./cmd/lint; }
+marked() { using 'testtier\.Full|testing\.Short' | grep -vx ./cmd/lint; }
 
 # kept tests the product's packages that pass the filter $1, with further flags. Linking takes a third of 'make test', so the
 # binaries are kept, and go test links only those that have changed. It names them after their folders, so packages of the
@@ -42,7 +53,7 @@ kept() {
 	turns=$(product | awk -F/ '{ print ++seen[$NF], $0 }')
 	for turn in $(cut -d' ' -f1 <<<"$turns" | sort -u); do
 		some=$(sed -n "s/^$turn //p" <<<"$turns" | $1) || continue
-		gotest -json -ldflags='-s -w' -o "build/test-programs/$turn/" "${@:2}" $some || failed=1
+		gotest -json -o "build/test-programs/$turn/" "${@:2}" $some || failed=1
 	done
 	return $failed
 }
@@ -60,14 +71,13 @@ test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	# Collecting less often saves up to a third of a package's time. The full tier runs the nodes' own setting.
-	GOGC=300 hangs=10m kept cat -short | build/tests report build/test.json
+	hangs=10m kept cat -short | build/tests report build/test.json
 	;;
 test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full
 	{
 		failed=0
-		kept marked -exec "$tests full" || failed=1
+		GATEHOUSE_TEST_RACED=$(go list -f '{{.Dir}}' $(raced)) kept marked -exec "$tests full" || failed=1
 		gotest -json $tools || failed=1
 		race || failed=1
 		exit $failed
@@ -94,11 +104,10 @@ chaos-generator) # a million random commands; they differ on every run, so this 
 chaos-backup) # random writes, administration and faults: whenever a backup verifies, it must restore
 	go test -timeout 2h -count 1 -v -run '^TestVerifiedBackupRestores$' ./appliance -backup-seed "$seed" -backup-seeds 6 -backup-rounds 2
 	;;
-chaos-sweeps) # all cases of the tests that CI only samples (testtier.Sweep)
-	export GATEHOUSE_TEST_TIER=chaos
-	go test -timeout $hangs ./engine ./engine/document ./appliance/kyc/verification/measurement \
-		-run '^Test(ReadsHundredSpecimens|CutOffOnTheRight|TwoHundredEngines|ManyVerifications|VerificationsLeakNothing|Copies|HiddenCharacters|UpsideDown)$'
-	go test -timeout $hangs -run TestPageAgreesWithCommand ./cmd/gatehouse/internal/audit
+chaos-sweeps) # all cases of the tests that CI only samples (testtier.Sweep); the journeys and the histories have their own targets
+	sh cmd/deps.sh test full
+	sampled=$(packages ./... | using 'testtier\.Sweep' | grep -vx -e ./appliance/web/capture -e ./appliance/kyc/histories)
+	hangs=3h GATEHOUSE_TEST_TIER=chaos gotest -exec "$tests sweeps" $sampled
 	;;
 chaos-journeys) # a simulated customer in Chromium and Firefox; the challenge runs in real time, so the machine should be idle
 	sh cmd/deps.sh test full
@@ -106,7 +115,7 @@ chaos-journeys) # a simulated customer in Chromium and Firefox; the challenge ru
 	;;
 chaos-races)
 	sh cmd/deps.sh test full
-	gotest -race -short $slow
+	gotest -race -short $slow $(libraries '"sync' | grep -vxFf <(raced))
 	;;
 chaos-releases) # upgrades and rollbacks, which build other releases, and the slow repairs of the runbook
 	sh cmd/deps.sh test full

@@ -98,6 +98,29 @@ func TestFullTierFollowsHelpers(t *testing.T) {
 	assert.ElementsMatch(t, []string{"TestByHelper", "TestMarked"}, tests, "tests of the full tier")
 }
 
+func TestEachFullTestRunsWholeOnce(t *testing.T) {
+	const source = `func TestQuick(t *testing.T) { testtier.Sequential(t) }
+		func TestRaced(t *testing.T) { testtier.Full(t); _ = testtier.Sweep(1, 2) }
+		func TestSkipped(t *testing.T) { testtier.Full(t); testtier.Sequential(t) }
+		func TestShortened(t *testing.T) { _ = testing.Short() }
+		func TestReduced(t *testing.T) { testtier.Full(t); _ = small }
+		func TestMain(m *testing.M) { _ = small }
+		const small = testtier.RaceDetector`
+	t.Chdir(module(t, map[string]string{"raced": source, "race": source}))
+	t.Setenv(racedVariable, "other\nraced")
+	for dir, want := range map[string][]string{
+		"raced": {"TestSkipped", "TestShortened", "TestReduced"},
+		"race":  {"TestSkipped", "TestShortened", "TestReduced", "TestRaced"},
+	} {
+		tests, err := fullTierTests(dir)
+		require.NoError(t, err)
+		assert.ElementsMatch(t, want, tests, "tests of %s that run without the detector", dir)
+	}
+	sweeps, err := sweepTests("raced")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"TestRaced"}, sweeps, "sweeps")
+}
+
 func TestReportShowsProgressWhileCompiling(t *testing.T) {
 	output, goTest := io.Pipe()
 	ticks := make(chan time.Time)
