@@ -185,7 +185,7 @@ func TestClosed(t *testing.T) {
 // When Close interrupts eight callers, each gets results and then ErrClosed.
 func TestClosedUnderWork(t *testing.T) {
 	testtier.Full(t)
-	tries := 10
+	tries := testtier.Sweep(4, 10)
 	if testing.Short() {
 		tries = 2
 	}

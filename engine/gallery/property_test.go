@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"gatehouse/engine/gallery"
+	"gatehouse/store/testtier"
 )
 
 // seed returns the seed of the random tests. GALLERY_SEED overrides it.
@@ -41,7 +42,7 @@ func TestAnswersAreThoseOfComparingAll(t *testing.T) {
 			r := rand.New(rand.NewPCG(s, uint64(dimension)))
 			all := kinds(s, dimension)
 			// Three segments at least, whose pieces two workers share.
-			rows, steps := min(8000, max(3500, 1_000_000/dimension)), 25
+			rows, steps := min(8000, max(3500, 1_000_000/dimension)), testtier.Sweep(10, 25)
 			if testing.Short() {
 				rows, steps = 3300, 6
 			}

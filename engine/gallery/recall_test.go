@@ -6,13 +6,14 @@ import (
 
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // TestRecallIsOne compares with a brute-force float64 search, for other pictures of enrolled people and for
 // strangers.
 func TestRecallIsOne(t *testing.T) {
 	const dimension = 704
-	rows, probes := 20000, 200
+	rows, probes := 20000, testtier.Sweep(80, 200)
 	if testing.Short() {
 		rows, probes = 3000, 40
 	}

@@ -145,7 +145,7 @@ func TestAFlippedBitGivesTheRightAnswerOrAnError(t *testing.T) {
 	w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_b", &command.RevokeClient{Client: "cli_b"}))
 	after := answersOf(w)
 
-	rounds, found := 1500, 0
+	rounds, found := testtier.Sweep(400, 1500), 0
 	if testing.Short() {
 		rounds = 100
 	}

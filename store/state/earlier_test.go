@@ -92,6 +92,16 @@ func (r *oldRelease) compare(t *testing.T, name string, log []state.Entry) {
 	})
 }
 
+// untried returns the release's commands that no compared log has held.
+func (r *oldRelease) untried() (types []command.Type) {
+	for n := range command.Type_name {
+		if typ := command.Type(n); typ != command.Type_NONE && command.MinVersion(typ) <= r.version && !r.tried[typ] {
+			types = append(types, typ)
+		}
+	}
+	return types
+}
+
 // Each release and this build must apply a log identically. Any difference would make states diverge in a
 // rolling upgrade, unless it is gated on a version that the release does not know.
 func TestTheReleaseAppliesTheSame(t *testing.T) {
@@ -117,13 +127,12 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 		for name, log := range logs {
 			r.compare(t, name, log)
 		}
-		for n := range command.Type_name {
-			if typ := command.Type(n); typ != command.Type_NONE && command.MinVersion(typ) <= r.version && !r.tried[typ] {
-				t.Errorf("%v was not tried", typ)
-			}
-		}
 	}
-	t.Run("0.2.0", func(t *testing.T) { compareAll(t, buildRelease(t, earlier.Version3, 3)) })
+	t.Run("0.2.0", func(t *testing.T) {
+		r := buildRelease(t, earlier.Version3, 3)
+		compareAll(t, r)
+		require.Empty(t, r.untried(), "commands that were not tried")
+	})
 
 	for _, d := range defects() {
 		w, fatal := d.provoke(t, 4)
@@ -132,15 +141,23 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 		}
 		logs[d.name] = w.log
 	}
-	for seed := range uint64(60) {
-		g := newGenerator(t, seed)
-		g.s.SetBudget(4096) // the release's fixed budget
-		g.lenient, g.noRestore = true, true
-		must(t, play(func() { g.found(4); g.moves(2 * movesPerRun) }))
-		logs[fmt.Sprint("generated ", seed)] = g.log
-		must(t, g.s.Close())
-	}
-	t.Run("0.3.0", func(t *testing.T) { compareAll(t, buildRelease(t, earlier.Version4, 4)) })
+	t.Run("0.3.0", func(t *testing.T) {
+		r := buildRelease(t, earlier.Version4, 4)
+		compareAll(t, r)
+		const seeds = 60
+		for seed := range seeds {
+			if seed >= testtier.Sweep(10, seeds) && len(r.untried()) == 0 {
+				break
+			}
+			g := newGenerator(t, uint64(seed))
+			g.s.SetBudget(4096) // the release's fixed budget
+			g.lenient, g.noRestore = true, true
+			must(t, play(func() { g.found(4); g.moves(2 * movesPerRun) }))
+			must(t, g.s.Close())
+			r.compare(t, fmt.Sprint("generated ", seed), g.log)
+		}
+		require.Empty(t, r.untried(), "commands that were not tried")
+	})
 }
 
 // Until the upgrade is finalised, this build and 0.4.0 reach the same state from the same log.
@@ -158,7 +175,7 @@ func TestStateOfVersion6(t *testing.T) {
 }
 
 func compareGenerated(t *testing.T, release *oldRelease) {
-	for seed := range uint64(40) {
+	for seed := range uint64(testtier.Sweep(10, 40)) {
 		g := newGenerator(t, seed)
 		g.s.SetBudget(4096) // the release's fixed budget
 		g.noRestore = true

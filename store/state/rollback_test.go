@@ -145,7 +145,7 @@ func TestRollbackEndsOnlyByChoice(t *testing.T) {
 func TestRollbackOfRandomHistories(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
-	for seed := range uint64(12) {
+	for seed := range uint64(testtier.Sweep(4, 12)) {
 		g := newGenerator(t, seed)
 		g.noRestore, g.budget = true, 0
 		g.s = replayed(t, nil) // with the usual budget, as the rolled-back state has

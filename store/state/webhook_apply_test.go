@@ -201,6 +201,7 @@ func (w *world) pass() (n int) {
 // Resending abandoned events is one action, although it takes several entries: all of them are reported as
 // pending at once.
 func TestSentAgainInSteps(t *testing.T) {
+	testtier.Sequential(t)
 	w := foundedAt(t, 4)
 	w.ok(w.addWebhook("whk_1"))
 	const sessions = 2500

@@ -308,7 +308,7 @@ func (m *migration) randomMove() {
 // state, like those of a node that catches up.
 func TestNoGapDuringMigrations(t *testing.T) {
 	testtier.Full(t)
-	for seed := range uint64(testtier.Sweep(6, 200)) {
+	for seed := range uint64(testtier.Sweep(2, 200)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newMigration(t, seed)
 			for range 80 {

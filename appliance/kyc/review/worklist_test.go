@@ -11,10 +11,12 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // Pages of a queue that is longer than one scan batch hold the same cases as the whole list, in every order.
 func TestPagesOfALongWorklist(t *testing.T) {
+	testtier.Sequential(t)
 	const cases, limit = 620, 50
 	s, c, _, _ := openCase(t, false)
 	random := rand.New(rand.NewPCG(1, 2))

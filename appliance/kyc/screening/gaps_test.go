@@ -184,6 +184,7 @@ func TestForecast(t *testing.T) {
 
 // With many sessions, the forecast begins with a sample and covers all of them later.
 func TestForecastOfMany(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	w := founded(t)
 	c, q := officer(bank, "a"), anna()

@@ -31,7 +31,7 @@ func TestManyVerifications(t *testing.T) {
 		alone[i] = essence(t, verified(t, v, in))
 	}
 	var wg sync.WaitGroup
-	for i := range testtier.Sweep(16, 64) {
+	for i := range testtier.Sweep(8, 64) {
 		wg.Go(func() {
 			r, err := v.Verify(context.Background(), evidence[i%len(evidence)])
 			if err != nil {
