@@ -48,6 +48,7 @@ func auditEvents(t *testing.T, c *appliancetest.Client, query string) []applianc
 // testRecovery destroys two nodes and their disks, and recovers the third manually. It replaces the cluster's nodes,
 // so it must run last.
 func (c *testCluster) testRecovery(t *testing.T) {
+	testtier.Sequential(t)
 	n, gone := c.Nodes[0], c.Nodes[1:]
 	c.backup = enableBackup(t, n, c.backup.Target, c.backup.Keys)
 	op, home := n.Home.Key(t, access.Operator), n.Home

@@ -90,21 +90,16 @@ func (a *Response) Problem(t testing.TB) string {
 func (a *Response) Want(t testing.TB, status int) *Response {
 	t.Helper()
 	for range 3 {
-		if a.Status == status || a.repeat == nil || !a.isTimeout() {
+		if a.Status == status || a.repeat == nil || a.Problem(t) != "unavailable" {
 			break
 		}
 		t.Logf("repeating a request: %s", a.Body)
-		*a = *a.repeat(t) // It needs no pause, because the node waits for a leader.
+		*a = *a.repeat(t) // It needs no pause, because the node waits for the others.
 	}
 	if a.Status != status {
 		t.Fatalf("%d, want %d: %.500s", a.Status, status, a.Body)
 	}
 	return a
-}
-
-// isTimeout reports whether the node gave up waiting for other nodes.
-func (a *Response) isTimeout() bool {
-	return a.Status == http.StatusServiceUnavailable && bytes.Contains(a.Body, []byte("may or may not have taken effect"))
 }
 
 // Refused fails the test unless the response is a problem of the given kind.
