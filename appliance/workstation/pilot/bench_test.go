@@ -2,6 +2,7 @@ package pilot
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -84,7 +85,10 @@ func verifyOnNode(b *testing.B, client *appliancetest.Client, c Config) map[stri
 		group.Go(func() error {
 			in := (&pilot{Config: c}).loadEvidence(&r)
 			form := appliancetest.VerificationFormOf(b, r.reference, in.Document, in.Selfie)
-			answer := client.Decided(b, client.Do(b, "POST", "/v1/verifications", form, "Gatehouse-Version", "2"))
+			answer := client.Do(b, "POST", "/v1/verifications?wait=30s", form)
+			if answer.Status >= http.StatusBadRequest {
+				return fmt.Errorf("the node refused %s: %s", r.reference, answer.Body)
+			}
 			pairs[i] = r.Outcome + "/" + answer.Text(b, "state")
 			return nil
 		})

@@ -76,6 +76,10 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 		}
 	}
 	p.summarise()
+	if p.report.Judged == 0 { // an empty report would only stand in the way of the next try
+		first := &p.rows[0]
+		return nil, fmt.Errorf("no row can be judged; row %d: %s", first.line, cmp.Or(first.detail, first.skipped))
+	}
 	if err := p.write(RowsFile, p.writeRows); err != nil {
 		return nil, err
 	}

@@ -276,6 +276,7 @@ func TestAFolderHasOneRowPerSubfolder(t *testing.T) {
 
 	c := simulate(t, honestRows(1))
 	c.Input, c.Verifier = in, measurement.New(c.Engine, nil, today)
-	finish(t, c)
+	_, err = Run(t.Context(), c)
+	assert.ErrorContains(t, err, "no row can be judged; row 1")
 	assert.Equal(t, []string{undecodable, unclearFiles}, []string{in.rows[0].skipped, in.rows[1].skipped})
 }

@@ -102,10 +102,6 @@ func (o *pilotOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 		return err
 	}
 	cli.Show(c, r, o.describe)
-	if r.Judged == 0 {
-		c.Warn("no row could be judged; the column problem of " + filepath.Join(o.out, pilot.RowsFile) + " says why")
-		c.Exit = cli.ExitFailure
-	}
 	return os.RemoveAll(c.CUDA.Dir)
 }
 
@@ -124,13 +120,20 @@ func (o *pilotOptions) readInput(ctx context.Context, c *cli.Call, name string) 
 	if err != nil {
 		return nil, "", err
 	}
-	file, err := list.ReadCustomers(ctx, "the file", content, list.CustomerOptions{Mapping: o.mapping, History: true, GroupBy: o.groupBy}, time.Now())
+	file, err := list.ReadCustomers(ctx, name, content, list.CustomerOptions{Mapping: o.mapping, History: true, GroupBy: o.groupBy}, time.Now())
 	if err == nil {
 		in, err = pilot.FromFile(file, time.Now())
 	}
 	if columns := (*list.ColumnsError)(nil); errors.As(err, &columns) {
 		return nil, "", cli.Refusef(name, "%w; --column HEADER=FIELD says what a column holds", columns)
-	} else if err != nil {
+	}
+	if placed := (*list.Error)(nil); errors.As(err, &placed) {
+		err = placed.Err
+		if placed.Line > 0 {
+			err = fmt.Errorf("line %d: %w", placed.Line, err)
+		}
+	}
+	if err != nil {
 		return nil, "", &cli.InputError{File: name, Err: err}
 	}
 	warnOfFile(c, file)
