@@ -25,6 +25,12 @@ func TestQuickStart(t *testing.T) {
 	term.follow("integrate/chip.md", nil)
 }
 
+func TestPilotAndImport(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	newTerminal(t).follow("evaluate/pilot.md", nil)
+}
+
 // TestIntegrationGuide also follows the page of common calls, which continues the guide.
 func TestIntegrationGuide(t *testing.T) {
 	testtier.Full(t)

@@ -12,7 +12,7 @@ import (
 // TestEveryThreatNamesItsTests keeps the list of threats true when tests are renamed or deleted.
 func TestEveryThreatNamesItsTests(t *testing.T) {
 	t.Chdir(root)
-	const threats = 50
+	const threats = 51
 	entry := regexp.MustCompile(`(?ms)^\*\*(\d+)\. .*?\*\*\s\*(Met|Partly\smet|Not\smet|Not\sapplicable)\.\*.*?\n\n((?:>[^\n]*\n)*)`)
 	testName := regexp.MustCompile("`([\\w/]+)\\.((?:Test|Fuzz)\\w+)`")
 	entries := entry.FindAllStringSubmatch(readPage(t, "THREATS.md"), -1)

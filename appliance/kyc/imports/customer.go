@@ -205,8 +205,10 @@ func (a *attempt) setApplicant(identity []measurement.Identity) (err error) {
 // resolve lets what is on file prevail.
 func (a *attempt) resolve(c standing.ImportConflicts) {
 	switch {
-	case c.Identity || a.found.IsOtherPerson():
+	case c.Identity:
 		a.refuse("this reference is on file with a wholly different name and date of birth")
+	case a.found.IsOtherPerson():
+		a.refuse("an earlier file had a wholly different identity for this reference; if that is wrong, undo its import and end the customer's monitoring")
 	case len(a.found.Record().GetImported().GetEntries()) >= state.MaxImportEntries:
 		a.refuse("the customer has been part of too many imports")
 	case a.pictures.face == nil:
@@ -218,12 +220,22 @@ func (a *attempt) resolve(c standing.ImportConflicts) {
 		a.pictures, a.out.Notes = &pictures{}, append(a.out.Notes, "the customer keeps their verified face")
 	case a.bar == state.BarEvidence:
 		a.pictures.leaveOut("a hold, a case or a finding needs the pictures of an earlier import")
+	case a.wouldLosePicture():
+		a.pictures.leaveOut("an earlier import has stored a photograph or a side of the document that this row lacks")
 	default:
 		a.out.Face = new(faceSource(a.pictures.files[state.SlotSelfie] != nil))
 		if state.HasImportedFace(a.found.Record()) {
 			a.out.Notes = append(a.out.Notes, "the pictures replace those of an earlier import")
 		}
 	}
+}
+
+// wouldLosePicture reports whether the row's pictures would delete one without replacing it. They are checked, and so replaced, together.
+func (a *attempt) wouldLosePicture() bool {
+	record := a.found.Record()
+	return state.HasImportedFace(record) && slices.ContainsFunc(state.ImportSlots(), func(slot string) bool {
+		return state.EvidenceIn(record, slot) != nil && a.pictures.files[slot] == nil
+	})
 }
 
 func (a *attempt) refuse(why string) {

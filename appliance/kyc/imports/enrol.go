@@ -137,7 +137,8 @@ func (a *attempt) search(ctx context.Context, probe *faces.Probe) (*faces.Result
 	if err != nil {
 		return nil, err
 	}
-	found, err := a.Standing.Galleries.Search(ctx, tenant, *probe, faces.Query{K: faces.MaxAttempts, FPIR: fpir, Engine: gallery.Graph, Subject: a.found.Subject()})
+	query := faces.Query{K: faces.MaxAttempts, FPIR: fpir, Engine: gallery.Graph, Subject: a.found.Subject()}
+	found, err := a.Standing.Galleries.Search(ctx, tenant, *probe, query)
 	if err != nil {
 		return nil, err
 	}

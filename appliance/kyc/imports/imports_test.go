@@ -267,7 +267,8 @@ func TestUndo(t *testing.T) {
 	b.AllowImportedFaces()
 	b.ActivateList(banktest.Entry("1", emeka, ""))
 	earlier := b.importOne(yuki.Row("K-4"))
-	rows := []banktest.Row{emeka.Row("K-1", emeka.Selfie()), ingrid.Row("K-2", ingrid.Selfie()), rafael.Row("K-3", rafael.Selfie()), yuki.Row("K-4", yuki.Selfie())}
+	rows := []banktest.Row{emeka.Row("K-1", emeka.Selfie()), ingrid.Row("K-2", ingrid.Selfie()), rafael.Row("K-3", rafael.Selfie()),
+		yuki.Row("K-4", yuki.Selfie())}
 	rows[3].Risk = "high"
 	for i := range 20 {
 		rows = append(rows, ingrid.Row(fmt.Sprint("L-", i)))
@@ -306,6 +307,7 @@ func TestCorrectedFile(t *testing.T) {
 	assert.True(t, b.passes("K-1", emeka), "the corrected face")
 	assert.False(t, b.passes("K-1", rafael), "the wrong face")
 	assert.True(t, b.passes("K-2", ingrid), "a face that both files have")
+	assert.Contains(t, opt.Value(b.importOne(ingrid.Row("K-2", ingrid.Passport())).Problem), "lacks", "a scan that would delete the photograph")
 }
 
 func TestVerificationEndsTheImportedFace(t *testing.T) {

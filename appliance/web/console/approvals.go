@@ -179,7 +179,8 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 	case approval.Import:
 		m := r.Import
 		a.Title, a.Icon, a.Link = "Import of customers", "list", "/console/customers"
-		a.Text = fmt.Sprintf("%d customers with %d pictures. Check the files, and approve them with: gatehouse customers import FILE --approve", m.Rows, m.Pictures)
+		a.Text = fmt.Sprintf("%d customers with %d pictures. Check the files, and approve them with: gatehouse customers import FILE --approve",
+			m.Rows, m.Pictures)
 		if m.Undo != nil {
 			a.Title, a.Icon = "Undo an import of customers", "erase"
 			a.Text = fmt.Sprintf("Up to %d customers would be erased. Approve it with: gatehouse customers undo-import %s --approve", m.Rows, m.Id)

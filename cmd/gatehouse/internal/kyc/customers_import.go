@@ -117,7 +117,8 @@ func (o *importOptions) readCustomers(ctx context.Context, name string) ([]byte,
 	if err != nil {
 		return nil, nil, err
 	}
-	file, err := list.ReadCustomers(ctx, "the file", content, list.CustomerOptions{Mapping: list.Mapping{Columns: columns}, History: true, Unique: true}, time.Now())
+	options := list.CustomerOptions{Mapping: list.Mapping{Columns: columns}, History: true, Unique: true}
+	file, err := list.ReadCustomers(ctx, "the file", content, options, time.Now())
 	if unknown, ok := errors.AsType[*list.ColumnsError](err); ok {
 		return nil, nil, cli.Refusef(name, "%w; --column HEADER=FIELD says what a column holds", unknown)
 	}
@@ -239,7 +240,8 @@ func describeImports(all *api.CustomerImports) string {
 
 func describeCustomerImport(m *api.CustomerImport) string {
 	var w cli.Text
-	w.Printf("Import %s: %s; %s, %s\n", m.Id, strings.ReplaceAll(m.State, "_", " "), cli.Plural(m.Files.Rows, "customer"), cli.Plural(m.Files.Pictures, "picture"))
+	w.Printf("Import %s: %s; %s, %s\n", m.Id, strings.ReplaceAll(m.State, "_", " "),
+		cli.Plural(m.Files.Rows, "customer"), cli.Plural(m.Files.Pictures, "picture"))
 	w.Field("file SHA-256", m.Files.FileSha256)
 	w.Optional("legal basis", m.LegalBasis)
 	w.Fieldf("proposed", "%s by %s", cli.FormatTime(m.ProposedAt), m.ProposedBy)
