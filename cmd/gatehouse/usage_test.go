@@ -21,7 +21,7 @@ func TestHelp(t *testing.T) {
 		args string
 		says []string
 	}{
-		{"", []string{"verify, face, document", "help --all", "Exit codes: 0"}},
+		{"", []string{"verify, pilot, face, document", "help --all", "Exit codes: 0"}},
 		{"help --all", []string{"verify", "face inspect", "face compare", "face embed", "document read", "models list",
 			"models verify", "specimen", "version", "licences", "Exit codes: 0"}},
 		{"help", []string{"Usage: gatehouse COMMAND", "3 an input was refused"}},

@@ -35,7 +35,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 		}
 	}
 	slots := slices.Sorted(maps.Keys(p.Retakes))
-	if found < len(slots) {
+	if found < len(slots) || IsMonitoring(s) { // only two people replace imported pictures
 		return refuse(EvidenceMissing)
 	}
 	if _, asked := p.Retakes[SlotSelfie]; asked {

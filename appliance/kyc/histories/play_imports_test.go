@@ -38,6 +38,10 @@ func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentit
 
 // vouchesFor reports whether the imported face of v may re-authenticate.
 func (m *model) vouchesFor(v *visit) bool {
+	later := v.files[slices.Index(v.files, v.faceFrom)+1:]
+	if some(later, func(f *importFile) bool { return f.face() != "" && !f.undone }) { // it may have been a correction
+		return false
+	}
 	return m.allowsImportedFaces && v.isImportedFace() && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
 }
 

@@ -191,6 +191,9 @@ func (a *attempt) examine(ctx context.Context) (err error) {
 	}
 	conflicts, err := a.Standing.CompareImport(ctx, a.applicant)
 	a.resolve(conflicts)
+	if a.out.Result == Updated && a.out.Face == nil && len(a.pictures.problems) > 0 && state.HasImportedFace(a.found.Record()) {
+		a.out.Notes = append(a.out.Notes, "the face of the earlier import stays on file, but no longer re-authenticates")
+	}
 	a.out.Problem = opt.Of(strings.Join(a.pictures.problems, "; "))
 	return cmp.Or(err, a.setApplicant(identity))
 }

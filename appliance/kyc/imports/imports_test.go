@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/audit"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -160,6 +161,13 @@ func TestRowsMeetListsAndFindings(t *testing.T) {
 	assert.Nil(t, got[3].Case, "an honest customer's case")
 	b.Block(faces.Sample{Picture: b.File(yuki.Selfie())})
 	assert.Equal(t, state.InReview, b.sessionOf(got[3]).State, "a customer whose face is blocked later")
+
+	record := b.sessionOf(got[3])
+	b.Claim(b.Officer, record)
+	retake := &command.RetakeCase{Session: record.Id, Retakes: map[string]string{state.SlotSelfie: "selfie.blurred"}, TtlNs: int64(day)}
+	e := proposal.Event(b.Officer, audit.ReviewEscalate, "case", state.CaseID(record.Id))
+	_, err := b.Cluster.Store.Propose(t.Context(), b.Officer, command.Type_RETAKE_CASE, retake, nil, e)
+	assert.ErrorIs(t, err, proposal.Refusal(state.EvidenceMissing), "one person asking for a new picture")
 }
 
 func TestWhatIsOnFilePrevails(t *testing.T) {
@@ -308,6 +316,23 @@ func TestCorrectedFile(t *testing.T) {
 	assert.False(t, b.passes("K-1", rafael), "the wrong face")
 	assert.True(t, b.passes("K-2", ingrid), "a face that both files have")
 	assert.Contains(t, opt.Value(b.importOne(ingrid.Row("K-2", ingrid.Passport())).Problem), "lacks", "a scan that would delete the photograph")
+}
+
+func TestCorrectionUnderAHold(t *testing.T) {
+	b := newBank(t)
+	b.AllowImportedFaces()
+	subject := *b.importOne(emeka.Row("K-1", rafael.Selfie())).Subject
+	_, err := b.Retention.PlaceHold(t.Context(), b.Officer, subject, "court order", time.Time{})
+	require.NoError(t, err)
+	begun := b.Create(state.KindReauthentication, "K-1")
+	assert.Nil(t, b.importOne(emeka.Row("K-1", emeka.Selfie())).Face, "the corrected face under the hold")
+	assert.Equal(t, state.Failed, b.Submit(begun, rafael.Selfie()).State, "a session from before the correction")
+	b.importOne(emeka.Row("K-1"))
+	assert.False(t, b.passes("K-1", rafael), "the wrong face")
+	_, err = b.Retention.LiftHold(t.Context(), b.Officer, subject)
+	require.NoError(t, err)
+	b.importOne(emeka.Row("K-1", emeka.Selfie()))
+	assert.True(t, b.passes("K-1", emeka), "the corrected face after the hold")
 }
 
 func TestVerificationEndsTheImportedFace(t *testing.T) {

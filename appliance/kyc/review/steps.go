@@ -247,7 +247,7 @@ func (s *Service) RequestRetake(ctx context.Context, c access.Caller, of string,
 	out, err := s.proposeStep(ctx, c, of, command.Type_RETAKE_CASE, p, idem, events...)
 	if errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
 		return nil, problem.New(problem.EvidenceMissing,
-			"cannot request a retake for an empty slot, or for a frame of the challenge").WithField("pictures")
+			"cannot request a retake for an empty slot, an imported picture, or a frame of the challenge").WithField("pictures")
 	}
 	return out, err
 }

@@ -1,6 +1,7 @@
 package verification
 
 import (
+	"cmp"
 	"errors"
 
 	"gatehouse/appliance/base/problem"
@@ -26,11 +27,14 @@ func (p *Pipeline) scopeOf(v *verification, settings *policy.Settings) (measurem
 		}
 		return err
 	})
-	if errors.Is(err, state.ErrNotFound) || state.IsMonitoring(from) && !settings.Reauthentication.ImportedFaces {
+	if errors.Is(err, state.ErrNotFound) {
 		return scope, measurement.ErrNoFaceOnFile
 	}
 	if err != nil {
 		return scope, err
+	}
+	if may, err := p.store.MayReauthenticate(from, settings.Reauthentication.ImportedFaces); !may {
+		return scope, cmp.Or(err, measurement.ErrNoFaceOnFile)
 	}
 	u, err := p.store.SubjectKey(from.Tenant, from.Subject)
 	if err != nil {

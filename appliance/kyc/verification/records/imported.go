@@ -1,6 +1,7 @@
 package records
 
 import (
+	"slices"
 	"time"
 
 	"gatehouse/store/command"
@@ -46,4 +47,24 @@ func OpenImportedFacts(u *keys.Subject, row *command.Session) (all []ImportedFac
 		all = append(all, f)
 	}
 	return all, nil
+}
+
+// MayReauthenticate reports whether a customer may be re-authenticated against a session's face, as far as imports are concerned. An
+// imported face must be allowed by the tenant. A later import must not have brought other pictures that could not take its place,
+// because they may have been meant to correct it.
+func (s *Store) MayReauthenticate(row *command.Session, allowsImported bool) (bool, error) {
+	if row.Imported == nil || !allowsImported {
+		return row.Imported == nil, nil
+	}
+	u, err := s.SubjectKey(row.Tenant, row.Subject)
+	if err != nil {
+		return false, err
+	}
+	all, err := OpenImportedFacts(u, row)
+	for _, f := range slices.Backward(all) {
+		if f.Face != "" || f.Problem != "" {
+			return f.Face != "", nil
+		}
+	}
+	return false, err
 }

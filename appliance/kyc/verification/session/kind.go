@@ -73,14 +73,17 @@ func (s *Service) checkFaceOnFile(tenant, subject string, imported bool) error {
 	if err != nil {
 		return err
 	}
+	from, err := state.Read(s.store.State, func(v *state.View) (*command.Session, error) { return v.FaceSession(tenant, subject) })
+	if errors.Is(err, state.ErrNotFound) {
+		return proposal.Refusal(state.NoFaceOnFile)
+	}
+	if err != nil {
+		return err
+	}
+	if may, err := s.store.MayReauthenticate(from, imported); !may {
+		return cmp.Or(err, proposal.Refusal(state.NoFaceOnFile))
+	}
 	return s.store.State.View(func(v *state.View) error {
-		from, err := v.FaceSession(tenant, subject)
-		if errors.Is(err, state.ErrNotFound) || state.IsMonitoring(from) && !imported {
-			return proposal.Refusal(state.NoFaceOnFile)
-		}
-		if err != nil {
-			return err
-		}
 		t, err := v.Template(tenant, from.Id)
 		if err != nil || state.SealedTemplate(t, set.Active.Model()) != nil || set.Other != nil && state.SealedTemplate(t, set.Other.Model()) != nil {
 			return err

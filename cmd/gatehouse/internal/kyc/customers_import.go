@@ -153,7 +153,7 @@ func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Cli
 			return err
 		}
 	}
-	if isFaulty {
+	if isFaulty || r.Results[imports.Refused] > 0 {
 		c.Exit = cli.ExitFailure
 	}
 	return report.commit()
@@ -166,8 +166,8 @@ func (o *importOptions) authorise(ctx context.Context, n *client.Client, files a
 	case err != nil:
 		return nil, err
 	case m == nil && o.approve:
-		return nil, cli.Refusef("--approve", "nobody has proposed exactly this file, with these pictures and columns; "+
-			"its SHA-256 is %s, and 'gatehouse customers imports' lists the proposals", files.FileSha256)
+		return nil, cli.Refusef("--approve", "no proposal fits: the file, one of its pictures or a --column differs from what was proposed; "+
+			"propose them again, or see 'gatehouse customers imports'")
 	case m == nil && files.Pictures > 0 && o.legalBasis == "":
 		return nil, cli.Usagef("no import of these files is open; to propose one, give --legal-basis with one of %s", cli.JoinCommas(imports.LegalBases()))
 	case m == nil:
@@ -250,6 +250,7 @@ func describeCustomerImport(m *api.CustomerImport) string {
 	case state.ImportProposed:
 		w.Field("next", "a second person runs 'gatehouse customers import FILE --approve' on the same files")
 	case imports.UndoProposed:
+		w.Fieldf("would erase", "up to %s, with their alerts and open cases if nobody has worked on them", cli.Plural(m.Files.Rows, "customer"))
 		w.Fieldf("next", "a second person runs 'gatehouse customers undo-import %s --approve'", m.Id)
 	case state.ImportUndoing, state.ImportUndone:
 		w.Field("erased", cli.Plural(m.Erased, "customer"))
