@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -179,6 +180,8 @@ func TestAMemberThatWasRemoved(t *testing.T) {
 // over three nodes.
 func TestMemory(t *testing.T) {
 	testtier.Full(t)
+	// The peak includes garbage, so it must not depend on the environment's GOGC.
+	defer debug.SetGCPercent(debug.SetGCPercent(50))
 	c := three(t)
 	from := c.others(c.leader(t))[0]
 	var peak atomic.Uint64
@@ -226,7 +229,7 @@ func TestMemory(t *testing.T) {
 	const sum, bound = 64 * 256 << 10, 16 // 8 were measured
 	t.Logf("%d answered, %d MiB more for %d MiB of commands", answered.Load(), (peak.Load()-before)>>20, sum>>20)
 	if grown := peak.Load() - before; grown > bound*sum {
-		t.Errorf("%d MiB more", grown>>20)
+		t.Errorf("the heap grew by %d MiB, want at most %d", grown>>20, bound*sum>>20)
 	}
 	// On a slow machine some time out, and may or may not be applied.
 	c.same(t)
