@@ -96,9 +96,9 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 	var migration models.Watcher
 	for task.Sleep(ctx, healthCheckInterval) == nil {
 		health.UpdateStateAlarms(n.state, n.watchdog) // first, because it tells which events are acknowledged
-		ends, which := n.cert.Expiry(), "it"
+		ends, which := n.cert.Expiry(), "that of the API"
 		if other := n.capture.cert.Expiry(); other.Before(ends) {
-			ends, which = other, "the one of --capture-certificate"
+			ends, which = other, "that of the capture page (--capture-certificate)"
 		}
 		n.watchdog.SetAlarm(watch.Expiring, ends.Sub(n.Now()) < https.ExpiryWarning, which+" expires "+ends.UTC().Format(time.DateOnly))
 		n.updateTimeAlarms()

@@ -27,7 +27,7 @@ const (
 	}).map((e) => "too small or too wide: " + e.outerHTML.slice(0, 150))`
 )
 
-// audit checks the page as it is now: with axe-core on a phone and in the dark, and its layout at 320 px and on a desktop.
+// audit checks the page as it is now: with axe-core on a phone and in the dark, and its layout at 320 px, in landscape and on a desktop.
 func audit(t *testing.T, b *tabtest.Tab, name string) {
 	t.Helper()
 	check := func(look, expression string) {
@@ -49,6 +49,8 @@ func audit(t *testing.T, b *tabtest.Tab, name string) {
 	b.Prefer("prefers-color-scheme", "light")
 	b.Resize(320, 568)
 	check("narrow", layoutFaults)
+	b.Resize(664, 340)
+	check("landscape", layoutFaults)
 	b.Resize(1280, 800)
 	check("desktop", layoutFaults)
 	b.Resize(375, 740)
@@ -67,10 +69,12 @@ func TestEveryStateIsAccessible(t *testing.T) {
 		views[string(state)] = fullView(state)
 	}
 	// States that share their markup with another are left out, or show a variation.
-	for _, state := range []State{Used, Moved, Cancelled} {
+	for _, state := range []State{Used, Cancelled} {
 		delete(views, string(state))
 	}
+	views["done"].BeganElsewhere = true
 	views["expired"].Brand = Brand{}
+	views["moved"].Follows = Selfie
 	views["no_cookie"].Brand.Colour = "#ffd500"
 	views["document_back"].Language, views["document_back"].Advice = "de", "Bitte fotografieren Sie auch die Rückseite Ihrer Karte."
 	views["qr"], views["terms"], views["arabic"] = fullView(Device), fullView(Consent), fullView(Challenge)

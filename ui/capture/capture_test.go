@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/ui/capture/language"
 )
 
@@ -158,6 +160,9 @@ func TestEveryStepHasWaysOut(t *testing.T) {
 				t.Errorf("%s does not offer %s without script", s, id)
 			}
 		}
+	}
+	for _, s := range States() {
+		assert.Regexp(t, `<a id="(leave|return)"`, render(t, p, fullView(s)), "%s must lead back to the tenant", s)
 	}
 	for _, s := range []State{Expired, Used, Moved, Cancelled} {
 		if v := fullView(s); !strings.Contains(render(t, p, v), v.Brand.Contact) {

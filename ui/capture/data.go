@@ -68,9 +68,19 @@ func (d *data) IsStep() bool {
 	return slices.Contains([]State{Consent, Front, Back, Selfie, Challenge, Ready}, d.State)
 }
 
+// CanLeave reports whether the header offers to leave. All other states have a button that leads back to the tenant.
+func (d *data) CanLeave() bool {
+	return d.IsStep() || slices.Contains([]State{Help, Device, Staff}, d.State)
+}
+
+// IsOver reports whether going back to the tenant is the main thing left to do.
+func (d *data) IsOver() bool {
+	return slices.Contains([]State{Done, StaffAsked, Declined, Leave, Expired, Used, Cancelled}, d.State) || d.State == Moved && d.Follows == ""
+}
+
 // BackLink returns the target of the Back button, or nothing.
 func (d *data) BackLink() string {
-	if d.State == Help || d.State == Device || d.State == Staff {
+	if slices.Contains([]State{Help, Device, Staff, Declined, Leave}, d.State) {
 		return d.Links.Page
 	}
 	return d.Links.Previous

@@ -179,11 +179,30 @@ func TestNothingFlashesAgainstTheCustomersChoice(t *testing.T) {
 	b.Click("#begin")
 	b.See("#stop:focus")
 	b.Shot("flash")
+	b.Resize(664, 340)
+	b.Until(`[...document.querySelectorAll("#title, #camera, #flash .hint, #stop")].map((e) => e.getBoundingClientRect())
+		.every((box) => box.top >= 0 && box.bottom <= innerHeight)`)
+	b.Shot("flash-landscape")
 	b.Do(browser.Press("Escape"))
 	b.Until(`document.querySelector("#flash").hidden && document.querySelector("#title:focus")`)
 	b.See("#begin")
 	s.show(b, fullView(Challenge))
 	b.See("#no-flash:checked")
+}
+
+func TestCustomerIsToldToMoveBack(t *testing.T) {
+	testtier.Full(t)
+	s := newSite(t)
+	s.HandleFunc("POST /challenge", func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"state":"running","step":{"number":1,"action":"come_closer","duration_ms":1,"interval_ms":1,"min_frames":1,"max_frames":1}}`)
+	})
+	s.HandleFunc("POST /challenge/steps", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	b := s.open(t)
+	b.Resize(664, 340)
+	s.show(b, fullView(Challenge))
+	b.Click("#begin")
+	b.Until(`document.querySelector("#title").innerText.includes("move back")`)
+	b.Shot("move-back-landscape")
 }
 
 func TestThePageFollowsTheSession(t *testing.T) {

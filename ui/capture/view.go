@@ -24,6 +24,8 @@ const (
 	Device     State = "device" // offers a link for another device, or shows it if View.Move is set
 	Staff      State = "staff"  // offers to ask the staff
 	StaffAsked State = "staff_asked"
+	Declined   State = "declined" // the customer does not consent
+	Leave      State = "leave"
 )
 
 // The states in which this browser cannot continue.
@@ -34,12 +36,13 @@ const (
 	Cancelled   State = "cancelled"
 	Unavailable State = "unavailable" // worth another try
 	NoCookie    State = "no_cookie"   // the browser did not keep the token
+	Tab         State = "tab"         // a frame cannot keep the token, so it offers a new tab, and follows that
 )
 
 // States returns every state.
 func States() []State {
-	return []State{Start, Consent, Front, Back, Selfie, Challenge, Ready, Checking, Done, Help, Device, Staff, StaffAsked,
-		Expired, Used, Moved, Cancelled, Unavailable, NoCookie}
+	return []State{Start, Consent, Front, Back, Selfie, Challenge, Ready, Checking, Done, Help, Device, Staff, StaffAsked, Declined, Leave,
+		Expired, Used, Moved, Cancelled, Unavailable, NoCookie, Tab}
 }
 
 // Problem names a request that the customer can correct. The page says it in the customer's language.
@@ -73,8 +76,10 @@ type View struct {
 
 	// NeedsCamera removes the upload of a file.
 	NeedsCamera bool
-	// Follows is the state of the device to which the customer has moved from this one.
+	// Follows is the state of the device or tab to which the customer has moved from this one.
 	Follows State
+	// BeganElsewhere makes the endings send the customer back to their first device.
+	BeganElsewhere bool
 
 	IsTest  bool // the tenant accepts only specimens
 	Terms   Terms
@@ -82,7 +87,7 @@ type View struct {
 	Advice  string        // why this step's picture must be taken again, in Language
 	Taken   bool          // this step already has a picture, which the customer may keep
 	Tries   int           // attempts at the challenge that did not succeed
-	Move    *Move         // the link for another device, in the response that issues it
+	Move    *Move         // the link for another device
 	Expires time.Duration // until the token expires unless it is used; 0 if there is none
 }
 
@@ -102,11 +107,11 @@ type Move struct {
 
 // Links holds the URLs that a page may use. The page does not offer an action whose URL is empty.
 type Links struct {
-	// Page shows the current state. The page adds the query parameters "show" (Help, Device or Staff), "step" and "lang".
+	// Page shows the current state. The page adds the query parameters "show" (a way out, or "code" for View.Move), "step" and "lang".
 	Page string
 	// Previous shows the step before this one.
 	Previous string
-	// Return leads to the tenant's own site at the end.
+	// Return leads to the tenant's own site.
 	Return string
 
 	// The remaining URLs take a POST of a form, and redirect.
@@ -115,12 +120,13 @@ type Links struct {
 	Upload  string // this step's picture, as the file "file" of a multipart form
 	Skip    string // continues without this step: the document has no back, or the challenge is impossible
 	Submit  string
-	Move    string // answers with Device and View.Move instead of redirecting
+	Move    string // issues the link for another device
 	Staff   string
 	Resume  string // continues alone after the staff was asked
 	Extend  string // gives more time
 
 	// Only the script uses these.
+	Tab       string // shows the state Tab
 	Challenge string // starts an attempt
 	Preview   string // answers a picture with the document in it
 	Model     string // the face detector's weights

@@ -2,6 +2,7 @@ package capture
 
 import (
 	"cmp"
+	"net/url"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/records"
@@ -41,15 +42,26 @@ type Visitor struct {
 	Language string
 	// ReturnURL is the session's own return address. Only the first device gets it, because the bank's page is open there.
 	ReturnURL string
-	// Follows is the step that the customer has reached on another device, if they moved there from this one.
+	// Site is the home page of the site that ReturnURL is on. It tells nothing about the customer, so every visitor gets it.
+	Site string
+	// Follows is the step that the customer has reached, on whichever device. Only the first device gets it.
 	Follows Step
+	// HasLapsed tells the first device that there is nothing to follow, because the customer's token has expired.
+	HasLapsed bool
+	// BeganElsewhere means that the customer has moved here, and that the first device waits for them.
+	BeganElsewhere bool
 }
 
 // visitorOf describes the holder of the link or the token with a serial.
 func (s *Service) visitorOf(row *command.Session, serial string) Visitor {
-	v, t := Visitor{Tenant: row.Tenant}, row.Ticket
-	if t.Follower == serial && !s.hasEnded(row) && s.store.Now().UnixNano() < t.HolderUntilNs {
-		v.Follows = StepOf(row)
+	t := row.Ticket
+	isFirst := serial == cmp.Or(t.Follower, t.Holder, t.Link)
+	v := Visitor{Tenant: row.Tenant, BeganElsewhere: !isFirst && serial == t.Holder}
+	if isFirst && t.Holder != "" && !s.hasEnded(row) {
+		v.HasLapsed = isOpen(row) && s.store.Now().UnixNano() >= t.HolderUntilNs
+		if !v.HasLapsed {
+			v.Follows = StepOf(row)
+		}
 	}
 	if len(t.Journey) == 0 {
 		return v
@@ -62,7 +74,11 @@ func (s *Service) visitorOf(row *command.Session, serial string) Visitor {
 	if err != nil { // the tenant's defaults still lead the customer to the end
 		s.store.Log.Warn("cannot read the return address and the language of a session", "session", row.Id, "error", err)
 	}
-	if v.Language = j.Language; serial == cmp.Or(t.Follower, t.Holder) {
+	v.Language = j.Language
+	if u, err := url.Parse(j.ReturnURL); err == nil && u.Host != "" {
+		v.Site = "https://" + u.Host + "/"
+	}
+	if isFirst {
 		v.ReturnURL = j.ReturnURL
 	}
 	return v

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"image"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -224,14 +223,21 @@ func TestExampleSite(t *testing.T) {
 		t.Fatal(err)
 	}
 	site.Store(&url.URL{Scheme: "http", Host: fmt.Sprint("127.0.0.1:", port)})
-	page, err := http.Get(proxy.URL)
-	if err != nil {
-		t.Fatal(err)
+	visitor := newBrowser(t, n)
+	visitor.HTTP.Transport = proxy.Client().Transport
+	l := &link{node: n, branch: branch}
+	visit := func(method, path string) string {
+		l.url = find(t, visitor.Do(t, method, proxy.URL+path, nil), `data-link="([^"]+)"`)
+		l.session = "ses_" + l.ticket()[:26]
+		return l.url
 	}
-	defer page.Body.Close()
-	html, _ := io.ReadAll(page.Body) // find reports what is missing
-	l := &link{node: n, branch: branch, url: find(t, &appliancetest.Response{Body: html}, `data-link="([^"]+)"`)}
-	l.session = "ses_" + l.ticket()[:26]
+	first := visit("GET", "/")
+	assert.Equal(t, first, visit("GET", "/"), "the link after a reload")
+	session := l.session
+	assert.NotEqual(t, first, visit("POST", "/renew"), "the renewed link")
+	assert.Equal(t, session, l.session, "the session of the renewed link")
+	branch.Do(t, "POST", "/v1/sessions/"+session+"/cancel", nil).Want(t, 200)
+	visit("POST", "/renew")
 	l.passAndSubmit(t, l.uploadPictures(t))
 	line, err := bufio.NewReader(out).ReadString('\n') // a surname may have several words
 	if surname, ok := strings.CutPrefix(line, l.session+" approved "); err != nil || !ok || surname == "None\n" {

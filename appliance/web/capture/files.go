@@ -1,11 +1,7 @@
 package capture
 
 import (
-	"bytes"
-	"compress/gzip"
-	"crypto/sha256"
 	_ "embed"
-	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -13,35 +9,16 @@ import (
 	ui "gatehouse/ui/capture"
 )
 
-// newModelFile returns a model as a static file whose name has a prefix. Without a model, it has no name.
-func newModelFile(prefix string, model []byte) *ui.Asset {
-	if len(model) == 0 {
-		return &ui.Asset{}
-	}
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(model) // a bytes.Buffer does not fail
-	_ = w.Close()
-	sum := sha256.Sum256(model)
-	return &ui.Asset{Name: fmt.Sprintf("%s-%x.onnx", prefix, sum[:6]), Type: "application/octet-stream", Bytes: model, Gzip: packed.Bytes()}
-}
-
-func (h *Handler) modelPath(model *ui.Asset) string {
-	if model.Name == "" {
-		return ""
-	}
-	return h.root + "/assets/" + model.Name
-}
-
 // sendAsset sends a static file. Its name contains its hash, so it can be cached indefinitely.
 func (v *visit) sendAsset() error {
 	name := v.r.PathValue("name")
-	a, found := v.pages.Asset(name)
-	for prefix, model := range map[string]func() *ui.Asset{"detector-": v.detector, "mesh-": v.mesh} {
-		if strings.HasPrefix(name, prefix) {
-			a, found = *model(), name == model().Name
-		}
+	switch {
+	case strings.HasPrefix(name, "detector-"):
+		return v.sendModel(v.detector())
+	case strings.HasPrefix(name, "mesh-"):
+		return v.sendModel(v.mesh())
 	}
+	a, found := v.pages.Asset(name)
 	if !found {
 		return errNoRoute
 	}

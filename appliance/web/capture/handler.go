@@ -60,7 +60,7 @@ type Handler struct {
 	Config
 	services       atomic.Pointer[Services]
 	pages          *ui.Pages
-	detector, mesh func() *ui.Asset
+	detector, mesh func() *modelFile
 	mux            *http.ServeMux
 	root           string // rootPath as customers see it
 
@@ -78,8 +78,8 @@ func New(c Config) (*Handler, error) {
 	h := &Handler{Config: c, pages: pages, mux: http.NewServeMux(), root: c.Base.Path + rootPath, proxyWarning: rate.Sometimes{Interval: time.Hour},
 		node: newLimiter(nodeQuota()), addresses: newLimiter(addressQuota()), sessions: newLimiter(sessionQuota()), uploads: newLimiter(uploadQuota()),
 		envelopes: newLimiter(envelopeQuota())}
-	h.detector = sync.OnceValue(func() *ui.Asset { return newModelFile("detector", c.Detector) }) // not at the start, which it would slow down
-	h.mesh = sync.OnceValue(func() *ui.Asset { return newModelFile("mesh", c.Mesh) })
+	h.detector = sync.OnceValue(func() *modelFile { return newModelFile("detector", c.Detector) }) // not at the start, which it would slow down
+	h.mesh = sync.OnceValue(func() *modelFile { return newModelFile("mesh", c.Mesh) })
 	for _, to := range routes() {
 		h.mux.HandleFunc(to.pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, to) })
 	}

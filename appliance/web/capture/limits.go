@@ -16,7 +16,7 @@ type quota struct {
 }
 
 // addressQuota leaves room for the many customers behind one address of a mobile carrier or a branch. A whole
-// capture takes about 40 requests.
+// capture takes about 80 requests.
 func addressQuota() quota { return quota{perSecond: 50, burst: 400, concurrent: 64} }
 
 // sessionQuota leaves room for two tabs that both poll.

@@ -17,6 +17,9 @@ const minDeviceSecret = 22
 // does not show which sessions shared a browser.
 func (v *visit) visitOfLink(deviceSecret string) tickets.Visit {
 	out := tickets.Visit{Ticket: v.r.PathValue("ticket"), Request: v.id, Route: v.route}
+	if !v.wantsJSON() && !v.followsTab() {
+		out.Token = v.cookie(tokenCookie)
+	}
 	if len(deviceSecret) >= minDeviceSecret {
 		out.Claim = deviceSecret + tickets.SessionOf(out.Ticket)
 	}
@@ -47,6 +50,9 @@ func (v *visit) keepDevice() {
 
 // showLink changes nothing, because message previews and virus scanners open links too.
 func (v *visit) showLink() error {
+	if v.followsTab() {
+		return v.offerTab()
+	}
 	link := v.visitOfLink(v.cookie(deviceCookie))
 	invitation, err := v.peek(link)
 	if err != nil {
@@ -67,6 +73,25 @@ func (v *visit) showLink() error {
 	page.Links.Start = v.linkPath()
 	describeKind(page, invitation.Kind)
 	return v.sendPage(http.StatusOK, page)
+}
+
+// followsTab reports whether the request is from a frame that cannot keep cookies. The customer then uses the link in a new tab,
+// and the frame has only the link to follow them by.
+func (v *visit) followsTab() bool {
+	return v.r.PathValue("ticket") != "" && ui.State(v.r.URL.Query().Get("show")) == ui.Tab && !v.wantsJSON()
+}
+
+// offerTab asks the customer to open the link in a new tab. Once they have started there, refusalPage shows their progress.
+func (v *visit) offerTab() error {
+	invitation, err := v.peek(v.visitOfLink(""))
+	if err != nil {
+		return err
+	}
+	branding, err := v.Tickets.Branding(invitation.Tenant, v.language())
+	if err != nil {
+		return err
+	}
+	return v.sendPage(http.StatusOK, v.newPage(ui.Tab, branding, v.linkPath()))
 }
 
 func (v *visit) redeem() error {
@@ -105,6 +130,8 @@ func (v *visit) enter(link tickets.Visit) error {
 	}
 	session := v.sessionPath(tickets.SessionOf(secret))
 	v.setCookie(tokenCookie, secret, session)
+	// A reload of the bank's page opens the link again. After a hand-over, only the token shows that this was the first device.
+	v.setCookie(tokenCookie, secret, v.linkPath())
 	v.redirect(session)
 	return nil
 }

@@ -1,11 +1,14 @@
 package capture_test
 
 import (
+	"bytes"
 	"net/http"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -142,6 +145,17 @@ func TestHeadersAndAssets(t *testing.T) {
 	}
 	if total > 1_500_000 {
 		t.Errorf("the page loads %d bytes", total)
+	}
+	model := find(t, page, `data-model="([^"]+)"`)
+	count, err := strconv.Atoi(app.Do(t, "GET", model+"?part=0", nil).Header.Get("Gatehouse-Parts"))
+	require.NoError(t, err, "the number of the model's parts")
+	var joined []byte
+	for part := range count {
+		joined = append(joined, app.Do(t, "GET", model+"?part="+strconv.Itoa(part), nil).Want(t, 200).Body...)
+	}
+	assert.True(t, bytes.Equal(app.Do(t, "GET", model, nil).Body, joined), "the parts must make up the model")
+	for _, part := range []string{"", "-1", strconv.Itoa(count)} {
+		wantCode(t, app.Do(t, "GET", model+"?part="+part, nil), 404, "not_found")
 	}
 	wantCode(t, app.Do(t, "GET", "/capture/assets/detector-0.onnx", nil), 404, "not_found")
 }

@@ -33,6 +33,15 @@ func stateOfStep(step tickets.Step) ui.State {
 	return ui.State(step)
 }
 
+// isWayOut reports whether a customer may turn from a step to a state. That changes nothing in the session, so nobody sheds a
+// picture, a try or a suspicion by leaving.
+func isWayOut(way ui.State, from tickets.Step) bool {
+	if way == ui.Declined {
+		return from == tickets.StepConsent
+	}
+	return from != tickets.StepStaff && slices.Contains([]ui.State{ui.Help, ui.Device, ui.Staff, ui.Leave}, way)
+}
+
 // stepPage returns the page of the current step. The customer may ask for an earlier picture, and for a way out to show.
 func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	at := v.sessionPath(p.Session)
@@ -57,7 +66,7 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	if p.CanMove {
 		page.Links.Move = at + "/move"
 	}
-	if way := ui.State(show); p.Step != tickets.StepStaff && (way == ui.Help || way == ui.Device || way == ui.Staff) {
+	if way := ui.State(show); isWayOut(way, p.Step) {
 		page.State, page.Advice, page.Tries, page.Links.Skip = way, "", 0, ""
 	}
 	if ui.Problem(show) == ui.Stale {
@@ -84,10 +93,14 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 			page.Links.Previous = at + "?step=" + q.Slot
 		}
 	}
-	page.Links.Model = v.modelPath(v.detector())
+	if page.HasSelfie {
+		page.Links.Model = v.modelPath(v.detector())
+		page.Links.Mesh = v.modelPath(v.mesh())
+	}
 	switch {
 	case page.State == ui.Challenge:
-		if page.Links.Challenge, page.Links.Mesh = at+"/challenge", v.modelPath(v.mesh()); !p.Branding.RequireChallenge {
+		page.Links.Challenge = at + "/challenge"
+		if !p.Branding.RequireChallenge {
 			page.Links.Skip = at + "/skip/challenge"
 		}
 		if p.challenge.State == liveness.TryAgain {
@@ -146,10 +159,25 @@ func (v *visit) refusalPage(r *refusal) *ui.View {
 	if r.state == ui.Staff {
 		page.State = ui.Unavailable
 	}
-	if step := v.visitor.Follows; step != "" && r.state == ui.Moved {
-		if page.Follows = stateOfStep(step); step == tickets.StepDone {
-			page.State = ui.Done
-		}
+	switch following := v.followerState(r); {
+	case following == "":
+	case v.visitor.HasLapsed:
+		page.State = ui.Expired
+	case v.visitor.Follows == tickets.StepDone:
+		page.State, page.Follows = ui.Done, ui.Done
+	case v.visitor.Follows != "":
+		page.State, page.Follows = following, stateOfStep(v.visitor.Follows)
 	}
 	return page
+}
+
+// followerState returns the state in which a refused page follows the customer, or "" if it may not.
+func (v *visit) followerState(r *refusal) ui.State {
+	switch {
+	case v.followsTab() && len(v.origins) > 0:
+		return ui.Tab
+	case r.state == ui.Moved:
+		return ui.Moved
+	}
+	return ""
 }

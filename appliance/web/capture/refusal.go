@@ -114,7 +114,7 @@ func (v *visit) refuse(err error) {
 	if d, ok := errors.AsType[*tickets.Denial](err); ok && d.Tenant != "" {
 		v.welcome(cmp.Or(v.r.PathValue("session"), tickets.SessionOf(v.r.PathValue("ticket"))), d.Visitor)
 	}
-	if v.visitor.Follows == "" { // a page that follows another device polls
+	if v.visitor.Follows == "" || v.followerState(r) == "" { // a page that follows the customer polls
 		v.Metrics.CountCaptureRefusal(r.Code)
 	}
 	if r == errTooMany || r == errUnavailable {

@@ -29,10 +29,15 @@ func (v *visit) welcome(session string, who tickets.Visitor) {
 func (v *visit) setCookie(name, value, path string) {
 	c := &http.Cookie{Name: name, Value: value, Path: path, MaxAge: int(cookieLife.Seconds()), Secure: true, HttpOnly: true,
 		SameSite: http.SameSiteLaxMode}
-	if len(v.origins) > 0 && v.r.Header.Get("Sec-Fetch-Dest") == "iframe" {
+	if len(v.origins) > 0 && v.isFramed() {
 		c.SameSite, c.Partitioned = http.SameSiteNoneMode, true
 	}
 	http.SetCookie(v.w, c)
+}
+
+// isFramed reports whether the request is from a frame. Browsers say so only for a navigation, so the script says it for its own requests.
+func (v *visit) isFramed() bool {
+	return v.r.Header.Get("Sec-Fetch-Dest") == "iframe" || v.r.Header.Get("Gatehouse-Framed") == "true"
 }
 
 func (v *visit) chooseLanguage(code string) {
@@ -60,9 +65,13 @@ func (v *visit) language() string {
 // newPage returns a page with a tenant's branding. at is the link or the session that it belongs to.
 func (v *visit) newPage(s ui.State, b *tickets.Branding, at string) *ui.View {
 	page := &ui.View{State: s, Root: v.root + "/", Language: v.language(), Texts: b.Texts, Origins: b.EmbedOrigins,
-		Links:       ui.Links{Page: at, Return: cmp.Or(v.visitor.ReturnURL, b.ReturnURL)},
+		Links:       ui.Links{Page: at, Return: cmp.Or(v.visitor.ReturnURL, b.ReturnURL, v.visitor.Site)},
 		Brand:       ui.Brand{Name: b.Name, Colour: b.Colour, Contact: b.Help},
 		NeedsCamera: b.RequireCamera}
+	page.BeganElsewhere = v.visitor.BeganElsewhere
+	if v.r.PathValue("ticket") != "" && !v.followsTab() {
+		page.Links.Tab = v.linkPath() + "?show=tab&lang=" + page.Language
+	}
 	if len(b.Logo) > 0 {
 		page.Brand.Logo = at + "/logo"
 	}

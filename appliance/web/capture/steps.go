@@ -11,6 +11,10 @@ import (
 
 // show answers with the session's current state.
 func (v *visit) show() error {
+	query := v.r.URL.Query()
+	if query.Get("show") == "code" && !v.wantsJSON() {
+		return v.showCode()
+	}
 	p, err := v.progress()
 	if err != nil {
 		return err
@@ -18,7 +22,6 @@ func (v *visit) show() error {
 	if v.wantsJSON() {
 		return v.sendJSON(http.StatusOK, p.state())
 	}
-	query := v.r.URL.Query()
 	return v.sendPage(http.StatusOK, v.stepPage(p, query.Get("step"), query.Get("show")))
 }
 
@@ -70,26 +73,41 @@ func (v *visit) move() error {
 	if err != nil {
 		return err
 	}
-	address := v.Tickets.URL(link, "https://"+v.r.Host)
 	if !v.wantsJSON() {
-		address += "?lang=" + v.language()
+		v.redirect(v.sessionPath(v.caller.Session) + "?show=code")
+		return nil
 	}
+	address := v.Tickets.URL(link, "https://"+v.r.Host)
 	code, err := tickets.QRCode(address)
 	if err != nil {
 		return err
 	}
-	if v.wantsJSON() {
-		return v.sendJSON(http.StatusOK, struct {
-			URL     string    `json:"url"`
-			Expires time.Time `json:"expires_at"`
-			QR      []byte    `json:"qr_png"`
-		}{address, link.Expires, code})
+	return v.sendJSON(http.StatusOK, struct {
+		URL     string    `json:"url"`
+		Expires time.Time `json:"expires_at"`
+		QR      []byte    `json:"qr_png"`
+	}{address, link.Expires, code})
+}
+
+// showCode shows the link that move has issued, or offers another if that has expired.
+func (v *visit) showCode() error {
+	link, err := v.Tickets.Pending(v.caller.Caller, v.caller.Session)
+	if err != nil {
+		return err
 	}
+	// This checks the token again, and must come second: a link that the bank has just issued is not for this device.
 	p, err := v.progress()
 	if err != nil {
 		return err
 	}
 	page := v.stepPage(p, "", string(ui.Device))
-	page.Move = &ui.Move{URL: address, QR: code, Expires: link.Expires.Sub(v.Now())}
+	if link != nil {
+		address := v.Tickets.URL(link, "https://"+v.r.Host) + "?lang=" + v.language()
+		code, err := tickets.QRCode(address)
+		if err != nil {
+			return err
+		}
+		page.Move = &ui.Move{URL: address, QR: code, Expires: link.Expires.Sub(v.Now())}
+	}
 	return v.sendPage(http.StatusOK, page)
 }

@@ -6,7 +6,7 @@ import { coach, settle, type Feedback, type Head, type Movement } from "./head";
 import { toJPEG } from "./pixels";
 import { sleep, within } from "./wait";
 
-export type Instruction = "centre" | "turn_left" | "turn_right" | "look_up" | "closer" | "colours" | "sending" | "reconnecting";
+export type Instruction = "centre" | "turn_left" | "turn_right" | "look_up" | "closer" | "back" | "colours" | "sending" | "reconnecting";
 
 export interface ChallengeView {
   instruct(instruction: Instruction): void;
@@ -66,6 +66,8 @@ const frameSide = 640;
 const frameBytes = 64 << 10; // a step then crosses a slow network within the server's time
 /** How long the customer may take to get into position before the first step, and before a later one. */
 const [firstCentreMs, laterCentreMs] = [8000, 3000];
+/** How long the page waits for a customer who has come closer to move back. */
+const moveBackMs = 5000;
 /** The time between two steps, to face the camera again or to read why a step is repeated. It ends when the page sees the head at rest. */
 const pauseMs = 1500;
 /** How long a slow phone may record to get enough frames. */
@@ -97,14 +99,15 @@ export async function runChallenge(camera: Camera, options: ChallengeOptions): P
       const { step } = status;
       view.count(step);
       const frames = await record(camera, step, options);
-      view.instruct("centre"); // while the frames travel
+      const isClose = step.action === "come_closer";
+      view.instruct(isClose ? "back" : "centre"); // while the frames travel
       view.progress(0);
-      const pause = (head && rest ? settle(camera, head, rest, laterCentreMs, signal) : sleep(pauseMs, signal)).catch(() => {});
+      const pause = (head && rest ? settle(camera, head, rest, isClose ? moveBackMs : laterCentreMs, signal) : sleep(pauseMs, signal)).catch(() => {});
       status = await send(`${url}/steps`, await pack(status, step, frames, signal), options);
       if (status.state !== "running" || !status.step) break;
       view.count(status.step);
       await Promise.all([pause, sleep(status.step.repeat ? pauseMs : 0, signal)]);
-      if (step.action === "come_closer" && !rest) await centre(camera, laterCentreMs, options);
+      if (isClose && !rest) await centre(camera, laterCentreMs, options);
     }
     view.instruct("sending");
     return "finished";

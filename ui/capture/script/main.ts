@@ -1,7 +1,9 @@
 // Enhances the page that the server rendered. Without this script, every step but the challenge works by upload.
 
+import { isFramed, joinHost, keepsCookies } from "./host";
 import { runChallengeStep } from "./movements";
-import { element, pageURL, state, text } from "./page";
+import { steer } from "./navigation";
+import { element, state, tabURL, text } from "./page";
 import { runPhotoStep } from "./photo";
 import { watch } from "./watch";
 
@@ -16,12 +18,17 @@ function offerCopy(link: HTMLInputElement): void {
       () => link.focus(),
     ),
   );
-  // This page answers a POST, which a reload would offer to repeat.
-  history.replaceState(null, "", `${pageURL}?show=device`);
 }
 
-watch();
-if (state === "challenge") runChallengeStep();
-else if (document.querySelector("#upload")) runPhotoStep();
-const link = document.querySelector<HTMLInputElement>("#link");
-if (link) offerCopy(link);
+function enhance(): void {
+  joinHost();
+  watch();
+  steer();
+  if (state === "challenge") runChallengeStep();
+  else if (document.querySelector("#upload")) runPhotoStep();
+  const link = document.querySelector<HTMLInputElement>("#link");
+  if (link) offerCopy(link);
+}
+
+if (isFramed && tabURL && !keepsCookies()) location.replace(tabURL);
+else enhance();

@@ -2,10 +2,16 @@
 
 import { runChallenge, type ChallengeView, type Instruction } from "./challenge";
 import { Head } from "./head";
+import { reportReachable, tell } from "./host";
 import { advance, element, recall, remember, showProblem, text } from "./page";
 import { Stage } from "./stage";
 
 const icons: Partial<Record<Instruction, string>> = { turn_left: "left", turn_right: "right", look_up: "up", closer: "expand" };
+
+/** Reports whether an instruction is one between two steps. */
+function isPause(instruction: string | undefined): boolean {
+  return instruction === "centre" || instruction === "back";
+}
 
 /** Returns a function that signals success to somebody who is looking away. Browsers allow sound only if it is prepared during a click. */
 function newChime(): () => void {
@@ -32,7 +38,7 @@ function newView(stage: Stage, noFlash: boolean, chime: () => void): ChallengeVi
     count({ counted = 0, needed, repeat, action }): void {
       const count = text("status.count").replace("{1}", String(counted + 1)).replace("{2}", String(needed));
       element("#lead").textContent = needed && action !== "colours" ? count : text("status.in_oval");
-      if (!repeat || stage.box.dataset.instruction !== "centre") return;
+      if (!repeat || !isPause(stage.box.dataset.instruction)) return;
       stage.hint(text(`status.repeat_${repeat}`), "rotate", "warn");
       stage.say(text(`status.repeat_${repeat}`));
     },
@@ -48,9 +54,10 @@ function newView(stage: Stage, noFlash: boolean, chime: () => void): ChallengeVi
       const [words, icon] = [text(`instruction.${instruction}`), icons[instruction]];
       stage.box.dataset.instruction = instruction;
       element("#title").textContent = words;
-      if (instruction !== "centre" || shown !== "done") stage.hint(icon ? text("status.slowly") : "", icon);
+      if (!isPause(instruction) || shown !== "done") stage.hint(icon ? text("status.slowly") : "", icon);
       stage.box.dataset.feedback = shown = "";
       stage.say(words);
+      tell({ gatehouse: "reveal" });
     },
     advise: (advice) => (advice ? stage.advise(advice) : stage.hint("")),
     progress: (fraction) => (ring.style.strokeDashoffset = fraction > 0 ? String(Math.min(0.999, fraction)) : ""),
@@ -106,6 +113,7 @@ export function runChallengeStep(): void {
     const options = { url: begin.dataset.url ?? "", noFlash: noFlash.checked, detector: stage.detector, head, view, signal };
     const outcome = await runChallenge(stage.camera, options).catch(() => null);
     if (signal.aborted) return;
+    reportReachable(outcome !== "offline");
     if (outcome === "finished" || outcome === "refused") advance();
     else stop(outcome);
   };

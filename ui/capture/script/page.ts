@@ -8,6 +8,12 @@ export const state: string = document.body.dataset.state ?? "";
 /** The URL that shows the session's current state. */
 export const pageURL: string = document.body.dataset.page || location.pathname;
 
+/** The state of the device or tab to which the customer has moved from this one, if any. */
+export const follows: string = document.body.dataset.follows ?? "";
+
+/** The URL for a frame that cannot keep cookies. Only the pages of a link have one. */
+export const tabURL: string = document.body.dataset.tab ?? "";
+
 /** Returns a text in the page's language. */
 export function text(key: string): string {
   return texts[key] ?? "";

@@ -2,11 +2,13 @@
 
 import { isBlurred } from "./advice";
 import { guide } from "./guidance";
+import { reportReachable } from "./host";
 import { advance, element, showProblem, state, text } from "./page";
 import { newCanvas, toGrey } from "./pixels";
 import { Stage } from "./stage";
 import { compress, rectify, upload } from "./upload";
 import { sleep } from "./wait";
+import { preload } from "./weights";
 
 /** A scan of a whole A4 page at 300 dpi keeps its size, because the document fills only a part of it. */
 const maxSide = { document: 3600, face: 2000 };
@@ -80,6 +82,7 @@ export function runPhotoStep(): void {
     stage.enter("sending");
     stage.hint(text("status.sending"), "upload");
     const result = await upload(form.action, await compress(taken, maxSide[subject]), signal, () => stage.hint(text("status.retrying"), "rotate", "warn"));
+    reportReachable(result !== "offline" && result !== "busy");
     if (result === "next") return advance();
     if (result === "no_tries") return advance("?show=staff");
     if (result === "stale") return advance("?show=stale");
@@ -132,4 +135,6 @@ export function runPhotoStep(): void {
     show(file, file.name);
   });
   stage.start();
+  const { model, mesh } = stage.box.dataset;
+  void preload(stage.detector ? [mesh] : [model, mesh]);
 }

@@ -1,22 +1,32 @@
 // Keeps the page in step with the session, which another tab, another device, the staff or the clock may change.
 
-import { advance, element, pageURL, state } from "./page";
+import { isFramed } from "./host";
+import { request, showReachable } from "./navigation";
+import { advance, element, follows, pageURL, recall, remember, state } from "./page";
 
 const endings = ["expired", "used", "moved", "cancelled", "no_cookie", "done"];
 const warningSeconds = 120;
-/** The state of the device to which the customer has moved from this one, if any. */
-const follows = document.body.dataset.follows ?? "";
-const origins = document.body.dataset.origins ?? "";
+/** So many checks in a row must fail before the page says so. One or two fail during an election. */
+const toleratedFailures = 3;
+const isFollowing = state === "tab" || (state === "moved" && follows !== "");
+let failures = 0;
 
-/** Loads the session's state if it is no longer the one shown. It ignores failures, because it runs again. */
+/** Loads the session's state if it is no longer the one shown. */
 async function check(): Promise<void> {
-  try {
-    const response = await fetch(pageURL + location.search, { headers: { Accept: "text/html" }, cache: "no-store" });
-    const [, current, followed] = /<body data-state="(\w+)"[^>]* data-follows="(\w*)"/.exec(await response.text()) ?? [];
-    if (!current || (current === state && followed === follows) || current === "unavailable") return;
-    if (state !== "device" || endings.includes(current)) advance();
-  } catch {
-    // Offline.
+  const response = await request(pageURL + location.search);
+  const html = (await response?.text().catch(() => "")) ?? "";
+  const [, current, followed] = /<body data-state="(\w+)"[^>]* data-follows="(\w*)"/.exec(html) ?? [];
+  if (!current || current === "unavailable") {
+    failures++;
+    if (failures >= toleratedFailures && state !== "unavailable") showReachable(false);
+    return;
+  }
+  failures = 0;
+  showReachable(true);
+  if (current === state && followed === follows) {
+    if (document.querySelector("#qr") && !html.includes('id="qr"')) advance("?show=device"); // the code has expired
+  } else if (state !== "device" || endings.includes(current)) {
+    advance(state === "tab" ? location.search : "");
   }
 }
 
@@ -24,7 +34,7 @@ async function check(): Promise<void> {
 function poll(milliseconds: number): void {
   setTimeout(async () => {
     if (!document.hidden) await check();
-    poll(Math.min(milliseconds * 1.3, follows ? 2000 : 10_000));
+    poll(Math.min(milliseconds * 1.3, isFollowing ? 2000 : 10_000));
   }, milliseconds);
 }
 
@@ -74,23 +84,18 @@ function watchExpiry(form: HTMLFormElement): void {
   schedule(Number(form.dataset.seconds));
 }
 
-/** Tells a bank's page that embeds this one how far the customer has come. No state reveals a decision. */
-function report(): void {
-  if (parent === window) return;
-  const step = state === "moved" && follows ? follows : state;
-  const known = location.ancestorOrigins?.[0]; // without it, the browser drops the messages to the other origins
-  for (const origin of origins.split(" ").filter((o) => o && o === (known ?? o))) parent.postMessage({ gatehouse: "step", step, onOtherDevice: follows !== "" }, origin);
-}
-
 /** Starts everything in this file that the state needs. */
 export function watch(): void {
   watchConnection();
-  report();
-  const back = document.querySelector<HTMLAnchorElement>("#return");
-  if (follows && back && parent === window) return location.replace(back.href); // the customer has already been thanked on the other device
-  if (follows && state === "moved") return poll(1000);
+  const back = document.querySelector<HTMLAnchorElement>("#return:not([hidden])");
+  if (follows === "done" && back && !isFramed && !recall(`returned ${pageURL}`)) {
+    remember(`returned ${pageURL}`, true); // only once, or the back button could not get past this page
+    return location.replace(back.href); // the customer has already been thanked on the other device
+  }
   // A page from the back-forward cache has lost its camera, and may be steps behind.
   addEventListener("pageshow", (event) => event.persisted && location.reload());
+  if (isFollowing) return poll(1000);
+  if (state === "unavailable") return poll(5000);
   if (state === "start" || (endings.includes(state) && state !== "done")) return;
   document.addEventListener("visibilitychange", () => document.hidden || check());
   const expiry = document.querySelector<HTMLFormElement>("#expiry");

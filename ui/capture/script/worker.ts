@@ -3,6 +3,7 @@
 import { execute } from "./executor";
 import { readGraph, type Graph } from "./onnx";
 import type { Rect } from "./pixels";
+import { loadWeights } from "./weights";
 
 // These are the server's values (engine/face/detect.go), so that both see the same faces.
 const [inputWidth, inputHeight] = [320, 240];
@@ -47,9 +48,8 @@ function fitMesh(graph: Graph, { width, data: rgba }: ImageData): number[] {
 }
 
 async function load(url: string): Promise<Graph> {
-  const response = await fetch(url);
-  if (!response.ok) throw new Error(`the model: status ${response.status}`);
-  return readGraph(new Uint8Array(await response.arrayBuffer()));
+  const weights = await loadWeights(url);
+  return readGraph(new Uint8Array(await weights.arrayBuffer()));
 }
 
 let graph: Graph;
