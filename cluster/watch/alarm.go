@@ -139,7 +139,7 @@ func (k Kind) Description() string {
 	case Undecided:
 		return "The data of two nodes differs, and there is no third node to decide which is right. Both continue."
 	case Expiring:
-		return "The certificate of this node's API expires within 30 days or has expired. Once it has expired, clients cannot connect to this node."
+		return "A TLS certificate of this node expires within 30 days or has expired. Once it has, the API or capture page that uses it cannot be reached."
 	case Copied:
 		return "A copy of a node's data directory was started while that node was running. The copy was rejected, and the node itself continues."
 	case VoteWithheld:

@@ -239,6 +239,9 @@ func TestThePageFollowsTheSession(t *testing.T) {
 	b.Run(`dispatchEvent(new Event("online"))`)
 	b.Until(`document.querySelector("#offline").hidden`)
 
+	b.Click("#submit") // the site refuses it, and its answer must be shown
+	b.Until(`location.pathname === "/submit"`)
+
 	expiring := fullView(Consent)
 	expiring.Expires = time.Minute
 	s.show(b, expiring)

@@ -145,7 +145,8 @@ func (c *customer) proceedTo(goal string) (states []string, usedButton bool) {
 		// "window" can already mean the next page. Like a customer, this needs the page's script but not its load event.
 		c.poll(`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd > 0 && (sessionStorage.seen !== String(performance.timeOrigin)
 			? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
-			: !document.isLeaving && (` + showsScript("advice", "manual") + ` && ` + clickScript("#shutter") + ` && (sessionStorage.usedButton = true)
+			: (!document.isLeaving || !unreachable.hidden)
+			&& (` + showsScript("advice", "manual") + ` && ` + clickScript("#shutter") + ` && (sessionStorage.usedButton = true)
 			|| ` + clickScript("#use") + ` || ` + clickScript("[data-phase=intro] ~ * #begin") + `
 			|| (document.isLeaving = ` + clickScript("#skip:not([data-state=challenge] *)") + ` || ` + clickScript("#submit") + `
 			|| ` + clickScript("#retry") + `)) && false)`)

@@ -51,7 +51,7 @@ async function submit(event: Event): Promise<void> {
   if (response.type === "opaqueredirect" || response.ok) advance(form.dataset.next);
   else if (response.status === 401 && isFramed && tabURL) location.replace(tabURL);
   else if (response.status === 410) advance();
-  else form.submit(); // it was refused, and the answer is a page that says why
+  else HTMLFormElement.prototype.submit.call(form); // shows the page that says why it was refused; a button's id hides form.submit
 }
 
 /** Follows a link. A frame adds nothing to the history, because its entries would stay behind when the bank closes it. */
