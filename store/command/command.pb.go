@@ -12256,6 +12256,7 @@ type Evidence struct {
 	OnArrival     bool                   `protobuf:"varint,11,opt,name=on_arrival,json=onArrival,proto3" json:"on_arrival,omitempty"` // refused when it arrived: the same again is no new try either
 	Specimen      string                 `protobuf:"bytes,12,opt,name=specimen,proto3" json:"specimen,omitempty"`                     // of a test tenant: the outcome that the picture names
 	OneSided      bool                   `protobuf:"varint,13,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`    // a front whose document has no back that matters
+	Unaccepted    string                 `protobuf:"bytes,14,opt,name=unaccepted,proto3" json:"unaccepted,omitempty"`                 // of a document that the customer was told to replace: the id of its front; set by the state
 	Challenged    bool                   `protobuf:"varint,132,opt,name=challenged,proto3" json:"challenged,omitempty"`               // a frame that the server kept from a challenge; no upload can set or replace it
 	About         []byte                 `protobuf:"bytes,240,opt,name=about,proto3" json:"about,omitempty"`                          // of an attachment, sealed: its name, and whether the data copy has it
 	By            *Actor                 `protobuf:"bytes,241,opt,name=by,proto3" json:"by,omitempty"`                                // of an attachment; set by the state
@@ -12382,6 +12383,13 @@ func (x *Evidence) GetOneSided() bool {
 		return x.OneSided
 	}
 	return false
+}
+
+func (x *Evidence) GetUnaccepted() string {
+	if x != nil {
+		return x.Unaccepted
+	}
+	return ""
 }
 
 func (x *Evidence) GetChallenged() bool {
@@ -21767,7 +21775,7 @@ const file_command_proto_rawDesc = "" +
 	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\x12/\n" +
 	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
 	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x128\n" +
-	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xa4\x03\n" +
+	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xc4\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -21783,7 +21791,10 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"on_arrival\x18\v \x01(\bR\tonArrival\x12\x1a\n" +
 	"\bspecimen\x18\f \x01(\tR\bspecimen\x12\x1b\n" +
-	"\tone_sided\x18\r \x01(\bR\boneSided\x12\x1f\n" +
+	"\tone_sided\x18\r \x01(\bR\boneSided\x12\x1e\n" +
+	"\n" +
+	"unaccepted\x18\x0e \x01(\tR\n" +
+	"unaccepted\x12\x1f\n" +
 	"\n" +
 	"challenged\x18\x84\x01 \x01(\bR\n" +
 	"challenged\x12\x15\n" +

@@ -238,6 +238,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 
 	"Policy.proofs_sum": 7,
 
+	"Evidence.unaccepted": 7,
+
 	"Session.imported":          7,
 	"Tenant.importing_until_ns": 7,
 })

@@ -65,8 +65,12 @@ func AwaitsRetake(s *command.Session) bool {
 }
 
 // retireEvidence deletes evidence that a new picture has replaced. If a reviewer has seen it, it is kept with
-// the case instead.
+// the case instead. An unaccepted document stays with the session.
 func (a *applier) retireEvidence(s *command.Session, e *command.Evidence) error {
+	if e.Unaccepted != "" {
+		setAside(s, e)
+		return nil
+	}
 	if !AwaitsRetake(s) || e.Tries > 0 {
 		return a.deleteEvidence(e)
 	}

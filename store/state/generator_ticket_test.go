@@ -27,4 +27,16 @@ func (g *generator) ticketMove() {
 	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, Consent: &command.Consent{TextVersion: "1", Channel: "web"}})
 	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, NoBack: g.oneIn(3), AskStaff: g.oneIn(2), Resume: g.oneIn(2)})
 	asCustomer(command.Type_EXTEND_TICKET, &command.ExtendTicket{Session: s.Id})
+	if !s.Retakes {
+		return
+	}
+	for _, slot := range []string{state.SlotFront, oneOf(g, state.SlotBack, state.SlotSelfie), state.SlotFront} {
+		p := &command.AddEvidence{}
+		must(g.t, proto.Unmarshal(g.evidence(s.Id, slot, len(g.log)).Payload, p))
+		p.Evidence.Refused = oneOf(g, "", "", "document.blurred", state.ReasonExpired, state.ReasonNotTaken)
+		asCustomer(command.Type_ADD_EVIDENCE, p)
+	}
+	submit := g.submit(s.Id)
+	submit.Actor = &command.Actor{Type: state.ActorCustomer, Id: link, Authn: "ticket"}
+	g.step(submit)
 }

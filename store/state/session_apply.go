@@ -189,7 +189,8 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if a.get(blobs, key(e.Blob)) != nil { // a shared blob would be deleted with its first owner
 		return refuse(Exists)
 	}
-	e.Tries, e.Challenged = n, false
+	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
+	reason := e.Refused
 	if !a.isVersionActive(4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
 		e.Refused = ""
 	}
@@ -198,10 +199,11 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		s.BackMissing = ""
 	}
 	if i >= 0 {
-		if err := a.retireEvidence(s, s.Evidence[i]); err != nil {
+		replaced := s.Evidence[i]
+		s.Evidence[i] = e
+		if err := a.retireEvidence(s, replaced); err != nil {
 			return err
 		}
-		s.Evidence[i] = e
 	} else {
 		s.Evidence = append(s.Evidence, e)
 	}
@@ -211,8 +213,12 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		return err
 	}
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
-	if e.OnArrival {
-		a.countRetakes(s, map[string]string{e.Slot: e.Refused})
+	asked := e
+	if isOfDocument(e) && a.asksForOtherDocument(s, reason) {
+		asked = refuseDocument(s, e, reason)
+	}
+	if asked.OnArrival {
+		a.countRetakes(s, map[string]string{asked.Slot: asked.Refused})
 	}
 	s.State = Collecting
 	if s.Retakes && firstSlotToRetake(s) == "" {
@@ -252,6 +258,7 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if AwaitsStaff(s) {
 		waiveRetakes(s)
 	}
+	a.leaveSidesToVerification(s)
 	for _, slot := range RequiredSlots(s.Kind) {
 		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
 			return refuse(EvidenceMissing)
@@ -444,6 +451,9 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	}
 	if found < len(again) {
 		return refuse(EvidenceMissing)
+	}
+	if a.asksForOtherDocument(s, again[SlotFront]) || a.asksForOtherDocument(s, again[SlotBack]) {
+		markUnaccepted(s)
 	}
 	a.countRetakes(s, again)
 	s.State, s.Failure = Collecting, p.Reason

@@ -40,6 +40,8 @@ type View struct {
 	CanMove, CanResume bool
 	// Challenge means that the session's kind has a challenge.
 	Challenge bool
+	// CanChallenge means that the challenge may be taken now.
+	CanChallenge bool
 	// Test means that the tenant accepts only specimens.
 	Test      bool
 	ChipNonce []byte
@@ -79,6 +81,7 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 			v.Retake = v.Branding.retakeText(r.Code)
 		}
 	}
+	v.CanChallenge = v.Challenge && hasSentAll(row)
 	v.CanMove, v.CanResume = state.MayMove(row.Ticket), state.MayResume(row.Ticket)
 	v.CanSkipBack, v.HasBack = v.Step == StepBack && row.BackMissing == "", state.EvidenceIn(row, state.SlotBack) != nil
 	if state.NeedsDocument(row.Kind) {
@@ -107,6 +110,15 @@ func StepOf(row *command.Session) Step {
 	return StepSubmit
 }
 
+// hasSentAll reports whether the step would be StepSubmit, had the document not been refused on arrival. An app written for 0.4.0
+// expects no such refusal, and goes on.
+func hasSentAll(row *command.Session) bool {
+	if step := StepOf(row); step != StepFront && step != StepBack {
+		return step == StepSubmit
+	}
+	return !slices.ContainsFunc(Pictures(row), func(p Picture) bool { return !p.Done && !state.IsRefusedSide(state.EvidenceIn(row, p.Slot)) })
+}
+
 // Pictures returns the progress of the pictures that a session's kind takes.
 func Pictures(row *command.Session) (all []Picture) {
 	for _, slot := range pictureSlots(row) {
@@ -114,7 +126,8 @@ func Pictures(row *command.Session) (all []Picture) {
 		done := e != nil && e.Refused == ""
 		if slot == state.SlotBack && e == nil {
 			front := state.EvidenceIn(row, state.SlotFront)
-			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0 || front.GetOneSided() && front.Refused == "")
+			wasVerified := row.SubmittedNs != 0 && !(state.HasSetAside(row) && front.GetAddedNs() >= row.SubmittedNs)
+			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || wasVerified || front.GetOneSided() && front.Refused == "")
 		}
 		left := max(0, int(state.MaxTries(slot))-int(e.GetTries()))
 		if state.IsKeptForReviewer(row, slot) {

@@ -116,7 +116,7 @@ func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *comman
 	if len(h.Queries) == 0 { // the session only has a judgement on an alert of the customer's own
 		h.Queries = append(h.Queries, records.Identity{Name: "Name not read"}.Query())
 	}
-	if p.Successor.Identity, err = screening.SealIdentities(successor, p.Successor.Session, h.Queries...); err != nil {
+	if p.Successor.Identity, err = screening.SealIdentities(successor, p.Successor.Session, records.WithSetAside(h.Queries, h.SetAside)...); err != nil {
 		return err
 	}
 	if err := s.standing.Bequeath(ctx, row, successor, p); err != nil {

@@ -239,7 +239,8 @@ func (s *Service) listFiles(r *sessionExport, v *visit) error {
 			r.Chip = add(e, e.Slot)
 		}
 	}
-	for i, e := range state.Pictures(v.review.GetEarlier()) {
+	setAside := slices.DeleteFunc(records.SetAsideEvidence(v.Session), v.history.MayBeOfAnother)
+	for i, e := range state.Pictures(append(setAside, v.review.GetEarlier()...)) {
 		r.Replaced = append(r.Replaced, add(e, fmt.Sprintf("%s-replaced-%d", e.Slot, i+1)))
 	}
 	attached, err := s.attachments(v.Session)

@@ -118,7 +118,7 @@ func (s *Service) identityCommand(ctx context.Context, c access.Caller, row *com
 	if p.Typed, err = entered.Seal(u, row.Session); err != nil {
 		return nil, nil, err
 	}
-	p.Identity, err = screening.SealIdentities(u, row.Session, screening.AddQuery(history.Queries, typed.Query())...)
+	p.Identity, err = screening.SealIdentities(u, row.Session, records.WithSetAside(screening.AddQuery(history.Queries, typed.Query()), history.SetAside)...)
 	return p, events, err
 }
 

@@ -149,6 +149,8 @@ func ShortReason(code string) string {
 		return "Shares a finding"
 	case "document.other_face":
 		return "Document with another face"
+	case "document.set_aside":
+		return "First document in doubt"
 	case "screening.pep":
 		return "PEP alert"
 	case "selfie.blurred", "selfie.light", "selfie.too_small":

@@ -18,6 +18,7 @@ func (s *Service) annotate(cases ...*Case) error {
 		}
 		c.Monitoring, c.CreatedBy, c.Branch = state.IsMonitoring(row), row.CreatedBy, branchOf(row)
 		c.AlertsOf = row.AlertsOf
+		c.Replaced = state.Pictures(append(records.SetAsideEvidence(row), c.Earlier...))
 	}
 	return s.markUnscreened(cases...)
 }

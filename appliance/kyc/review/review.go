@@ -56,6 +56,8 @@ type Case struct {
 	Before    []*records.Decision
 	CreatedBy string // who started the session
 	Branch    string // under which the session is counted
+	// Replaced holds the pictures that were set aside, and those from before a reviewer's retake.
+	Replaced []*command.Evidence
 	// Remarks holds the notes without a decision. Only Get sets it.
 	Remarks []Comment
 	// Followers holds the customer's other sessions that the case decides. Only Get sets it.

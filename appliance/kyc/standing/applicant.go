@@ -29,6 +29,8 @@ type Applicant struct {
 	Documents [][]byte // as DocumentIndex returns them
 	// Identities holds what was read and what was typed. Each must agree with those on file.
 	Identities [][]measurement.Identity
+	// SetAside holds the documents that the customer was told to replace.
+	SetAside []records.SetAside
 
 	with     []*command.Session                // other sessions that the same decision would approve
 	replaces bool                              // a typed identity replaces the one that the session was approved with
@@ -95,6 +97,7 @@ func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Appli
 	if err != nil {
 		return nil, err
 	}
+	a.SetAside = h.SetAside
 	if n := len(h.Entered); n > 0 {
 		a.Identities = append(a.Identities, h.Entered[n-1].Forms())
 		a.replaces = slices.ContainsFunc(h.Entered, func(e records.EnteredIdentity) bool { return e.Replaces })

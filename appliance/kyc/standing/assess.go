@@ -58,7 +58,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 	if err := s.Store.State.View(out.read); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context, *Assessment) error{s.checkClearance, s.checkFindings, s.checkFile, s.checkLegacy} {
+	for _, step := range []func(context.Context, *Assessment) error{s.checkClearance, s.checkFindings, s.checkFile, s.checkSetAside, s.checkLegacy} {
 		if err := step(ctx, out); err != nil {
 			return nil, err
 		}

@@ -21,7 +21,7 @@ import (
 // have not rejected. It also adds what the session leaves behind for later ones. u is the key of the session's subject.
 func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *records.Decision, cmd *command.Complete) (err error) {
 	a, isApproved := r.applicant, d.Outcome == state.Approved
-	c := checks{Decision: d, session: a.Session, otherHolder: r.Has(ReasonOtherHolder), otherPortrait: r.otherPortrait}
+	c := checks{Decision: d, session: a.Session, otherHolder: r.Has(ReasonOtherHolder), otherPortrait: r.otherPortrait, setAside: a.SetAside}
 	if c.failed(ruleset.Unique) {
 		if c.sameHolder, err = s.isKnownHolder(r); err != nil {
 			return err

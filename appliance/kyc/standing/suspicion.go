@@ -47,6 +47,7 @@ type checks struct {
 	// otherHolder means that the document is on file with another face, and sameHolder that the applicant is under another reference.
 	otherHolder, sameHolder bool
 	otherPortrait           bool // as in Assessment
+	setAside                []records.SetAside
 }
 
 func (c checks) signal(name string) engine.Signal {
@@ -106,9 +107,12 @@ func (c checks) suspicion(u *keys.Subject) (f *command.Finding, err error) {
 	if c.otherPortrait && c.showsHolder() && !c.failed(ruleset.SameIdentity) {
 		codes = append(codes, ReasonOtherFace)
 	}
+	for _, d := range c.setAside {
+		codes = append(codes, d.Suspicions...)
+	}
 	ofFace := len(codes) > 0
 	for _, one := range suspicions() {
-		if c.failed(one.signal) && !c.isExcused(one.signal) {
+		if c.failed(one.signal) && !c.isExcused(one.signal) && !slices.Contains(codes, one.reason) {
 			codes, ofFace = append(codes, one.reason), ofFace || one.ofFace
 		}
 	}

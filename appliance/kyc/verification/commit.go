@@ -24,7 +24,11 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 	if err := p.store.State.View(func(s *state.View) error { askForBack = s.SupportsExpectedIdentity(); return nil }); err != nil {
 		return err
 	}
-	if again := neededRetakes(v.session, v.result, askForBack); len(again) > 0 {
+	again := neededRetakes(v.session, v.result, askForBack)
+	if code := reasonForOtherDocument(v.session, v.result); code != "" && v.caller.Test != state.SpecimenTenant && p.store.SupportsSetAside() {
+		again[state.SlotFront] = code
+	}
+	if len(again) > 0 {
 		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started), v.result.Chip.SuspectsClone())
 	} else {
 		err = p.complete(ctx, v)
@@ -86,7 +90,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		return err
 	}
 	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
-		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession, Outlines: records.Outlines{}}
+		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession, Outlines: records.Outlines{}, SetAside: v.setAside}
 	for in, pages := range r.Outlines {
 		detail.Outlines[state.EvidenceIn(row, slotOf(in)).GetId()] = pages
 	}
@@ -103,7 +107,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	for _, q := range append(measurement.OtherHolderQueries(r.Document), before.Queries...) {
 		identities = screening.AddQuery(identities, q)
 	}
-	if cmd.Identity, err = screening.SealIdentities(u, row.Id, identities...); err != nil {
+	if cmd.Identity, err = screening.SealIdentities(u, row.Id, records.WithSetAside(identities, v.setAside)...); err != nil {
 		return err
 	}
 	if cmd.Identity != nil || came == state.Approved && !state.IsReauthentication(row) { // which has no name to screen

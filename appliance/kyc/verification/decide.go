@@ -59,6 +59,14 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 		if v.applicant.Documents, err = p.standing.DocumentIndex(v.session.Tenant, d); err != nil {
 			return err
 		}
+		v.applicant.SetAside = v.setAside
+		for _, earlier := range v.setAside {
+			index, err := p.standing.DocumentIndex(v.session.Tenant, earlier.Document)
+			if err != nil {
+				return err
+			}
+			v.applicant.Documents = append(v.applicant.Documents, index...)
+		}
 		if portrait := v.measured.PortraitTemplate(); v.probe.Vector != nil {
 			v.applicant.Face = &v.probe
 		} else if portrait.Vector != nil && !state.NeedsSelfie(v.session.Kind) {

@@ -25,7 +25,13 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 		return err
 	}
 	v.reserved = size
-	if v.evidence, err = p.loadEvidence(ctx, v.session); err != nil {
+	v.asideEvidence = map[string]*measurement.Evidence{}
+	for front, all := range setAsideDocuments(v.session) {
+		if v.asideEvidence[front], err = p.loadEvidence(ctx, v.session, all); err != nil {
+			return err
+		}
+	}
+	if v.evidence, err = p.loadEvidence(ctx, v.session, v.session.Evidence); err != nil {
 		return err
 	}
 	if v.reusesMemo {
@@ -38,20 +44,20 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 
 // evidenceSize returns the memory to reserve for a session's evidence.
 func evidenceSize(row *command.Session) (size int64) {
-	for _, e := range records.SortedEvidence(row.Evidence) {
+	for _, e := range append(records.SetAsideEvidence(row), records.SortedEvidence(row.Evidence)...) {
 		size += e.Size
 	}
 	return min(size, records.MaxEvidence())
 }
 
-// loadEvidence reads and decrypts a session's evidence.
-func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*measurement.Evidence, error) {
+// loadEvidence reads and decrypts evidence of a session.
+func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session, all []*command.Evidence) (*measurement.Evidence, error) {
 	expected, err := p.store.ExpectedIdentity(row)
 	if err != nil {
 		return nil, err
 	}
 	in := &measurement.Evidence{Expected: expected, Nonce: row.ChipNonce, CloneSuspected: row.CloneSuspected}
-	for _, e := range records.SortedEvidence(row.Evidence) {
+	for _, e := range records.SortedEvidence(all) {
 		// The challenge's frames were judged already. They must not count as uploaded frames, whose rules may reject.
 		if e.Refused != "" || e.Challenged && (e.Slot != state.SlotChallengeFace || !row.Challenge.GetPassed()) {
 			continue

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
@@ -20,26 +22,34 @@ import (
 
 // measure starts the models on the evidence.
 func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.Run, error) {
+	verifier, err := p.verifierFor(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	if v.other != nil && v.other.Model() != v.pack.Model() {
+		verifier = verifier.WithSecond(v.other.Engine)
+	}
+	if v.caller.Test == state.SpecimenTenant {
+		return p.simulate(verifier, v.session)
+	}
+	return verifier.Start(ctx, *v.evidence)
+}
+
+// verifierFor returns a verifier with the deciding pack and the tenant's policy.
+func (p *Pipeline) verifierFor(ctx context.Context, v *verification) (*measurement.Verifier, error) {
 	active, err := p.policies.For(v.session.Tenant, v.pack.Calibration())
 	if err != nil {
 		return nil, err
 	}
 	verifier := p.verifier.WithLayouts(active.Layouts).WithEngine(v.pack.Engine).WithTrust(p.trust.Trust(ctx, v.session.Tenant))
-	if v.other != nil && v.other.Model() != v.pack.Model() {
-		verifier = verifier.WithSecond(v.other.Engine)
-	}
 	scope, err := p.scopeOf(v, active.Settings)
 	if err != nil {
 		return nil, err
 	}
-	verifier = verifier.WithScope(scope)
-	switch v.caller.Test {
-	case "":
-		return verifier.Start(ctx, *v.evidence)
-	case state.SpecimenTenant:
-		return p.simulate(verifier, v.session)
+	if v.caller.Test != "" && v.caller.Test != state.SpecimenTenant {
+		verifier = verifier.WithSpecimenWaiver()
 	}
-	return verifier.WithSpecimenWaiver().Start(ctx, *v.evidence)
+	return verifier.WithScope(scope).WithPolicy(&active.Policy), nil
 }
 
 // search looks for the selfie's face in the tenant's galleries, leaving out the session's own subject.
@@ -71,7 +81,11 @@ func (p *Pipeline) screen(ctx context.Context, v *verification, run *measurement
 		return nil // Run.Wait returns the cause
 	}
 	start := time.Now()
-	result, err := p.screening.Search(ctx, v.session.Tenant, v.session.Subject, holder...)
+	named := slices.DeleteFunc(slices.Clone(holder), func(q match.Query) bool { return len(q.Names) == 0 })
+	result, err := p.screening.Search(ctx, v.session.Tenant, v.session.Subject, records.WithSetAside(named, v.setAside)...)
+	if result != nil && len(result.Lists) > 0 && len(named) == 0 { // a name that was set aside does not stand for the holder's
+		result.Missing = screening.NoName
+	}
 	if err == nil && hasSpecimen(v.session, specimen.ScreeningAlert) && len(holder[0].Names) > 0 {
 		result = result.WithSimulatedAlert(v.session.Id, holder[0].Names[0])
 	}

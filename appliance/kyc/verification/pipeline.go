@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
+	"gatehouse/engine/face"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
@@ -123,6 +124,11 @@ type verification struct {
 	assessed  *standing.Assessment
 	policy    *policy.Policy
 	result    *measurement.Result
+
+	// These are of the documents that were set aside.
+	asideEvidence  map[string]*measurement.Evidence // by the ID of the front
+	asidePortraits []face.Template                  // only in a document check
+	setAside       []records.SetAside
 }
 
 // verify takes a session from its stored evidence to a committed decision.
@@ -130,6 +136,9 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 	v.started = time.Now()
 	defer func() { p.store.Memory.Release(v.reserved) }()
 	if err := p.load(ctx, v); err != nil {
+		return err
+	}
+	if err := p.examineSetAside(ctx, v); err != nil {
 		return err
 	}
 
@@ -146,6 +155,9 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 		return err
 	}
 	if v.measured, err = run.Wait(); err != nil {
+		return err
+	}
+	if err := v.compareSetAside(); err != nil {
 		return err
 	}
 	if v.onMeasured != nil {

@@ -85,7 +85,7 @@ func (p *Pipeline) measureAgain(ctx context.Context, v *verification, r *repetit
 		return models.ErrSkipped
 	}
 	defer p.store.Memory.Release(size)
-	evidence, err := p.loadEvidence(ctx, r.row)
+	evidence, err := p.loadEvidence(ctx, r.row, r.row.Evidence)
 	if err != nil {
 		return fmt.Errorf("%w: %w", models.ErrSkipped, err)
 	}

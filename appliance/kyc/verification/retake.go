@@ -44,6 +44,19 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 	return again
 }
 
+// reasonForOtherDocument returns why the customer of a capture link should replace the document, or "" if they need not or may
+// not. It serves those whom a busy node, or their app, has not told on arrival.
+func reasonForOtherDocument(row *command.Session, r *measurement.Result) string {
+	mayReplace := row.Ticket != nil && row.Retakes && !state.AwaitsRetake(row) && records.TriesLeft(row, state.SlotFront) > 0
+	mustDecide := slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool {
+		return reason.Escalate || reason.Outcome == ruleset.Rejected && reason.Signal != ruleset.Unexpired && reason.Signal != ruleset.DocumentAccepted
+	})
+	if !mayReplace || mustDecide || r.Triage.Escalate {
+		return ""
+	}
+	return r.Unaccepted()
+}
+
 // requestRetakes returns the session to the client for new pictures. The session remembers a suspected clone, because the
 // client may replace the chip data too.
 func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string, spent time.Duration,

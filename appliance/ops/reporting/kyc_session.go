@@ -72,6 +72,7 @@ func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (e
 		x.Consent = &Consent{c.TextVersion, timeFromNs(c.GivenAtNs), c.Channel}
 	}
 	x.Pictures, x.SelfieDiscarded = listPictures(row.Evidence, false), records.IsSelfieDiscarded(row)
+	x.Pictures = append(x.Pictures, listPictures(records.SetAsideEvidence(row), true)...)
 	x.PicturesDeleted = len(row.Evidence) == 0 && row.SubmittedNs != 0 && (state.NeedsDocument(row.Kind) || !x.SelfieDiscarded)
 	if len(row.Metadata) > 0 {
 		if x.Metadata, err = records.OpenMetadata(u, row); err != nil {

@@ -3,7 +3,6 @@ package capture
 import (
 	"net/http"
 
-	tickets "gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/capture/liveness"
 )
 
@@ -43,7 +42,7 @@ func (v *visit) putStep() error {
 // checkChallengeIsDue admits the challenge only after the consent and the pictures.
 func (v *visit) checkChallengeIsDue() error {
 	view, err := v.Tickets.View(v.r.Context(), v.caller, v.language())
-	if err == nil && (view.Step != tickets.StepSubmit || !view.Challenge) {
+	if err == nil && !view.CanChallenge {
 		return errWrongStep
 	}
 	return err

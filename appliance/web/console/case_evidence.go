@@ -36,7 +36,7 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(uncropped(pictureViews(s.Session, v.who.Purpose, 1), 1), s.Session, v.who.Purpose)
 	p.Pictures, p.Challenge = seen.withRectified(p.Pictures, s, v.who.Purpose), seen.challengeView()
 	seen.captionFrames(p.Pictures, s.Session, v.who.Purpose)
-	for _, e := range state.Pictures(c.Earlier) {
+	for _, e := range c.Replaced {
 		p.Earlier = append(p.Earlier, ui.Picture{Number: len(p.Pictures) + len(p.Earlier) + 1, Name: wording.Slot(e.Slot),
 			Note: "of " + timeFromNs(e.AddedNs).UTC().Format("2006-01-02 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)})
 	}

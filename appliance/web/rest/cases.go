@@ -196,7 +196,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	if c.State == state.CaseDecided {
 		out.Review = reviewResponse(state.Votes(c.Case))
 	}
-	out.EarlierPictures = opt.Slice(convertAll(state.Pictures(c.Earlier), evidenceResponse))
+	out.EarlierPictures = opt.Slice(convertAll(c.Replaced, evidenceResponse))
 	return out
 }
 

@@ -82,9 +82,15 @@ func (b *Bank) TrySubmit(s *session.Session, pictures ...Picture) error {
 	if err := b.Sessions.Submit(b.t.Context(), b.Operator, s.Id, nil); err != nil {
 		return err
 	}
+	b.Work(s)
+	return nil
+}
+
+// Work runs the pipeline on a session, if that is submitted.
+func (b *Bank) Work(s *session.Session) {
+	b.t.Helper()
 	job := jobs.Job{Tenant: kyctest.Bank, Session: s.Id, Attempt: b.Cluster.Session(s.Id).Attempt}
 	require.NoError(b.t, b.pipeline.Work(b.t.Context(), job), "running the pipeline")
-	return nil
 }
 
 // Get returns a session as the caller sees it now.

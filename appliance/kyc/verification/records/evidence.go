@@ -51,9 +51,9 @@ func EvidenceEvent(c access.Caller, row *command.Session, e *command.Evidence) (
 	return added, err
 }
 
-// SortedEvidence returns the evidence that a verification reads, sorted by slot.
+// SortedEvidence returns the evidence that a decision rests on, sorted by slot.
 func SortedEvidence(all []*command.Evidence) []*command.Evidence {
-	all = slices.DeleteFunc(slices.Clone(all), state.IsAttachment)
+	all = slices.DeleteFunc(slices.Clone(all), func(e *command.Evidence) bool { return state.IsAttachment(e) || state.IsSetAside(e) })
 	return slices.SortedFunc(slices.Values(all), func(a, b *command.Evidence) int { return strings.Compare(a.Slot, b.Slot) })
 }
 

@@ -32,11 +32,14 @@ func (s *Store) Hits(ctx context.Context, lists *screening.Service, row *command
 		all.Missing = ""
 	}
 	if row.State == state.InReview && !state.IsReauthentication(row) {
-		now, err := lists.Search(ctx, row.Tenant, row.Subject, h.Queries...)
+		now, err := lists.Search(ctx, row.Tenant, row.Subject, WithSetAside(h.Queries, h.SetAside)...)
 		if err != nil {
 			return nil, err
 		}
 		if now != nil {
+			if len(h.Queries) == 0 && len(h.SetAside) > 0 {
+				now.Missing = screening.NoName
+			}
 			all = cmp.Or(all, &screening.Result{Names: now.Names, Lists: now.Lists}).MergeLater(now.Hits...)
 			if all.Missing = now.Missing; len(now.Names) > 0 {
 				all.Current = now.Versions()

@@ -79,6 +79,8 @@ type History struct {
 	Screening *screening.Result
 	// Document is the latest that was read, or nil.
 	Document *document.Document
+	// SetAside is that of the latest result which has any. Its names are screened too, but never stand for the customer's.
+	SetAside []SetAside
 	// Reasons holds the reasons of the session's case.
 	Reasons []string
 }
@@ -122,9 +124,13 @@ func (s *Store) History(u *keys.Subject, tenant, session string) (*History, erro
 		var kept struct {
 			Document  *document.Document
 			Screening *screening.Result
+			SetAside  []SetAside `json:"set_aside"`
 		}
 		if err := OpenJSON(u, Place("results", "detail", session), r.Detail, &kept); err != nil {
 			return nil, DamagedError(err, "the result of session "+session)
+		}
+		if h.SetAside == nil {
+			h.SetAside = kept.SetAside
 		}
 		h.Document = cmp.Or(h.Document, kept.Document)
 		h.Queries = screening.AddQuery(h.Queries, measurement.HolderQuery(kept.Document))

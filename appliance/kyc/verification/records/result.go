@@ -78,6 +78,8 @@ type Detail struct {
 	EarlierSession string `json:"earlier_session,omitempty"`
 	// Outlines locates the document in its pictures. Results of earlier releases have none.
 	Outlines Outlines `json:"outlines,omitempty"`
+	// SetAside holds the documents that the customer was told to replace.
+	SetAside []SetAside `json:"set_aside,omitempty"`
 }
 
 // Outlines holds the document's outline on each page of a picture, or nil for a page without one. Its keys are IDs of

@@ -191,6 +191,7 @@ func (s *Service) explainRefusal(c access.Caller, up Upload, err error) error {
 func (s *Service) findEvidence(row *command.Session, which string, fits func(state.Slot) bool) (*command.Evidence, error) {
 	all := row.Evidence
 	if id.Check(id.Evidence, which) == nil {
+		all = append(records.SetAsideEvidence(row), all...)
 		err := s.store.State.View(func(v *state.View) error {
 			c, err := v.Case(row.Tenant, row.Id)
 			if errors.Is(err, state.ErrNotFound) {

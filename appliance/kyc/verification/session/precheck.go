@@ -35,8 +35,10 @@ type arrival struct {
 
 // verdict is the result of checking an arrival.
 type verdict struct {
-	Retake   string `json:"retake,omitempty"` // the reason's code
-	OneSided bool   `json:"one_sided,omitempty"`
+	Retake string `json:"retake,omitempty"` // the reason's code
+	// Unaccepted is apart from Retake, because a node of an earlier release would delete the document that is replaced.
+	Unaccepted string `json:"unaccepted,omitempty"`
+	OneSided   bool   `json:"one_sided,omitempty"`
 }
 
 // precheck checks a newly stored selfie, or a side of a document with the other side if that is there, and records the result in e.
@@ -48,7 +50,7 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 	case state.SlotBack:
 		a.OtherSide = state.EvidenceIn(row, state.SlotFront)
 	}
-	if a.OtherSide.GetRefused() != "" {
+	if a.OtherSide.GetRefused() != "" || a.OtherSide.GetUnaccepted() != "" {
 		a.OtherSide = nil
 	}
 	if e.Slot == state.SlotBack && a.OtherSide == nil { // an app may send the back first
@@ -60,8 +62,12 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 	if v == nil {
 		v = s.checkHere(ctx, row, a)
 	}
-	if v != nil {
-		e.Refused, e.OneSided = v.Retake, v.OneSided
+	if v == nil {
+		return
+	}
+	e.Refused, e.OneSided = v.Retake, v.OneSided
+	if e.Refused == "" && s.store.SupportsSetAside() {
+		e.Refused = v.Unaccepted
 	}
 }
 
@@ -106,7 +112,7 @@ func checkPicture(ctx context.Context, v *measurement.Verifier, in measurement.E
 	case err != nil:
 		return nil, err
 	}
-	return &verdict{Retake: a.Retake, OneSided: a.OneSided && which == measurement.DocumentFront}, nil
+	return &verdict{Retake: a.Retake, Unaccepted: a.Unaccepted, OneSided: a.OneSided && which == measurement.DocumentFront}, nil
 }
 
 // isBulk reports whether a session is batch work for whose checks no customer waits.

@@ -41,7 +41,11 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 		return problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).WithAdvice("upload it as " +
 			state.SlotBack + " and submit again")
 	}
-	if again := Retakes(row); row.Retakes && len(again) > 0 && !asItIs {
+	again := Retakes(row)
+	if c.Authn == access.ByTicket { // the state leaves these to the verification
+		again = slices.DeleteFunc(again, func(r Retake) bool { return state.IsRefusedSide(state.EvidenceIn(row, r.Slot)) })
+	}
+	if row.Retakes && len(again) > 0 && !asItIs {
 		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).WithField(again[0].Slot)
 	}
 	batch := verification.IsLowPriority(c.Test, row.Batch)

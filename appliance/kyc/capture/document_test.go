@@ -1,0 +1,177 @@
+package capture_test
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/capture"
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+var emeka, ingrid = banktest.Emeka, banktest.Ingrid
+
+// applicant is a customer with a capture link, whose pictures go through the real pipeline.
+type applicant struct {
+	t       *testing.T
+	bank    *banktest.Bank
+	caller  capture.Caller
+	session *session.Session
+}
+
+func newApplicant(t *testing.T, b *banktest.Bank, kind string) *applicant {
+	s, link, err := b.Capture.Create(t.Context(), b.Operator, session.Request{Kind: kind}, 0, nil)
+	require.NoError(t, err, "creating the session")
+	token, err := b.Capture.Redeem(t.Context(), capture.Visit{Ticket: link.Ticket})
+	require.NoError(t, err, "redeeming the link")
+	c, err := b.Capture.Authenticate(t.Context(), token)
+	require.NoError(t, err, "using the token")
+	a := &applicant{t, b, c, s}
+	require.NoError(t, b.Capture.Consent(t.Context(), c, "en", a.view().Branding.Consent.Version, capture.ChannelApp), "consenting")
+	return a
+}
+
+func (a *applicant) view() *capture.View {
+	v, err := a.bank.Capture.View(a.t.Context(), a.caller, "en")
+	require.NoError(a.t, err, "reading the step")
+	return v
+}
+
+func (a *applicant) send(pictures ...banktest.Picture) *capture.View {
+	for _, p := range pictures {
+		up := session.Upload{Slot: p.Slot, Body: bytes.NewReader(a.bank.File(p))}
+		require.NoError(a.t, a.bank.Capture.Put(a.t.Context(), a.caller, up), "sending the %s", p.Slot)
+	}
+	return a.view()
+}
+
+// submit verifies the session on a node that has seen none of its pictures.
+func (a *applicant) submit(pictures ...banktest.Picture) *session.Session {
+	a.send(pictures...)
+	a.bank.Restart()
+	require.NoError(a.t, a.bank.Capture.Submit(a.t.Context(), a.caller), "submitting")
+	a.bank.Work(a.session)
+	return a.bank.Get(a.bank.Officer, a.session)
+}
+
+func expiredPassport(p banktest.Person) banktest.Picture {
+	p.Number = "X" + p.Number[1:]
+	return p.Passport().With(state.ReasonExpired)
+}
+
+func TestHonestCustomerUsesAnotherDocument(t *testing.T) {
+	b := banktest.New(t)
+	a := newApplicant(t, b, state.KindDocument)
+	v := a.send(expiredPassport(emeka))
+	assert.Contains(t, v.Retake, "has expired", "advice")
+	assert.Equal(t, 2, v.Pictures[0].TriesLeft, "tries left")
+	assert.Contains(t, a.send(emeka.Passport().With(state.ReasonNotTaken)).Retake, "cannot take", "advice for the second document")
+	s := a.submit(emeka.Passport())
+	require.Equal(t, state.Approved, s.State, "state, with the reasons %v", s.Reasons)
+	assert.Contains(t, b.DataCopy(s), s.Id+"/document_front-replaced-2.jpeg", "the data copy")
+	require.NoError(t, b.Erase(s), "erasing")
+	assert.Empty(t, b.Cluster.Session(s.Id).Evidence, "evidence after the erasure")
+}
+
+func TestSettingsChooseTheAcceptedDocuments(t *testing.T) {
+	b := banktest.New(t)
+	b.SetSettings("documents: [{type: passport, issuers: [DEU]}]\n")
+	assert.Contains(t, newApplicant(t, b, state.KindDocument).send(emeka.Passport()).Retake, "cannot take", "advice for a Dutch passport")
+}
+
+func TestExpiredDocumentIsDecidedIfItCannotBeReplaced(t *testing.T) {
+	for version, tries := range map[uint32]int{6: 1, 7: 3} {
+		a := newApplicant(t, banktest.NewAt(t, version), state.KindDocument)
+		for range tries {
+			a.send(expiredPassport(emeka))
+		}
+		assert.Equal(t, capture.StepSubmit, a.view().Step, "step at version %d", version)
+		assert.Equal(t, state.Rejected, a.submit().State, "state at version %d", version)
+	}
+}
+
+func TestFirstDocumentOfAnotherPerson(t *testing.T) {
+	b := banktest.New(t)
+	a := newApplicant(t, b, state.KindIdentity)
+	s := a.submit(expiredPassport(ingrid), emeka.Passport(), emeka.Selfie())
+	require.Contains(t, s.Reasons, standing.ReasonSetAside, "reasons")
+	assert.Equal(t, capture.StepDone, a.view().Step, "the customer's step")
+	assert.NotContains(t, b.Get(b.Operator, s).Reasons, standing.ReasonSetAside, "reasons for an operator")
+	assert.NotContains(t, b.DataCopy(s), s.Id+"/document_front-replaced-1.jpeg", "the data copy")
+	assert.Contains(t, b.Onboard("K-2", emeka).Reasons, state.ReasonSharedFinding, "reasons of the next attempt")
+
+	c := b.Case(s)
+	require.Len(t, c.Replaced, 1, "replaced pictures")
+	_, picture, err := b.Sessions.Evidence(t.Context(), b.Reviewer, s.Id, c.Replaced[0].Id)
+	require.NoError(t, err, "opening the first document")
+	picture.Close()
+	verdict, err := b.Reviews.Verdict(t.Context(), c)
+	require.NoError(t, err)
+	assert.True(t, verdict.Second, "an approval must take two people")
+}
+
+func TestDocumentCheckComparesThePortraits(t *testing.T) {
+	b := banktest.New(t)
+	s := newApplicant(t, b, state.KindDocument).submit(expiredPassport(emeka.WithFaceOf(ingrid)), emeka.Passport())
+	require.Equal(t, []string{standing.ReasonSetAside}, s.Reasons, "reasons")
+	b.Approve(b.Reviewer, s, "confirmed")
+	assert.Equal(t, state.Approved, b.State(s), "state after one approval")
+}
+
+func TestFirstNameIsScreened(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("1", ingrid, "sanctions"))
+	a := newApplicant(t, b, state.KindDocument)
+	assert.Contains(t, a.send(expiredPassport(ingrid.WithFaceOf(emeka))).Retake, "has expired", "advice for a listed person")
+	s := a.submit(emeka.Passport())
+	assert.Contains(t, s.Reasons, "screening.hit", "reasons")
+	assert.Error(t, b.Vote(b.Officer, s, state.Approved, "confirmed"), "approving before the alert is judged")
+}
+
+func TestFirstNameDoesNotStandForAnUnreadOne(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("1", ingrid, "sanctions"))
+	s := newApplicant(t, b, state.KindDocument).submit(expiredPassport(emeka), emeka.Passport().With("document.unknown_layout"))
+	require.Equal(t, state.InReview, s.State, "state")
+	assert.ErrorContains(t, b.Vote(b.Officer, s, state.Approved, "confirmed"), "name", "approving before the name is entered")
+}
+
+func TestAbandonedDocumentsAreDeleted(t *testing.T) {
+	b := banktest.New(t)
+	a := newApplicant(t, b, state.KindDocument)
+	a.send(expiredPassport(emeka), emeka.Passport())
+	require.Len(t, records.SetAsideEvidence(b.Cluster.Session(a.session.Id)), 1, "pictures that are set aside")
+	for range 2 { // the session expires, and is then purged
+		b.Cluster.Advance(40 * 24 * time.Hour)
+		b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
+	}
+	assert.Empty(t, b.Cluster.Session(a.session.Id).Evidence, "evidence")
+}
+
+func TestAppThatIgnoresARefusalIsAskedAgain(t *testing.T) {
+	for _, c := range []struct {
+		version uint32
+		fault   string
+		kept    int
+	}{{6, "document.blurred", 0}, {7, "document.blurred", 0}, {7, state.ReasonExpired, 1}} {
+		a := newApplicant(t, banktest.NewAt(t, c.version), state.KindIdentity)
+		advice := a.send(emeka.Passport().With(c.fault)).Retake
+		require.NotEmpty(t, advice, "%v: advice on arrival", c)
+		require.NoError(t, a.bank.Capture.SkipBack(t.Context(), a.caller), "%v: skipping the back", c)
+		assert.False(t, a.view().CanChallenge, "%v: the challenge before the selfie", c)
+		assert.True(t, a.send(emeka.Selfie()).CanChallenge, "%v: the challenge after the selfie", c)
+		a.submit()
+		assert.Equal(t, advice, a.view().Retake, "%v: advice after submitting", c)
+		s := a.submit(emeka.Passport())
+		assert.Equal(t, []string{"presence.insufficient"}, s.Reasons, "%v: reasons without a challenge", c)
+		assert.Len(t, records.SetAsideEvidence(s.Session), c.kept, "%v: pictures that are set aside", c)
+	}
+}

@@ -1,0 +1,60 @@
+package records
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine/document"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// SetAside is what a verification has found in a document that the customer was told to replace. It is stored in a Detail.
+type SetAside struct {
+	Front    string             `json:"front"`    // the ID of that evidence
+	Document *document.Document `json:"document"` // nil if the pictures could not be read
+	// Doubts tells staff what speaks against it. Suspicions has the reason codes of those that are findings.
+	Doubts     []string `json:"doubts,omitempty"`
+	Suspicions []string `json:"suspicions,omitempty"`
+}
+
+// WithSetAside returns the queries, followed by those for the names on documents that were set aside.
+func WithSetAside(queries []match.Query, documents []SetAside) []match.Query {
+	queries = slices.Clone(queries)
+	for _, d := range documents {
+		queries = screening.AddQuery(queries, measurement.HolderQuery(d.Document))
+		for _, q := range measurement.OtherHolderQueries(d.Document) {
+			queries = screening.AddQuery(queries, q)
+		}
+	}
+	return queries
+}
+
+// SetAsideEvidence returns copies of the evidence that a session has set aside, in the slots in which it was sent.
+func SetAsideEvidence(row *command.Session) (all []*command.Evidence) {
+	for _, e := range row.Evidence {
+		if state.IsSetAside(e) {
+			sent := proto.CloneOf(e)
+			sent.Slot = state.SentAs(e)
+			all = append(all, sent)
+		}
+	}
+	return all
+}
+
+// MayBeOfAnother reports whether evidence is of a document that was set aside, and whose holder is not the session's.
+func (h *History) MayBeOfAnother(e *command.Evidence) bool {
+	return h != nil && slices.ContainsFunc(h.SetAside, func(d SetAside) bool {
+		return d.Front == e.Unaccepted && measurement.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != measurement.SameIdentity
+	})
+}
+
+// SupportsSetAside reports whether a customer may be told to use another document. Until then, the first would be forgotten.
+func (s *Store) SupportsSetAside() bool {
+	is, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsSetAside(), nil })
+	return is && err == nil
+}
