@@ -87,6 +87,12 @@ func TestSettingsChooseTheAcceptedDocuments(t *testing.T) {
 	assert.Contains(t, newApplicant(t, b, state.KindDocument).send(emeka.Passport()).Retake, "cannot take", "advice for a Dutch passport")
 }
 
+func TestRulesMayLeaveExpiryToAReviewer(t *testing.T) {
+	b := banktest.New(t)
+	b.SetRules(1, `rules: [{id: document.unexpired.failed, when: 'failed("document.unexpired")', outcome: review, reason: grace, text: Expired}]`)
+	assert.Equal(t, capture.StepSubmit, newApplicant(t, b, state.KindDocument).send(expiredPassport(emeka)).Step, "step")
+}
+
 func TestExpiredDocumentIsDecidedIfItCannotBeReplaced(t *testing.T) {
 	for version, tries := range map[uint32]int{6: 1, 7: 3} {
 		a := newApplicant(t, banktest.NewAt(t, version), state.KindDocument)
