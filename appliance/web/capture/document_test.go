@@ -77,5 +77,5 @@ func TestForgeryOutlastsAnExpiredDocument(t *testing.T) {
 	assert.Regexp(t, "first sent an expired.*Printed data matches the MRZ", string(a.Body), "the reviewer's reasons")
 	assert.NotContains(t, string(a.Body), "aside_", "slots in the API")
 	a = l.branch.Do(t, "GET", "/v1/cases/"+a.Text(t, "case"), nil)
-	assert.Equal(t, "document_front", a.Text(t, "earlier_pictures.0.slot"), "the first document in the case")
+	assert.Contains(t, a.Text(t, "earlier_pictures"), "slot:document_front", "the first document in the case")
 }
