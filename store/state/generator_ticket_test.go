@@ -27,7 +27,7 @@ func (g *generator) ticketMove() {
 	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, Consent: &command.Consent{TextVersion: "1", Channel: "web"}})
 	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, NoBack: g.oneIn(3), AskStaff: g.oneIn(2), Resume: g.oneIn(2)})
 	asCustomer(command.Type_EXTEND_TICKET, &command.ExtendTicket{Session: s.Id})
-	if !s.Retakes {
+	if !s.Retakes || g.find(s.Id).GetTicket() == nil { // before version 5, no customer proposes anything
 		return
 	}
 	for _, slot := range []string{state.SlotFront, oneOf(g, state.SlotBack, state.SlotSelfie), state.SlotFront} {
