@@ -1,12 +1,12 @@
 """Fits covers.json, the linear layer that tells a mask and dark glasses from MobileNetV3's features.
 
-It draws masks, dark glasses, clear glasses and headscarves on the fitting half of FairFace. The other half, and the
+It draws masks, dark glasses, clear glasses, reflections and headscarves on the fitting half of FairFace. The other half, and the
 plain shapes that `cmd/eval` draws, are left for the measurement.
 
     gatehouse face inspect --jsonl DATA/faces/fairface/*/*.jpg > faces.jsonl
     python cmd/assets/covers.py faces.jsonl build/assets/default.pack cmd/assets/covers.json
 
-It needs numpy, pillow, scikit-learn, onnx and onnxruntime, and four minutes of one core.
+It needs numpy, pillow, scikit-learn, onnx and onnxruntime, and six minutes of one core.
 Afterwards, record the new hash of visibility.onnx in assets.lock.
 """
 
@@ -18,12 +18,12 @@ import pathlib
 import sys
 import zipfile
 from collections.abc import Callable
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 import onnx
 from numpy.typing import NDArray
-from PIL import Image, ImageDraw, ImageEnhance, ImageFilter
+from PIL import Image, ImageChops, ImageDraw, ImageEnhance, ImageFilter
 from sklearn.linear_model import LogisticRegression
 
 os.environ["ORT_DISABLE_TELEMETRY"] = "1"
@@ -39,8 +39,15 @@ ARCFACE = np.array([38.2946 + 51.6963j, 73.5318 + 51.5014j, 56.0252 + 71.7366j, 
 CANVAS = 2 * ALIGNED
 MEAN, STD = np.array([123.675, 116.28, 103.53]), np.array([58.395, 57.12, 57.375])
 MASK_COLOURS = [(150, 195, 225), (235, 235, 235), (235, 235, 235), (25, 25, 28), (25, 25, 28), (120, 190, 170), (130, 130, 135)]
+COATINGS = [(0.05, 0.2, 1), (0.15, 0.3, 1), (0.3, 0.6, 1), (0.5, 0.25, 1), (0.2, 0.8, 0.5), (0.7, 0.8, 0.9)]
 LABELS = pathlib.Path(__file__).parent / "../eval/accuracy/fairface-labels.txt"
 random = np.random.default_rng(1)
+
+
+class Sitter(NamedTuple):
+    file: str
+    landmarks: list[list[float]]
+    yaw: float
 
 
 def between(low: float, high: float) -> float:
@@ -72,13 +79,22 @@ def noise(cells: int) -> Array:
     return np.asarray(coarse.resize((CANVAS, CANVAS), Image.Resampling.BICUBIC))[..., None] / 127.5 - 1
 
 
+def pattern() -> Array:
+    """Returns stripes, checks, dots or blotches, from -1 to 1."""
+    y, x = np.mgrid[:CANVAS, :CANVAS][..., None]
+    z = (x + 1j * y + 6 * noise(5)) * np.exp(1j * between(0, np.pi)) / between(1.5, 6)
+    across, along = np.sin(z.real), np.sin(z.imag)
+    patterns = [across, np.maximum(across, along) - 0.4, (across + along) / 2, noise(int(between(8, 20))), noise(int(between(20, 50)))]
+    return np.asarray(patterns[random.integers(len(patterns))], dtype=np.float64)
+
+
 def cloth(face: Image.Image, colour: Array) -> Array:
     """Returns cloth with folds, pleats or a pattern, in the face's light. Some is as flat as a drawing."""
     pixels = np.ones((CANVAS, CANVAS, 1)) * colour
     if random.random() < 0.15:
         return pixels
-    if random.random() < 0.25:
-        pixels = np.where(noise(int(between(8, 40))) > between(0, 0.5), random.uniform(0, 255, 3), pixels)
+    for _ in range(random.choice(4, p=[0.55, 0.25, 0.1, 0.1])):
+        pixels = np.where(pattern() > between(0, 0.6), between(0, 255) + random.normal(0, between(0, 70), 3), pixels)
     y, x = np.mgrid[:CANVAS, :CANVAS][..., None]
     pleats = ((y + between(-0.002, 0.002) * (x - ALIGNED) ** 2) / between(14, 30)) % 1 - 0.5
     light = np.asarray(face.convert("L").filter(ImageFilter.GaussianBlur(22)))[..., None] + 40.0
@@ -104,6 +120,8 @@ def draw_mask(face: Image.Image, at: Frame) -> Image.Image:
     edge = [at(width * x, top + cheek * abs(x) ** 1.3) for x in np.linspace(-1, 1, 11)]
     jaw = [at(width * np.cos(a), 0.9 + depth * np.sin(a)) for a in np.linspace(0, np.pi, 11)]
     colour = np.array(MASK_COLOURS[random.integers(len(MASK_COLOURS))]) if random.random() < 0.7 else random.uniform(0, 255, 3)
+    if random.random() < 0.3:  # the wearer's own skin
+        colour = np.median(np.asarray(face)[110:160, 70:154], (0, 1)) * between(0.9, 1.3)
     face = paint(face, edge + jaw, cloth(face, colour + random.normal(0, 8, 3)))
     if random.random() < 0.6:
         for side in -1, 1:
@@ -130,6 +148,16 @@ def draw_glasses(face: Image.Image, at: Frame, opacity: float) -> Image.Image:
     return face
 
 
+def reflect(face: Image.Image, at: Frame) -> Image.Image:
+    """Adds the image of a screen to both lenses. Coatings reflect blue, violet or green, and what lies behind still shows."""
+    tint = np.array(COATINGS[random.integers(len(COATINGS))]) + random.normal(0, 0.08, 3)
+    x, y, radii, squareness = between(-0.12, 0.12), between(-0.12, 0.12), (between(0.1, 0.4), between(0.07, 0.28)), between(2, 6)
+    glow, light = Image.new("RGB", face.size), between(30, 170) * tint * (1 + between(0, 0.6) * noise(int(between(8, 40))))
+    for side in -1, 1:
+        glow = paint(glow, oval(at, (side * between(0.45, 0.6) + x, y), radii, squareness), light, between(0.5, 1))
+    return ImageChops.add(face, glow.filter(ImageFilter.GaussianBlur(between(0, 4))))
+
+
 def draw_headscarf(face: Image.Image, at: Frame) -> Image.Image:
     opening = oval(at, (0, between(0.4, 0.5)), (between(0.9, 1.1), between(1.05, 1.25)), 2.3)
     return paint(face, opening, cloth(face, random.uniform(0, 255, 3) * between(0.1, 1)), outside=True)
@@ -144,16 +172,16 @@ def photograph(face: Image.Image) -> Image.Image:
     return Image.open(file).resize((ALIGNED, ALIGNED), Image.Resampling.BILINEAR)
 
 
-def open_features(pack: str) -> Callable[[Image.Image], Array]:
+def open_features(pack: str, name: str) -> Callable[[Image.Image], Array]:
     model = onnx.load_from_string(zipfile.ZipFile(pack).read("visibility.onnx"))
-    model.graph.output.append(onnx.ValueInfoProto(name="features"))
+    model.graph.output.append(onnx.ValueInfoProto(name=name))
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = 1
     session = onnxruntime.InferenceSession(model.SerializeToString(), options)
 
-    def features(aligned: Image.Image) -> Array:
-        pixels = (np.asarray(aligned.resize((SIDE, SIDE), Image.Resampling.BILINEAR)) - MEAN) / STD
-        return np.asarray(session.run(["features"], {"input": pixels.transpose(2, 0, 1)[None].astype(np.float32)})[0][0], dtype=np.float64)
+    def features(picture: Image.Image) -> Array:
+        pixels = (np.asarray(picture.resize((SIDE, SIDE), Image.Resampling.BILINEAR)) - MEAN) / STD
+        return np.asarray(session.run([name], {"input": pixels.transpose(2, 0, 1)[None].astype(np.float32)})[0].ravel(), dtype=np.float64)
 
     return features
 
@@ -163,45 +191,66 @@ def is_for_fitting(file: str) -> bool:
     return hashlib.sha256(f"faces/{pathlib.Path(file).stem}".encode()).digest()[0] < 128
 
 
-def draw_examples(inspected: str, features: Callable[[Image.Image], Array]) -> tuple[Array, Array]:
-    """Returns the features of four pictures of each person, and whether each has a mask, drawn dark glasses, and real ones."""
-    x, y, real = [], [], [line.split()[0] for line in LABELS.read_text().splitlines() if line.endswith(" dark-glasses")]
+def list_sitters(inspected: str) -> list[Sitter]:
+    """Returns the usable faces of the fitting half."""
+    sitters = []
     for line in pathlib.Path(inspected).read_text().splitlines():
         picture = json.loads(line)
         if not picture.get("faces") or not is_for_fitting(picture["file"]):
             continue
-        if picture["faces"][0]["liveness"].get("obstacle") in ("small", "blurred", "dark", "bright"):
-            continue
-        for kind in "plain", "harmless", "mask", "glasses":
-            face, at = align(picture["file"], picture["faces"][0]["landmarks"])
+        face = picture["faces"][0]
+        if face["liveness"].get("obstacle") not in ("small", "blurred", "dark", "bright", "not human"):
+            sitters.append(Sitter(picture["file"], face["landmarks"], face["quality"]["pose_yaw"]["value"]))
+    return sitters
+
+
+def draw_example(sitter: Sitter, kind: str, mask: bool) -> Image.Image:
+    face, at = align(sitter.file, sitter.landmarks)
+    if kind != "plain" and random.random() < 0.3:
+        face = draw_headscarf(face, at)
+    if mask:
+        face = draw_mask(face, at)
+    if kind == "glasses":
+        face = draw_glasses(face, at, min(1, between(0.8, 1.1)))
+    elif random.random() < {"plain": 0, "harmless": 0.6, "reflecting": 0.85, "mask": 0.15}[kind]:
+        face = draw_glasses(face, at, between(0, 0.15))
+    if random.random() < 0.4:  # a dim room, in which a screen is as bright as ever
+        face = ImageEnhance.Brightness(face).enhance(between(0.5, 0.9))
+    if random.random() < {"reflecting": 1, "glasses": 0.15, "mask": 0.1}.get(kind, 0):
+        face = reflect(face, at)
+    return photograph(face)
+
+
+def draw_examples(sitters: list[Sitter], features: Callable[[Image.Image], Array]) -> tuple[Array, Array]:
+    """Returns the features of five pictures of each person, and whether each has a mask, drawn dark glasses, and real ones."""
+    x, y, real = [], [], [line.split()[0] for line in LABELS.read_text().splitlines() if line.endswith(" dark-glasses")]
+    for sitter in sitters:
+        is_real = pathlib.Path(sitter.file).stem in real
+        for kind in "plain", "harmless", "plain" if is_real else "reflecting", "mask", "glasses":
             mask = kind == "mask" or (kind == "glasses" and random.random() < 0.15)
-            if kind != "plain" and random.random() < 0.3:
-                face = draw_headscarf(face, at)
-            if mask:
-                face = draw_mask(face, at)
-            if kind == "glasses":
-                face = draw_glasses(face, at, min(1, between(0.8, 1.1)))
-            elif kind != "plain" and random.random() < (0.6 if kind == "harmless" else 0.15):
-                face = draw_glasses(face, at, between(0, 0.15))
-            x.append(features(photograph(face)))
-            y.append([mask, kind == "glasses", pathlib.Path(picture["file"]).stem in real])
+            x.append(features(draw_example(sitter, kind, mask)))
+            y.append([mask, kind == "glasses", is_real])
     return np.array(x), np.array(y, dtype=np.float64)
 
 
-def fit(x: Array, y: Array, weights: Array) -> tuple[Array, float]:
+def fit(x: Array, y: Array, weights: Array, freedom: float = 0.005) -> tuple[Array, float]:
     mean, deviation = x.mean(0), x.std(0) + 0.05
-    model = LogisticRegression(C=0.005, max_iter=500).fit((x - mean) / deviation, y, sample_weight=weights)
+    model = LogisticRegression(C=freedom, max_iter=500).fit((x - mean) / deviation, y, sample_weight=weights)
     weight = model.coef_[0] / deviation
     return weight, float(model.intercept_[0] - weight @ mean)
 
 
-def main(inspected: str, pack: str, out: str) -> None:
-    x, y = draw_examples(inspected, open_features(pack))
-    mask, drawn, real = y.T
-    # Real glasses are rare, and look different from drawn ones.
-    weights, biases = zip(fit(x, mask, np.ones(len(x))), fit(x, np.maximum(drawn, real), 1 + 5 * real), strict=True)
+def write_layer(out: str, rows: list[tuple[Array, float]]) -> None:
+    weights, biases = zip(*rows, strict=True)
     layer = {"weight": np.round(weights, 4).tolist(), "bias": np.round(biases, 4).tolist()}
     pathlib.Path(out).write_text(json.dumps(layer, separators=(",", ":")) + "\n")
+
+
+def main(inspected: str, pack: str, out: str) -> None:
+    x, y = draw_examples(list_sitters(inspected), open_features(pack, "features"))
+    mask, drawn, real = y.T
+    # Real glasses are rare, and look different from drawn ones.
+    write_layer(out, [fit(x, mask, np.ones(len(x))), fit(x, np.maximum(drawn, real), 1 + 5 * real)])
 
 
 if __name__ == "__main__":

@@ -13,6 +13,11 @@ import (
 //go:embed covers.json
 var coverWeights []byte
 
+// sceneWeights holds the linear layer that scenes.py fits.
+//
+//go:embed scenes.json
+var sceneWeights []byte
+
 const (
 	// imageNetAnimals is the number of ImageNet's classes, from the first, that are animals.
 	imageNetAnimals = 398
@@ -21,26 +26,28 @@ const (
 )
 
 // convertVisibility builds the model of pack.FaceVisibility from timm's MobileNetV3-Large. The network's own classes tell an
-// animal, and a linear layer on its features tells a mask and dark glasses.
+// animal, and a linear layer on its features tells a mask and dark glasses. Another tells a screen or a print in a whole picture.
 func convertVisibility(b []byte, source string) ([]byte, error) {
 	weights, err := readSafetensors(b)
 	if err != nil {
 		return nil, err
 	}
-	var covers struct {
-		Weight [][]float32 `json:"weight"`
-		Bias   []float32   `json:"bias"`
+	for name, file := range map[string][]byte{"covers": coverWeights, "scenes": sceneWeights} {
+		var layer struct {
+			Weight [][]float32 `json:"weight"`
+			Bias   []float32   `json:"bias"`
+		}
+		if err := decodeStrictly(file, &layer); err != nil {
+			return nil, fmt.Errorf("%s.json: %w", name, err)
+		}
+		weights[name+".weight"] = torchTensor{[]int64{int64(len(layer.Weight)), int64(len(layer.Weight[0]))}, slices.Concat(layer.Weight...)}
+		weights[name+".bias"] = torchTensor{[]int64{int64(len(layer.Bias))}, layer.Bias}
 	}
-	if err := decodeStrictly(coverWeights, &covers); err != nil {
-		return nil, fmt.Errorf("covers.json: %w", err)
-	}
-	weights["covers.weight"] = torchTensor{[]int64{int64(len(covers.Weight)), int64(len(covers.Weight[0]))}, slices.Concat(covers.Weight...)}
-	weights["covers.bias"] = torchTensor{[]int64{int64(len(covers.Bias))}, covers.Bias}
 	weights["animals.weight"] = torchTensor{[]int64{1, 1000}, append(slices.Repeat([]float32{1}, imageNetAnimals), make([]float32, 1000-imageNetAnimals)...)}
 
 	n := &mobileNet{torchLayers{g: onnxwriter.New("MobileNetV3", "gatehouse cmd/assets"), half: true, unused: weights}}
 	n.g.AddMetadata("converted_from", source)
-	n.g.AddMetadata("changes", "safetensors to ONNX; float16 weights; the animal classes summed; a layer for masks and dark glasses added")
+	n.g.AddMetadata("changes", "safetensors to ONNX; float16 weights; the animal classes summed; layers for masks, dark glasses and screens added")
 	n.g.AddInput("input", onnxwriter.Float32, -1, 3, visibilitySide, visibilitySide)
 	classes := n.classify("input")
 	// Halfway through the network, the map of 10×10 features still says what is where. Rows 3 to 5 are the eyes, and the rest is the mouth.
@@ -50,6 +57,7 @@ func convertVisibility(b []byte, source string) ([]byte, error) {
 	animal := n.linear(n.node("Softmax", "probabilities", []string{classes}), "animals", "animal")
 	covered := n.node("Sigmoid", "covered", []string{n.linear(features, "covers", "covers")})
 	n.g.AddOutput(n.node("Concat", "output", []string{animal, covered}, onnxwriter.Attr{Name: "axis", Value: int64(1)}), onnxwriter.Float32, -1, 3)
+	n.g.AddOutput(n.linear(n.node("Flatten", "pooled", []string{"pool"}), "scenes", "scene"), onnxwriter.Float32, -1, 1)
 	return n.marshal()
 }
 

@@ -49,6 +49,7 @@ func commands() []command {
 		{"scripts", "read real Cyrillic names, and verify drawn Vietnamese and Kazakh cards", decisions.Scripts},
 		{"challenge", "count the real people and the attacks that pass the liveness challenge", decisions.Challenge},
 		{"selfies", "count the people, animals and covered faces that the selfie checks accept", accuracy.Selfies},
+		{"liveness", "count the people and the screens that passive liveness fails by the whole frame", decisions.Liveness},
 		{"accuracy", "measure faces and documents on the evaluation data; skipped where that is absent", accuracy.Run},
 		{"calibrate", "fit the newest built-in pack's calibration anew, and write it into cmd/assets", accuracy.Calibrate},
 		{"zones", "read partly occluded and intact MRZs; half an hour", accuracy.MRZs},
@@ -91,7 +92,7 @@ type target struct {
 func targets() []target {
 	return []target{
 		{name: "eval", commands: []string{"camera", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails", "challenge --seed 3",
-			"scripts", "accuracy", "barcodes"}},
+			"liveness", "scripts", "accuracy", "barcodes"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},

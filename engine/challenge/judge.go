@@ -106,6 +106,8 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 		v.Findings = fatal
 	case len(slips) > maxSlips:
 		v.Findings = slips
+	case len(repeats) > maxRepeats && len(liveness) >= shortPath && looksRecaptured(liveness):
+		v.Findings = []Finding{NotLive} // dimming the screen must not undo what the clear steps showed
 	case len(repeats) > maxRepeats:
 		v.Findings = repeats
 	case v.Counted < v.Needed:
@@ -147,7 +149,7 @@ func (t Try) judgeStep(faces *face.Analyser, i int) (Finding, error) {
 }
 
 // looksRecaptured reports whether passive liveness sees a print or a screen in every step. A screen stays a screen, while a poor
-// camera makes single frames look like one. Frames that cannot be assessed, such as a face that fills them, say nothing.
+// camera makes single frames look like one. Frames that cannot be assessed, such as dim ones, say nothing.
 func looksRecaptured(steps []face.Liveness) bool {
 	is := func(verdicts ...face.Verdict) bool {
 		return slices.ContainsFunc(steps, func(l face.Liveness) bool { return slices.Contains(verdicts, l.Verdict) })

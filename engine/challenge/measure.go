@@ -80,6 +80,12 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 	if o.Liveness, err = e.Faces.AssessLiveness(ctx, frontal.picture, &frontal.face); err != nil {
 		return Observation{}, fmt.Errorf("assessing liveness: %w", err)
 	}
+	if isDim(frontal) {
+		o.Liveness, o.Finding = inDimLight(o.Liveness)
+	}
+	if o.Finding != "" {
+		return o, nil
+	}
 	if o.Portraits, err = takePortraits(ctx, e.Faces, seen, peak); err != nil {
 		return Observation{}, fmt.Errorf("computing templates: %w", err)
 	}

@@ -18,6 +18,7 @@ import (
 // Analyser holds the face models of a pack. It is safe for concurrent use.
 type Analyser struct {
 	detector, mesh, visibility *onnx.Network
+	scene                      *onnx.Network // visibility, unless the pack has its own
 	landmarks                  *onnx.Network // nil if the mesh aligns the faces
 	liveness, recognisers      []*onnx.Network
 	calibration                *pack.Calibration
@@ -32,18 +33,26 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
 		net     **onnx.Network
 		task    pack.Task
 		outputs int
-	}{{&a.detector, pack.FaceDetect, 2}, {&a.mesh, pack.FaceMesh, 2}, {&a.visibility, pack.FaceVisibility, 1}, {&a.landmarks, pack.FaceLandmarks, 1}} {
+	}{
+		{&a.detector, pack.FaceDetect, 2}, {&a.mesh, pack.FaceMesh, 2}, {&a.visibility, pack.FaceVisibility, 1},
+		{&a.landmarks, pack.FaceLandmarks, 1}, {&a.scene, pack.FaceScene, 2},
+	} {
 		m, err := p.FindOne(n.task)
-		if err != nil && n.task == pack.FaceLandmarks {
+		if err != nil && (n.task == pack.FaceLandmarks || n.task == pack.FaceScene && a.scene != nil) {
 			continue
-		}
-		if err == nil {
-			err = checkFixedInput(m, n.outputs)
 		}
 		if err != nil {
 			return nil, err
 		}
-		*n.net = rt.NewNetwork(p, m)
+		if m.SeesScene() {
+			n.outputs = 2
+		}
+		if err := checkFixedInput(m, n.outputs); err != nil {
+			return nil, err
+		}
+		if *n.net = rt.NewNetwork(p, m); m.SeesScene() {
+			a.scene = *n.net
+		}
 	}
 	a.alignment = a.detector.Model.SHA256 + cmp.Or(a.landmarks, a.mesh).Model.SHA256
 	for _, m := range p.Find(pack.FaceLiveness) {
@@ -77,8 +86,8 @@ func checkFixedInput(m *pack.Model, outputs int) error {
 
 // Networks returns the analyser's models.
 func (a *Analyser) Networks() []*onnx.Network {
-	all := slices.Concat([]*onnx.Network{a.detector, a.landmarks, a.mesh}, a.liveness, []*onnx.Network{a.visibility}, a.recognisers)
-	return slices.DeleteFunc(all, func(n *onnx.Network) bool { return n == nil })
+	all := slices.Concat([]*onnx.Network{a.detector, a.landmarks, a.mesh}, a.liveness, []*onnx.Network{a.visibility, a.scene}, a.recognisers)
+	return slices.DeleteFunc(slices.Compact(all), func(n *onnx.Network) bool { return n == nil })
 }
 
 // Errors of this package.

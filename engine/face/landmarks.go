@@ -22,6 +22,9 @@ func (a *Analyser) locateLandmarks(ctx context.Context, v *rotatedView, b scored
 			return f, err
 		}
 	}
+	if f.mesh, err = a.levelMesh(ctx, v.full, f.mesh); err != nil {
+		return f, err
+	}
 	if f.fivePoints = f.mesh.fivePoints(); a.landmarks != nil {
 		f.fivePoints, err = a.locateBy68(ctx, v, b)
 	}

@@ -31,8 +31,10 @@ type Liveness struct {
 	ContextRatio float64 `json:"context_ratio"`
 	Verdict      Verdict `json:"verdict"`
 	Threshold    float64 `json:"threshold"`
-	// Defect is the quality defect that prevented an assessment, if any.
+	// Defect is the quality defect or the failed check that prevents a pass, if any.
 	Defect Defect `json:"obstacle,omitempty"`
+	// Framed is true if the face would have passed, but the whole picture seems to show a screen or a print around it.
+	Framed bool `json:"framed,omitempty"`
 }
 
 // boxScale is the side of the crop, in face boxes, for a model without a pack.LivenessConfig.
@@ -68,15 +70,6 @@ func (a *Analyser) AssessLiveness(ctx context.Context, p *picture.Picture, f *Fa
 		l.Verdict = a.verdict(l.Live)
 	}
 	return l, nil
-}
-
-// With returns the result for a face that has this defect, unless the defect is "". The models take a grey picture for a print,
-// and a cat for a live person.
-func (l Liveness) With(d Defect) Liveness {
-	if d != "" {
-		l.Verdict, l.Defect = NotAssessable, d
-	}
-	return l
 }
 
 // livenessCrops returns a model's input crops for a width × height picture: the face with its surroundings,

@@ -71,6 +71,18 @@ func (a *Analyser) fitMesh(ctx context.Context, p *picture.Picture, c meshCrop) 
 	return m, nil
 }
 
+// levelMesh returns the mesh of a tilted head, fitted in a level crop. The model underestimates a tilt so much that fitMesh stops
+// short of it. This must follow the choice of the quarter turn, because it also finds a face that lies on its side.
+func (a *Analyser) levelMesh(ctx context.Context, p *picture.Picture, m *Mesh) (*Mesh, error) {
+	const tilted, shortfall = 20 * math.Pi / 180, 15 * math.Pi / 180
+	c := m.crop()
+	if !(math.Abs(c.roll) > tilted && c.side > 0) {
+		return m, nil
+	}
+	c.roll += math.Copysign(shortfall, c.roll)
+	return a.fitMesh(ctx, p, c)
+}
+
 func (a *Analyser) runMesh(ctx context.Context, p *picture.Picture, c meshCrop) (*Mesh, error) {
 	t, m := a.mesh.Target, &Mesh{}
 	crop := picture.Crop(c.centre[0]-c.side/2, c.centre[1]-c.side/2, c.side, c.side, t.Width, t.Height).

@@ -1,8 +1,12 @@
 package face_test
 
 import (
+	"math"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
@@ -55,12 +59,56 @@ func TestVisibilityWithEveryPack(t *testing.T) {
 			want    face.Defect
 		}{
 			{p, ""}, {p.Rotate(2), ""}, {specimen.WithMask(p, at), face.Masked}, {specimen.WithDarkGlasses(p, at), face.DarkGlasses},
+			{specimen.WithClearGlasses(p, at), ""}, {specimen.WithClothMask(p, at), face.Masked},
 			{specimen.InGrey(p, [3]float32{1, 1, 1}), face.Grey}, {specimen.InGrey(p, [3]float32{1, 0.8, 0.6}), face.Grey},
 		} {
 			if got := defectOf(t, e.Faces, c.picture); got != c.want {
 				t.Errorf("%s, picture %d: %q, want %q", with.Name(), i, got, c.want)
 			}
 		}
+	}
+}
+
+// withOwnVisibility returns a pack whose visibility model does not look at the whole picture.
+func withOwnVisibility(t *testing.T) *pack.Pack {
+	p := *enginetest.Packs(t)[0]
+	p.Models = slices.Clone(p.Models)
+	p.Find(pack.FaceVisibility)[0].Outputs = []string{"output"}
+	return &p
+}
+
+func TestScreenInViewFailsWithEveryPack(t *testing.T) {
+	person := sample(t, "obama")
+	screen := specimen.OnMonitor(person)
+	for i, with := range append(enginetest.Packs(t), earlierOwnPack(t), withOwnVisibility(t)) {
+		e, err := enginetest.Shared(t).WithPack(with)
+		require.NoError(t, err)
+		defer e.Close()
+		for p, want := range map[*picture.Picture]face.Verdict{person: face.Live, person.Rotate(1): face.Live, screen: face.Unsure} {
+			l, err := e.Faces.ConcludeLiveness(ctx, p, largest(t, e.Faces, p), face.Liveness{Live: 1, Verdict: face.Live, Threshold: 0.7}, nil)
+			require.NoError(t, err)
+			assert.Equal(t, want, l.Verdict, "pack %d: the verdict of %+v", i, l)
+		}
+	}
+}
+
+func TestCopiedVisibilityModelIsReplaced(t *testing.T) {
+	own := withOwnVisibility(t)
+	own.Find(pack.FaceVisibility)[0].SHA256 = "5b687908cee31213fd1c1cd33eaadceea06cc46fe5c03c0ddd00e48c5360dae1"
+	e, err := enginetest.Shared(t).WithPack(own)
+	require.NoError(t, err)
+	defer e.Close()
+	assert.True(t, e.Pack().Find(pack.FaceVisibility)[0].SeesScene(), "want the built-in model in a pack that 0.5.0 has built")
+}
+
+func TestTiltedHeadIsAligned(t *testing.T) {
+	a, p := enginetest.Shared(t).Faces, sample(t, "obama2")
+	upright, centre := template(t, a, p), largest(t, a, p).Box.Centre()
+	for _, degrees := range []float64{-50, 40, 60} {
+		tilted := p.Extract(p.Width, p.Height, picture.Rotation(degrees*math.Pi/180, centre[0], centre[1]), picture.Replicate)
+		c, err := a.Compare(upright, template(t, a, tilted))
+		require.NoError(t, err)
+		assert.Greater(t, c.Similarity, 0.95, "the similarity to itself at %g°", degrees)
 	}
 }
 

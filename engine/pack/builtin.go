@@ -42,22 +42,33 @@ func OpenBuiltin(b []byte) ([]*Pack, error) {
 	return packs, nil
 }
 
+// supersededVisibility is the hash of the visibility model of 0.5.0, which that release copied into a bank's packs. It refuses clear glasses.
+const supersededVisibility = "5b687908cee31213fd1c1cd33eaadceea06cc46fe5c03c0ddd00e48c5360dae1"
+
 // Complete returns the pack with the built-in mesh and visibility models, if it lacks its own. Packs of earlier releases do,
 // and the selfie checks and the challenge need them. The templates stay the same.
 func (p *Pack) Complete(builtin func() (*Pack, error)) (*Pack, error) {
-	for _, task := range []Task{FaceMesh, FaceVisibility} {
-		if len(p.Find(task)) > 0 {
+	if i := slices.IndexFunc(p.Models, func(m Model) bool { return m.Task == FaceVisibility && m.SHA256 == supersededVisibility }); i >= 0 {
+		q := *p
+		q.Models = slices.Delete(slices.Clone(p.Models), i, i+1)
+		p = &q
+	}
+	for _, loan := range []struct{ of, as Task }{{FaceMesh, FaceMesh}, {FaceVisibility, FaceVisibility}, {FaceVisibility, FaceScene}} {
+		if slices.ContainsFunc(p.Models, func(m Model) bool { return m.Task == loan.as || loan.as == FaceScene && m.SeesScene() }) {
 			continue
 		}
 		from, err := builtin()
 		if err != nil {
 			return nil, err
 		}
-		m, err := from.FindOne(task)
+		m, err := from.FindOne(loan.of)
 		if err != nil {
 			return nil, err
 		}
 		q, lent := *p, *m
+		if loan.as == FaceScene {
+			lent.Task, lent.Name = FaceScene, "face.scene"
+		}
 		lent.File.Name, lent.Licence.File.Name = "builtin/"+m.File.Name, "builtin/"+m.Licence.File.Name
 		q.Models, q.files = append(slices.Clip(p.Models), lent), maps.Clone(p.files)
 		q.files[lent.File.Name], q.files[lent.Licence.File.Name] = from.Bytes(m), from.LicenceText(m)

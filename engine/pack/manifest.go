@@ -18,7 +18,10 @@ const (
 	FaceDetect Task = "face-detect"
 	FaceMesh   Task = "face-mesh"
 	// FaceVisibility gives the probabilities that an aligned face is an animal's, wears a mask, and wears dark glasses.
+	// The built-in one has a second output, for a whole picture: the logit that it shows a person, and not a screen or a print.
 	FaceVisibility Task = "face-visibility"
+	// FaceScene is the built-in FaceVisibility model, lent for its second output to a pack that has its own. No manifest names it.
+	FaceScene Task = "face-scene"
 	// FaceLandmarks is a 68-point model. If a pack has one, it aligns the faces instead of the mesh.
 	FaceLandmarks Task = "face-landmarks"
 	FaceEmbed     Task = "face-embed"
@@ -136,3 +139,6 @@ type Provenance struct {
 	TrainingData string `json:"training_data"`
 	Conversion   string `json:"conversion,omitempty"`
 }
+
+// SeesScene reports whether the model is one of FaceVisibility that also has the output for a whole picture.
+func (m *Model) SeesScene() bool { return m.Task == FaceVisibility && len(m.Outputs) == 2 }

@@ -41,6 +41,7 @@ const (
 	realGlasses, realGrey   = "FairFace, real dark glasses", "FairFace, grey photographs"
 	drawnMask, drawnGlasses = "drawn mask (simulated)", "drawn dark glasses (simulated)"
 	madeGrey, madeSepia     = "made grey (simulated)", "made sepia (simulated)"
+	clothMask, clearGlasses = "skin-coloured, patterned mask (simulated)", "clear, reflecting glasses in dim light (simulated)"
 	noFace                  = face.Defect("no face")
 )
 
@@ -77,7 +78,7 @@ func Selfies(ctx context.Context, r *figure.Report, o rig.Options) error {
 	}
 	for i, all := range results {
 		for _, s := range all {
-			if o.Verbose && (s.kind == honestWeb || s.kind == honestStudio) != (s.defect == "") {
+			if o.Verbose && (s.kind == honestWeb || s.kind == honestStudio || s.kind == clearGlasses) != (s.defect == "") {
 				fmt.Fprintln(r.Out, names[i], s.kind, s.defect)
 			}
 		}
@@ -127,10 +128,12 @@ func checkPicture(ctx context.Context, a *face.Analyser, name string, file []byt
 	if s.kind != honestWeb && s.kind != honestStudio || at == nil {
 		return []selfie{s}, nil
 	}
-	kind := []string{drawnMask, drawnGlasses, drawnMask, drawnGlasses, madeGrey, madeSepia}[n%6]
+	kind := []string{drawnMask, drawnGlasses, clothMask, clearGlasses, madeGrey, madeSepia}[n%6]
 	changed, _, err := checkSelfie(ctx, a, map[string]func() *picture.Picture{
 		drawnMask:    func() *picture.Picture { return specimen.WithMask(p, *at) },
 		drawnGlasses: func() *picture.Picture { return specimen.WithDarkGlasses(p, *at) },
+		clothMask:    func() *picture.Picture { return specimen.WithClothMask(p, *at) },
+		clearGlasses: func() *picture.Picture { return specimen.WithClearGlasses(p, *at) },
 		madeGrey:     func() *picture.Picture { return specimen.InGrey(p, [3]float32{1, 1, 1}) },
 		madeSepia:    func() *picture.Picture { return specimen.InGrey(p, [3]float32{1, 0.85, 0.65}) },
 	}[kind]())
@@ -214,7 +217,8 @@ func reportSelfies(r *figure.Report, all []selfie) {
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		worstGroup = max(worstGroup, 100-add(honestWeb, group))
 	}
-	for _, kind := range []string{animal, drawnMask, drawnGlasses, madeGrey, madeSepia, realGlasses, realGrey} {
+	add(clearGlasses, "")
+	for _, kind := range []string{animal, drawnMask, clothMask, drawnGlasses, madeGrey, madeSepia, realGlasses, realGrey} {
 		worstKind = max(worstKind, add(kind, ""))
 	}
 	add(turned, "")

@@ -83,10 +83,7 @@ func (c condition) film(recorded []*picture.Picture, r *rand.Rand) ([]challenge.
 		if c.tremor > 0 || c.light < 1 { // either blurs
 			shift := picture.Affine(1, 0, c.tremor*r.NormFloat64(), 0, 1, c.tremor*r.NormFloat64())
 			p = p.Resize(p.Width*2/3, p.Height*2/3).Resize(p.Width, p.Height).Extract(p.Width, p.Height, shift, picture.Replicate)
-			for i, v := range p.Pix {
-				p.Pix[i] = byte(c.light * float64(v))
-			}
-			p = specimen.AddNoise(p, 1/c.light)
+			p = specimen.AddNoise(specimen.Dim(p, c.light), 1/c.light)
 		}
 		pictures = append(pictures, p)
 	}

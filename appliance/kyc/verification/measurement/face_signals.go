@@ -73,6 +73,9 @@ func (v *verification) addLivenessSignals(l *signalList, took float64) {
 		s := l.addMeasured(t.name, v.liveness.Live, t.threshold, t.passed, took)
 		if t.name == ruleset.Liveness {
 			s.Note = cal.Note
+			if v.liveness.Framed {
+				s.Note = "the border of a screen or a print seems to surround the person"
+			}
 		}
 		s.Model = v.v.engine.Pack().Find(pack.FaceLiveness)[0].Name // the score is the mean of all models; name the first
 	}

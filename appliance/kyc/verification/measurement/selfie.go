@@ -130,7 +130,7 @@ func (v *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
 		}
 		assessed = append(assessed, l)
 	}
-	fused := faces.FuseLiveness(assessed).With(v.selfie.visibility.Defect())
+	fused, err := faces.ConcludeLiveness(ctx, v.picture, &v.selfie.face, faces.FuseLiveness(assessed), v.selfie.visibility)
 	v.liveness = &fused
-	return nil
+	return err
 }

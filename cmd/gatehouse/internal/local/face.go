@@ -69,17 +69,11 @@ func runFaceInspect(ctx context.Context, c *cli.Call, files []string) error {
 		}
 		for _, f := range found {
 			one := inspectedFace{Face: f}
-			if one.Visibility, err = e.Faces.AssessVisibility(ctx, p, &f); err != nil {
+			if one.Liveness, one.Visibility, err = e.Faces.AssessSelfie(ctx, p, &f); err != nil {
 				return out, err
 			}
 			if one.Quality, err = face.MeasureQuality(p, &f); err != nil {
 				return out, err
-			}
-			if one.Liveness, err = e.Faces.AssessLiveness(ctx, p, &f); err != nil {
-				return out, err
-			}
-			if one.Visibility.Explains(one.Liveness.Defect) {
-				one.Liveness = one.Liveness.With(one.Visibility.Defect())
 			}
 			out.Faces = append(out.Faces, one)
 		}
