@@ -21,7 +21,7 @@ from PIL import Image, ImageChops, ImageDraw, ImageEnhance, ImageFilter, ImageOp
 Size: TypeAlias = tuple[int, int]
 Colour: TypeAlias = tuple[int, ...]
 
-SCENES = 5000
+SCENES = 2400
 CAMERAS = [(288, 216), (288, 216), (320, 180), (216, 288), (216, 288), (180, 320), (240, 240)]
 BILINEAR = Image.Resampling.BILINEAR
 
@@ -51,6 +51,16 @@ def place(scene: Image.Image, thing: Image.Image, x: float, y: float, height: fl
     matrix = np.linalg.solve(np.array(rows), np.concatenate([corners.real, corners.imag]))
     seen = thing.transform(scene.size, Image.Transform.PERSPECTIVE, matrix.tolist(), BILINEAR)
     scene.paste(seen, mask=seen)
+
+
+def draw_clutter(sitter: Sitter, size: Size) -> Image.Image:
+    """Returns scraps from the corners of the sitter's photograph, which are as busy and colourful as a real background."""
+    photo, clutter = Image.open(sitter.file).convert("RGB"), surface(size, colour(spread=70), (30, 3), 35)
+    for _ in range(int(between(8, 40))):
+        scrap = photo.rotate(90 * int(between(0, 4))).crop((0, 0, int(between(20, 60)), int(between(50, 224))))
+        scrap = ImageOps.autocontrast(scrap) if chance(0.5) else ImageEnhance.Color(scrap).enhance(between(0, 2.5))
+        place(clutter, scrap, between(0, size[0]), between(0, size[1]), size[1] * between(0.2, 1.2), 0.08)
+    return clutter
 
 
 def draw_room(size: Size) -> Image.Image:
@@ -137,9 +147,10 @@ def draw_document(sitter: Sitter) -> Image.Image:
 
 def draw_person(sitter: Sitter, size: Size, is_live: bool) -> Image.Image:
     w, h = size
-    if chance(0.1):  # nothing in it is drawn
+    if chance(0.04 if is_live else 0.3):  # nothing in it is drawn, and that must not come to mean a live person
         return ImageOps.fit(Image.open(sitter.file).convert("RGB"), size)
-    scene, face = draw_room(size), min(w, h) * (between(0.17, 0.65) if is_live else between(0.35, 0.8))
+    scene = draw_clutter(sitter, size) if chance(0.35) else draw_room(size)
+    face = min(w, h) * (between(0.17, 0.65) if is_live else between(0.25, 0.8))
     x, y = w * random.normal(0.5, 0.08 if is_live else 0.04), max(h * between(0.3, 0.58), h - 3.7 * face)
     if is_live and chance(0.35):  # a monitor, a door or a picture frame behind the head
         shape, height = [((160, 95), 0.45), ((80, 190), 1.1), ((100, 125), 0.45)][random.integers(3)]
@@ -168,7 +179,8 @@ def draw_display(sitter: Sitter, size: Size) -> Image.Image:
 
 def draw_attack(sitter: Sitter, holder: Sitter, size: Size) -> Image.Image:
     w, h = size
-    scene, x, y = draw_room(size), w * random.normal(0.5, 0.07), h * random.normal(0.5, 0.06)
+    scene = draw_clutter(holder, size) if chance(0.25) else draw_room(size)
+    x, y = w * random.normal(0.5, 0.07), h * random.normal(0.5, 0.06)
     if chance(0.35):
         place(scene, draw_bust(holder), random.normal(x, w / 4), h * between(0.2, 0.5), h * between(2, 3.5))
     scene = ImageEnhance.Brightness(scene).enhance(min(1, between(0.35, 1.4)))
@@ -216,7 +228,7 @@ def draw_scenes(sitters: list[Sitter], count: int) -> Iterator[Image.Image]:
 def fit_scenes(x: Array) -> tuple[Array, float]:
     """Returns a layer that leaves nine in ten honest drawings alone, and gives the median attack twice the logit that fails any face."""
     # A closer fit learns the drawings' own edges, and then misses a real phone.
-    weight, _ = fit(x, np.resize([1.0, 0.0], len(x)), np.ones(len(x)), freedom=2e-5)
+    weight, _ = fit(x, np.resize([1.0, 0.0], len(x)), np.ones(len(x)), freedom=1e-4)
     honest, attack = np.percentile(x[::2] @ weight, 10), np.median(x[1::2] @ weight)
     gain = 12 / float(honest - attack)
     return gain * weight, -gain * float(honest)

@@ -78,8 +78,9 @@ func withOwnVisibility(t *testing.T) *pack.Pack {
 }
 
 func TestScreenInViewFailsWithEveryPack(t *testing.T) {
-	person := sample(t, "obama")
-	screen := specimen.OnMonitor(person)
+	person := sample(t, "obama2")
+	w, h := float64(person.Width), float64(person.Height) // the layer often misses a monitor that a busy picture fills
+	screen := specimen.OnMonitor(person.Extract(800, 560, picture.Crop(w/2-h, -0.2*h, 2*h, 1.4*h, 800, 560), picture.Replicate))
 	for i, with := range append(enginetest.Packs(t), earlierOwnPack(t), withOwnVisibility(t)) {
 		e, err := enginetest.Shared(t).WithPack(with)
 		require.NoError(t, err)

@@ -38,7 +38,7 @@ func openSetFigures() []figure.Figure {
 		figure.Info("openset_graph_recall1_"+figure.Size(hnswSyntheticFaces), "ratio", 4),
 		figure.Info("openset_10k_default_fnir_pct", "%", 1), figure.Info("openset_100k_default_fnir_pct", "%", 1),
 		figure.Info("openset_1m_fnir_fpir1_pct", "%", 2), figure.Info("openset_1m_fnir_fpir01_pct", "%", 2),
-		figure.Goal("openset_1m_default_fpir_pct", "%", 2, "<=", 100*pack.DefaultFPIR), figure.Goal("openset_1m_default_fnir_pct", "%", 2, "<=", 12),
+		figure.Goal("openset_1m_default_fpir_pct", "%", 2, "<=", 100*pack.DefaultFPIR), figure.Goal("openset_1m_default_fnir_pct", "%", 1, "<=", 12),
 	}
 }
 

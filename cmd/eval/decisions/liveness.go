@@ -44,6 +44,7 @@ func Liveness(ctx context.Context, r *figure.Report, o rig.Options) error {
 		{"attack: a real print and a real phone", "liveness/minivision_sample/fake/*.jpg", false, false},
 		{"attack: real printed portraits, on documents", "documents/camera/colour/*.jpg", false, false},
 		{"attack: London on a monitor (simulated)", londonDir + "/*/*_neutral.jpg", false, true},
+		{"attack: the recordings on a monitor (simulated)", recordingsDir + "/*.[mg]??", false, true},
 	} {
 		paths, _ := filepath.Glob(filepath.Join(o.Data, set.pattern)) // the patterns are valid
 		results := make([][]face.Liveness, len(paths))
@@ -52,8 +53,8 @@ func Liveness(ctx context.Context, r *figure.Report, o rig.Options) error {
 			if err != nil {
 				return err
 			}
-			if set.isOnScreen {
-				pictures[0] = specimen.OnMonitor(pictures[0])
+			for k := 0; set.isOnScreen && k < len(pictures); k++ {
+				pictures[k] = specimen.OnMonitor(pictures[k])
 			}
 			results[i], err = assessSelfies(ctx, e, pictures)
 			return err
