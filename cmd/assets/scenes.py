@@ -226,7 +226,7 @@ def draw_scenes(sitters: list[Sitter], count: int) -> Iterator[Image.Image]:
 
 
 def fit_scenes(x: Array) -> tuple[Array, float]:
-    """Returns a layer that leaves nine in ten honest drawings alone, and gives the median attack twice the logit that fails any face."""
+    """Returns a layer that leaves nine in ten honest drawings alone, and gives the median attack over twice the logit that fails any face."""
     # A closer fit learns the drawings' own edges, and then misses a real phone.
     weight, _ = fit(x, np.resize([1.0, 0.0], len(x)), np.ones(len(x)), freedom=1e-4)
     honest, attack = np.percentile(x[::2] @ weight, 10), np.median(x[1::2] @ weight)

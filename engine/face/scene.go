@@ -66,7 +66,7 @@ func (a *Analyser) assessScene(ctx context.Context, p *picture.Picture) (logit f
 // withScene adds the scene's logit to that of a live face's score. It never raises the score, so that hiding a bezel gains nothing.
 // Nor does it lower it below the threshold of an attack, because the layer was fitted on drawings and must accuse nobody.
 func (l Liveness) withScene(logit, attack float64) Liveness {
-	const surest = 0.999 // the models' score says nothing beyond this
+	const surest = 0.995 // sharp screens reach this too, so a higher score says no more
 	if logit >= 0 {
 		return l
 	}
