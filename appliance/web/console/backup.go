@@ -92,7 +92,7 @@ func backupAdvice(failure string) string {
 	for _, known := range [][2]string{
 		{"a drill has failed", "The node repeats it with a new copy. Run gatehouse backup verify, delete the files that it names, and back up now."},
 		{"there is no backup archive", "Mount the folder on every node. The backup then continues by itself."},
-		{"holds changes that this cluster does not have", "The nodes were rolled back. Restore to get the changes back, or move the backup to new folders."},
+		{"holds changes that this cluster does not have", "The nodes were rolled back. Restore to get the changes back, or run gatehouse backup continue."},
 		{"has taken it over", "A restored cluster writes to this backup. Stop the cluster that clients do not use, or move this backup to new folders."},
 	} {
 		if strings.Contains(failure, known[0]) {

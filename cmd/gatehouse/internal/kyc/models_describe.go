@@ -146,7 +146,7 @@ func describeModelDryRun(d *api.ModelDryRun) string {
 		} {
 			w.Field(row.name, describeThreshold(row.before, row.rate)+" -> "+describeThreshold(row.after, row.rate))
 		}
-		w.Fieldf("faces", "%d of customers; %d on any list have no picture, and stay with the old pack", t.Faces, t.FacesLeft)
+		w.Fieldf("faces", "%d in the customers' gallery; %d on any list have no picture, and stay with the old pack", t.Faces, t.FacesLeft)
 		writeModelFigures(&w, "decisions", t.Evidence)
 		w.Each("WARNING", t.Warnings)
 		w.WriteString("\n")
