@@ -65,13 +65,17 @@ func AwaitsRetake(s *command.Session) bool {
 }
 
 // retireEvidence deletes evidence that a new picture has replaced. If a reviewer has seen it, it is kept with
-// the case instead. An unaccepted document stays with the session.
+// the case instead. The document of a capture link stays with the session.
 func (a *applier) retireEvidence(s *command.Session, e *command.Evidence) error {
 	if e.Unaccepted != "" {
-		setAside(s, e)
-		return nil
+		return a.setAsideUnaccepted(s, e)
 	}
 	if !AwaitsRetake(s) || e.Tries > 0 {
+		if a.keepsReplaced(s, e) {
+			s.Evidence = append(s.Evidence, e)
+			setAside(e)
+			return nil
+		}
 		return a.deleteEvidence(e)
 	}
 	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))

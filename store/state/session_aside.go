@@ -7,7 +7,7 @@ import (
 	"gatehouse/store/command"
 )
 
-// sinceSetAside is the version from which a document is kept when the customer is told to use another, and from which a
+// sinceSetAside is the version from which a document is kept when the customer replaces it, and from which a
 // customer can submit a document that was refused on arrival.
 const sinceSetAside = 7
 
@@ -24,7 +24,7 @@ const (
 // upload can name that slot, and whatever deletes or moves a session's evidence finds it.
 const asidePrefix = "aside_"
 
-// IsSetAside reports whether evidence is of an unaccepted document, and has been replaced.
+// IsSetAside reports whether evidence is of a document, and has been replaced but kept.
 func IsSetAside(e *command.Evidence) bool { return strings.HasPrefix(e.Slot, asidePrefix) }
 
 // SentAs returns the slot in which evidence was sent, even if it is set aside.
@@ -72,8 +72,33 @@ func markUnaccepted(s *command.Session) {
 	}
 }
 
-// setAside keeps marked evidence that has left its slot. A front takes the rest of its document with it.
-func setAside(s *command.Session, left *command.Evidence) {
+// maxSetAside is how much a session may have set aside and still keep a back. Tries do not bound those, because withdrawing one renews them.
+const maxSetAside = 8
+
+// keepsReplaced reports whether evidence that has left its slot may show a name, which must still be screened.
+func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
+	kept := 0
+	for _, other := range s.Evidence {
+		if IsSetAside(other) {
+			kept++
+		}
+	}
+	return a.isVersionActive(sinceSetAside) && s.Ticket != nil && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
+}
+
+// MayShowName reports whether evidence is a side of a real document, and not a file that the decoder has refused.
+func MayShowName(e *command.Evidence) bool {
+	return (e.Slot == SlotFront || e.Slot == SlotBack) && e.Specimen == "" && !strings.HasPrefix(e.Refused, "picture_")
+}
+
+func setAside(e *command.Evidence) {
+	e.Slot = asidePrefix + e.Slot + "." + e.Id
+	e.Refused, e.OnArrival = "", false
+}
+
+// setAsideUnaccepted keeps marked evidence that has left its slot. A front takes the rest of its document with it. A back that came
+// after the refusal leaves too, by itself, because the next document begins with its front.
+func (a *applier) setAsideUnaccepted(s *command.Session, left *command.Evidence) error {
 	isFront := left.Slot == SlotFront
 	if isFront && s.Ticket != nil {
 		s.Ticket.NoBack, s.BackMissing = false, ""
@@ -81,14 +106,21 @@ func setAside(s *command.Session, left *command.Evidence) {
 	s.Evidence = append(s.Evidence, left)
 	for _, e := range s.Evidence {
 		if e == left || isFront && e.Unaccepted == left.Unaccepted && !IsSetAside(e) {
-			e.Slot = asidePrefix + e.Slot + "." + e.Id
-			e.Refused, e.OnArrival = "", false
+			setAside(e)
 		}
 	}
+	back := EvidenceIn(s, SlotBack)
+	if !isFront || back == nil {
+		return nil
+	}
+	s.Evidence = slices.DeleteFunc(s.Evidence, func(e *command.Evidence) bool { return e == back })
+	return a.retireEvidence(s, back)
 }
 
-// HasSetAside reports whether a session has evidence that is set aside.
-func HasSetAside(s *command.Session) bool { return slices.ContainsFunc(s.Evidence, IsSetAside) }
+// HasChangedDocument reports whether a session has set aside an unaccepted document.
+func HasChangedDocument(s *command.Session) bool {
+	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return IsSetAside(e) && e.Unaccepted != "" })
+}
 
 // leaveSidesToVerification withdraws the refusals on arrival of a document that the customer submits anyway, as an app written
 // for 0.4.0 does. The verification judges the pictures, and asks again.

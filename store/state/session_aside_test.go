@@ -16,9 +16,9 @@ func linkedSession(t *testing.T, version uint32) *world {
 	return w
 }
 
-func setAsideSlots(s *command.Session) (slots []string) {
+func unacceptedSlots(s *command.Session) (slots []string) {
 	for _, e := range s.Evidence {
-		if state.IsSetAside(e) {
+		if state.IsSetAside(e) && e.Unaccepted != "" {
 			slots = append(slots, state.SentAs(e))
 		}
 	}
@@ -34,7 +34,7 @@ func TestUnacceptedCardIsSetAsideWhole(t *testing.T) {
 
 	assert.Empty(t, w.ok(w.evidence("ses_1", state.SlotFront, 2)).Blobs, "deleted pictures")
 	s := w.session("ses_1")
-	assert.ElementsMatch(t, []string{state.SlotFront, state.SlotBack, state.SlotChip}, setAsideSlots(s), "what is set aside")
+	assert.ElementsMatch(t, []string{state.SlotFront, state.SlotBack, state.SlotChip}, unacceptedSlots(s), "what is set aside")
 	assert.Nil(t, state.EvidenceIn(s, state.SlotBack), "back of the next document")
 
 	w.ok(w.evidence("ses_1", state.SlotFront, 3))
@@ -48,6 +48,14 @@ func TestLaterBackDoesNotJoinAnUnacceptedDocument(t *testing.T) {
 		w.ok(w.refused(state.SlotFront, 2, state.ReasonNotTaken))
 		w.ok(w.evidence("ses_1", state.SlotBack, 1))
 		w.ok(w.evidence("ses_1", state.SlotFront, 3))
-		assert.Equal(t, want, setAsideSlots(w.session("ses_1")), "what is set aside at version %d", version)
+		assert.Equal(t, want, unacceptedSlots(w.session("ses_1")), "what is set aside at version %d", version)
+		assert.Equal(t, version < 7, state.EvidenceIn(w.session("ses_1"), state.SlotBack) != nil, "whether the back stays at version %d", version)
+	}
+}
+
+func TestReplacedSideIsKeptFromVersion7(t *testing.T) {
+	for version, deleted := range map[uint32]int{6: 1, 7: 0} {
+		w := linkedSession(t, version)
+		assert.Len(t, w.ok(w.evidence("ses_1", state.SlotFront, 2)).Blobs, deleted, "deleted pictures at version %d", version)
 	}
 }

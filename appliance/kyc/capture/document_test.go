@@ -28,7 +28,11 @@ type applicant struct {
 }
 
 func newApplicant(t *testing.T, b *banktest.Bank, kind string) *applicant {
-	s, link, err := b.Capture.Create(t.Context(), b.Operator, session.Request{Kind: kind}, 0, nil)
+	return newApplicantFor(t, b, session.Request{Kind: kind})
+}
+
+func newApplicantFor(t *testing.T, b *banktest.Bank, r session.Request) *applicant {
+	s, link, err := b.Capture.Create(t.Context(), b.Operator, r, 0, nil)
 	require.NoError(t, err, "creating the session")
 	token, err := b.Capture.Redeem(t.Context(), capture.Visit{Ticket: link.Ticket})
 	require.NoError(t, err, "redeeming the link")
@@ -167,11 +171,10 @@ func TestAppThatIgnoresARefusalIsAskedAgain(t *testing.T) {
 		version uint32
 		fault   string
 		kept    int
-	}{{6, "document.blurred", 0}, {7, "document.blurred", 0}, {7, state.ReasonExpired, 1}} {
+	}{{6, "document.blurred", 0}, {7, "document.blurred", 1}, {7, state.ReasonExpired, 1}} {
 		a := newApplicant(t, banktest.NewAt(t, c.version), state.KindIdentity)
 		advice := a.send(emeka.Passport().With(c.fault)).Retake
 		require.NotEmpty(t, advice, "%v: advice on arrival", c)
-		require.NoError(t, a.bank.Capture.SkipBack(t.Context(), a.caller), "%v: skipping the back", c)
 		assert.False(t, a.view().CanChallenge, "%v: the challenge before the selfie", c)
 		assert.True(t, a.send(emeka.Selfie()).CanChallenge, "%v: the challenge after the selfie", c)
 		a.submit()
@@ -180,4 +183,59 @@ func TestAppThatIgnoresARefusalIsAskedAgain(t *testing.T) {
 		assert.Equal(t, []string{"presence.insufficient"}, s.Reasons, "%v: reasons without a challenge", c)
 		assert.Len(t, records.SetAsideEvidence(s.Session), c.kept, "%v: pictures that are set aside", c)
 	}
+}
+
+func backOf(p banktest.Picture) banktest.Picture {
+	p.Slot = state.SlotBack
+	return p
+}
+
+func TestDocumentReplacedUnpromptedIsScreened(t *testing.T) {
+	listed := ingrid.WithFaceOf(emeka).Passport()
+	for _, first := range []banktest.Picture{listed, listed.With("document.unsure"), backOf(listed)} {
+		b := banktest.New(t)
+		b.ActivateList(banktest.Entry("1", ingrid, "sanctions"))
+		s := newApplicant(t, b, state.KindDocument).submit(first, emeka.Passport(), backOf(emeka.Passport()))
+		assert.Contains(t, s.Reasons, "screening.hit", "reasons after a %s with the fault %q", first.Slot, first.Fault)
+	}
+}
+
+func TestDocumentReplacedUnpromptedIsChecked(t *testing.T) {
+	for _, first := range []banktest.Picture{ingrid.WithFaceOf(emeka).Passport(), emeka.Passport().With("document.ghost")} {
+		s := newApplicant(t, banktest.New(t), state.KindDocument).submit(first, emeka.Passport())
+		assert.Contains(t, s.Reasons, standing.ReasonSetAside, "reasons after the fault %q", first.Fault)
+	}
+}
+
+func TestHonestRetakeIsApproved(t *testing.T) {
+	misread := emeka
+	misread.Surname = "Xqzzy"
+	for i, first := range []banktest.Picture{
+		emeka.Passport(), misread.Passport(), ingrid.Passport().With("document.unsure"), ingrid.Passport().With("document.check_digits"),
+	} {
+		s := newApplicant(t, banktest.New(t), state.KindDocument).submit(first, emeka.Passport())
+		assert.Equal(t, state.Approved, s.State, "state after picture %d, with the reasons %v", i, s.Reasons)
+	}
+}
+
+func TestAbandonedDocumentCountsInTheNextSession(t *testing.T) {
+	listed, r := ingrid.WithFaceOf(emeka), session.Request{Kind: state.KindDocument, Reference: "K-1"}
+	for i, first := range []banktest.Picture{expiredPassport(listed), listed.Passport(), expiredPassport(emeka), emeka.Passport()} {
+		b := banktest.New(t)
+		b.ActivateList(banktest.Entry("1", ingrid, "sanctions"))
+		newApplicantFor(t, b, r).send(first)
+		s := newApplicantFor(t, b, r).submit(emeka.Passport())
+		if first.Person.Name() == listed.Name() {
+			assert.Contains(t, s.Reasons, "screening.hit", "reasons after picture %d", i)
+		} else {
+			assert.Equal(t, state.Approved, s.State, "state after picture %d", i)
+		}
+	}
+}
+
+func TestBackOfARefusedCardDoesNotHoldUpAPassport(t *testing.T) {
+	a, card := newApplicant(t, banktest.New(t), state.KindDocument), emeka.Passport().With(state.ReasonNotTaken)
+	a.submit(card, backOf(card))
+	assert.False(t, a.send(emeka.Passport()).HasBack, "whether the card's back stays")
+	assert.Equal(t, state.Approved, a.submit().State, "state")
 }

@@ -116,7 +116,13 @@ func hasSentAll(row *command.Session) bool {
 	if step := StepOf(row); step != StepFront && step != StepBack {
 		return step == StepSubmit
 	}
-	return !slices.ContainsFunc(Pictures(row), func(p Picture) bool { return !p.Done && !state.IsRefusedSide(state.EvidenceIn(row, p.Slot)) })
+	// A refused front does not tell whether the document has a back. The verification asks for one that it misses.
+	mayLackBack := state.IsRefusedSide(state.EvidenceIn(row, state.SlotFront)) && row.BackMissing == ""
+	return !slices.ContainsFunc(Pictures(row), func(p Picture) bool {
+		e := state.EvidenceIn(row, p.Slot)
+		isSent := p.Done || state.IsRefusedSide(e) || p.Slot == state.SlotBack && e == nil && mayLackBack
+		return !isSent
+	})
 }
 
 // Pictures returns the progress of the pictures that a session's kind takes.
@@ -126,7 +132,7 @@ func Pictures(row *command.Session) (all []Picture) {
 		done := e != nil && e.Refused == ""
 		if slot == state.SlotBack && e == nil {
 			front := state.EvidenceIn(row, state.SlotFront)
-			wasVerified := row.SubmittedNs != 0 && !(state.HasSetAside(row) && front.GetAddedNs() >= row.SubmittedNs)
+			wasVerified := row.SubmittedNs != 0 && !(state.HasChangedDocument(row) && front.GetAddedNs() >= row.SubmittedNs)
 			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || wasVerified || front.GetOneSided() && front.Refused == "")
 		}
 		left := max(0, int(state.MaxTries(slot))-int(e.GetTries()))

@@ -29,7 +29,7 @@ type Applicant struct {
 	Documents [][]byte // as DocumentIndex returns them
 	// Identities holds what was read and what was typed. Each must agree with those on file.
 	Identities [][]measurement.Identity
-	// SetAside holds the documents that the customer was told to replace.
+	// SetAside holds the documents that the customer has replaced.
 	SetAside []records.SetAside
 
 	with     []*command.Session                // other sessions that the same decision would approve

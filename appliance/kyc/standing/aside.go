@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/kyc/verification/records"
 )
 
-// ReasonSetAside is the reason of a session whose customer was told to replace a document, if something speaks against that one.
+// ReasonSetAside is the reason of a session whose customer has replaced a document, if something speaks against that one.
 const ReasonSetAside = "document.set_aside"
 
 // JudgeSetAside returns what stays of the result for a document that was set aside: its suspicions under every rule set, and other
@@ -39,14 +39,45 @@ func JudgeSetAside(r *measurement.Result) records.SetAside {
 	return out
 }
 
+// JudgeReplaced is JudgeSetAside for a single picture that was not refused for its document. If it is poor, only its name stays.
+// So it is with a back, whose ghost portrait could pass for the portrait.
+func JudgeReplaced(r *measurement.Result, isBack bool) records.SetAside {
+	if r.Document.UsableIdentity() == nil {
+		return records.SetAside{Unsure: true}
+	}
+	isPoor := slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool {
+		part := ruleset.Lookup(reason.Signal).Picture
+		isOfPicture := part != "" && part != ruleset.Selfie && part != ruleset.MissingSide
+		return reason.Class == ruleset.Retake && isOfPicture && reason.Signal != ruleset.DocumentAccepted && reason.Signal != ruleset.Unexpired
+	})
+	if isPoor || isBack {
+		return records.SetAside{Document: r.Document, Unsure: true}
+	}
+	return JudgeSetAside(r)
+}
+
+// differenceFrom compares a document with the applicant. An unsure reading counts only if a trusted MRZ names somebody else altogether.
+func (a *Applicant) differenceFrom(d records.SetAside) measurement.Difference {
+	worst := measurement.SameIdentity
+	for _, own := range a.Identities {
+		worst = max(worst, measurement.Differ(own, measurement.IdentityOf(d.Document)))
+	}
+	if d.Unsure && (worst != measurement.OtherIdentity || d.Document.MRZ == nil || !d.Document.MRZ.Trusted) {
+		return measurement.SameIdentity
+	}
+	return worst
+}
+
 // checkSetAside objects if a document that was set aside is doubted, or has another identity than the applicant.
 func (s *Service) checkSetAside(_ context.Context, r *Assessment) error {
 	a, worst := r.applicant, measurement.SameIdentity
 	var doubts []string
 	for _, d := range a.SetAside {
 		doubts = append(doubts, d.Doubts...)
-		for _, own := range a.Identities {
-			worst = max(worst, measurement.Differ(own, measurement.IdentityOf(d.Document)))
+		difference := a.differenceFrom(d)
+		worst = max(worst, difference)
+		if d.Session != "" && (len(d.Doubts) > 0 || difference != measurement.SameIdentity) {
+			doubts = append(doubts, "the pictures were sent in session "+d.Session)
 		}
 	}
 	switch worst {
@@ -61,7 +92,7 @@ func (s *Service) checkSetAside(_ context.Context, r *Assessment) error {
 	slices.Sort(doubts)
 	r.conflict(Objection{
 		Reason: ReasonSetAside,
-		Text:   "the customer first sent an expired or unaccepted document: " + strings.Join(slices.Compact(doubts), "; "),
+		Text:   "the customer first sent another document: " + strings.Join(slices.Compact(doubts), "; "),
 		Second: worst == measurement.OtherIdentity,
 		keys:   []string{fmt.Sprintf("aside/%s/%d", a.Session.Id, a.Session.Attempt)},
 	})

@@ -3,48 +3,106 @@ package verification
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/face"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// setAsideDocuments returns the evidence of each document that was set aside, by the ID of its front. If the customer has
-// replaced only a part of it, the rest is still in its slots.
-func setAsideDocuments(row *command.Session) map[string][]*command.Evidence {
-	all := map[string][]*command.Evidence{}
+// maxAbandoned bounds the documents of other sessions that one verification examines.
+const maxAbandoned = 6
+
+// asideDocument is an unaccepted document, or a single picture of any other, on which the decision does not rest.
+type asideDocument struct {
+	session  *command.Session
+	evidence []*command.Evidence
+	loaded   *measurement.Evidence // nil if that has failed
+}
+
+func (d *asideDocument) id() string         { return records.DocumentOf(d.evidence[0]) }
+func (d *asideDocument) isUnaccepted() bool { return d.evidence[0].Unaccepted != "" }
+
+// setAsideDocuments returns the documents that a session has set aside, with any part that is still in its slot. Of an abandoned
+// session, it returns the last document too.
+func setAsideDocuments(row *command.Session, isAbandoned bool) (all []*asideDocument) {
+	add := func(e *command.Evidence, mayBegin bool) {
+		if i := slices.IndexFunc(all, func(d *asideDocument) bool { return d.id() == records.DocumentOf(e) }); i >= 0 {
+			all[i].evidence = append(all[i].evidence, e)
+		} else if mayBegin {
+			all = append(all, &asideDocument{session: row, evidence: []*command.Evidence{e}})
+		}
+	}
 	for _, e := range records.SetAsideEvidence(row) {
-		all[e.Unaccepted] = append(all[e.Unaccepted], e)
+		add(e, true)
 	}
 	for _, e := range records.SortedEvidence(row.Evidence) {
-		if all[e.Unaccepted] != nil {
-			all[e.Unaccepted] = append(all[e.Unaccepted], e)
+		if e.Unaccepted != "" || state.MayShowName(e) {
+			sent := proto.CloneOf(e)
+			sent.Refused = ""
+			add(sent, isAbandoned)
 		}
 	}
 	return all
 }
 
-// examineSetAside checks each document that the customer was told to replace, as if it had been submitted with the selfie.
-func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
-	for _, front := range slices.Sorted(maps.Keys(v.asideEvidence)) {
-		found, err := p.examine(ctx, v, *v.asideEvidence[front])
-		if wrong, ok := errors.AsType[*measurement.InputError](err); ok && wrong.Input != measurement.Selfie { // no retake can replace it
-			found.Doubts, err = []string{"its pictures cannot be read"}, nil
+// findSetAside returns what a session has set aside, and what its subject has left in capture sessions that were never decided.
+func (p *Pipeline) findSetAside(row *command.Session) ([]*asideDocument, error) {
+	if !state.NeedsDocument(row.Kind) || !p.store.SupportsSetAside() {
+		return setAsideDocuments(row, false), nil
+	}
+	others, err := state.Read(p.store.State, func(v *state.View) ([]*command.Session, error) { return v.SessionsOfPerson(row.Tenant, row.Subject) })
+	var unaccepted, rest []*asideDocument
+	for _, other := range others {
+		if other.Id == row.Id || other.Subject != row.Subject || other.Ticket == nil || other.Outcome != "" {
+			continue
 		}
-		if err != nil {
+		for _, d := range setAsideDocuments(other, true) {
+			if d.isUnaccepted() {
+				unaccepted = append(unaccepted, d)
+			} else {
+				rest = append(rest, d)
+			}
+		}
+	}
+	abandoned := slices.Concat(unaccepted, rest)
+	return append(setAsideDocuments(row, false), abandoned[:min(len(abandoned), maxAbandoned)]...), err
+}
+
+// examineSetAside checks each document that the customer has replaced, as if it had been submitted with the selfie.
+func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
+	v.setAside, v.asidePortraits = nil, map[int]face.Template{}
+	for _, d := range v.asideDocuments {
+		found, err := p.examine(ctx, v, d)
+		if wrong, ok := errors.AsType[*measurement.InputError](err); ok && wrong.Input != measurement.Selfie { // no retake can replace it
+			if d.isUnaccepted() {
+				found.Doubts = []string{"its pictures cannot be read"}
+			}
+		} else if err != nil {
 			return err
 		}
-		found.Front = front
+		found.Front = d.id()
+		if d.session.Id != v.session.Id { // somebody else may have had that link, so it gives no finding against this face
+			found.Session, found.Suspicions = d.session.Id, nil
+		}
 		v.setAside = append(v.setAside, found)
 	}
 	return nil
 }
 
-func (p *Pipeline) examine(ctx context.Context, v *verification, in measurement.Evidence) (none records.SetAside, err error) {
+func (p *Pipeline) examine(ctx context.Context, v *verification, d *asideDocument) (none records.SetAside, err error) {
+	if d.loaded == nil {
+		return records.SetAside{Doubts: []string{"its pictures are not available"}}, nil
+	}
+	in, isBack := *d.loaded, d.loaded.Document == nil
+	if isBack {
+		in.Document, in.DocumentBack = in.DocumentBack, nil
+	}
 	verifier, err := p.verifierFor(ctx, v)
 	if err != nil {
 		return none, err
@@ -62,10 +120,25 @@ func (p *Pipeline) examine(ctx context.Context, v *verification, in measurement.
 	if err != nil {
 		return none, err
 	}
-	if portrait := m.PortraitTemplate(); portrait.Vector != nil && !state.NeedsSelfie(v.session.Kind) {
-		v.asidePortraits = append(v.asidePortraits, portrait)
+	found := standing.JudgeReplaced(r, isBack)
+	if d.isUnaccepted() {
+		found = standing.JudgeSetAside(r)
 	}
-	return standing.JudgeSetAside(r), nil
+	if portrait := m.PortraitTemplate(); portrait.Vector != nil && !found.Unsure && !state.NeedsSelfie(v.session.Kind) {
+		v.asidePortraits[len(v.setAside)] = portrait
+	}
+	return found, nil
+}
+
+// markRetakes marks earlier pictures of the session's own document as unsure, because no check digit protects a name.
+func (v *verification) markRetakes() {
+	own := v.measured.Document().UsableIdentity()
+	for i, d := range v.asideDocuments {
+		earlier := v.setAside[i].Document.UsableIdentity()
+		if !d.isUnaccepted() && own != nil && earlier != nil && own.Number != "" && earlier.Number == own.Number {
+			v.setAside[i].Unsure = true
+		}
+	}
 }
 
 // compareSetAside compares the portraits of a document check, which has no selfie to compare each of them with. They may be many
@@ -75,13 +148,13 @@ func (v *verification) compareSetAside() error {
 	if own.Vector == nil {
 		return nil
 	}
-	for _, portrait := range v.asidePortraits {
+	for i, portrait := range v.asidePortraits {
 		c, err := v.pack.Faces.Compare(portrait, own)
 		if err != nil {
 			return err
 		}
 		if !c.Match && !c.Review {
-			v.setAside[0].Doubts = append(v.setAside[0].Doubts, "the documents' portraits show different people")
+			v.setAside[i].Doubts = append(v.setAside[i].Doubts, "the documents' portraits show different people")
 		}
 	}
 	return nil

@@ -61,6 +61,9 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 		}
 		v.applicant.SetAside = v.setAside
 		for _, earlier := range v.setAside {
+			if earlier.Unsure || earlier.Session != "" { // it must not go on file as this person's
+				continue
+			}
 			index, err := p.standing.DocumentIndex(v.session.Tenant, earlier.Document)
 			if err != nil {
 				return err

@@ -20,14 +20,17 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 		return nil
 	}
 	start := time.Now()
-	size := evidenceSize(v.session)
+	if v.asideDocuments, err = p.findSetAside(v.session); err != nil {
+		return err
+	}
+	size := evidenceSize(v.session, v.asideDocuments...)
 	if err := p.store.Memory.Acquire(ctx, size); err != nil {
 		return err
 	}
 	v.reserved = size
-	v.asideEvidence = map[string]*measurement.Evidence{}
-	for front, all := range setAsideDocuments(v.session) {
-		if v.asideEvidence[front], err = p.loadEvidence(ctx, v.session, all); err != nil {
+	for _, d := range v.asideDocuments {
+		d.loaded, err = p.loadEvidence(ctx, d.session, d.evidence)
+		if err != nil && d.session == v.session { // another session's loss must not stop this one, and becomes a doubt
 			return err
 		}
 	}
@@ -43,8 +46,12 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 }
 
 // evidenceSize returns the memory to reserve for a session's evidence.
-func evidenceSize(row *command.Session) (size int64) {
-	for _, e := range append(records.SetAsideEvidence(row), records.SortedEvidence(row.Evidence)...) {
+func evidenceSize(row *command.Session, aside ...*asideDocument) (size int64) {
+	all := records.SortedEvidence(row.Evidence)
+	for _, d := range aside {
+		all = append(all, d.evidence...)
+	}
+	for _, e := range all {
 		size += e.Size
 	}
 	return min(size, records.MaxEvidence())

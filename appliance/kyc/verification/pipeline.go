@@ -126,8 +126,8 @@ type verification struct {
 	result    *measurement.Result
 
 	// These are of the documents that were set aside.
-	asideEvidence  map[string]*measurement.Evidence // by the ID of the front
-	asidePortraits []face.Template                  // only in a document check
+	asideDocuments []*asideDocument
+	asidePortraits map[int]face.Template // by index in setAside; only in a document check
 	setAside       []records.SetAside
 }
 
@@ -157,6 +157,7 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 	if v.measured, err = run.Wait(); err != nil {
 		return err
 	}
+	v.markRetakes()
 	if err := v.compareSetAside(); err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func TestForgeryOutlastsAnExpiredDocument(t *testing.T) {
 	require.Equal(t, "review", l.waitForState(t), "state")
 
 	a = l.branch.Do(t, "GET", "/v1/sessions/"+l.session, nil)
-	assert.Regexp(t, "first sent an expired.*Printed data matches the MRZ", string(a.Body), "the reviewer's reasons")
+	assert.Regexp(t, "first sent another document.*Printed data matches the MRZ", string(a.Body), "the reviewer's reasons")
 	assert.NotContains(t, string(a.Body), "aside_", "slots in the API")
 	a = l.branch.Do(t, "GET", "/v1/cases/"+a.Text(t, "case"), nil, "Purpose: review").Want(t, 200)
 	assert.Contains(t, a.Text(t, "earlier_pictures"), "slot:document_front", "the first document in the case")

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -13,14 +14,21 @@ import (
 	"gatehouse/store/state"
 )
 
-// SetAside is what a verification has found in a document that the customer was told to replace. It is stored in a Detail.
+// SetAside is what a verification has found in a document that the customer has replaced. It is stored in a Detail.
 type SetAside struct {
 	Front    string             `json:"front"`    // the ID of that evidence
 	Document *document.Document `json:"document"` // nil if the pictures could not be read
 	// Doubts tells staff what speaks against it. Suspicions has the reason codes of those that are findings.
 	Doubts     []string `json:"doubts,omitempty"`
 	Suspicions []string `json:"suspicions,omitempty"`
+	// Unsure means that a difference from the session's own document may be a misreading.
+	Unsure bool `json:"unsure,omitempty"`
+	// Session is the undecided session that has the pictures, or empty if this one has.
+	Session string `json:"session,omitempty"`
 }
+
+// DocumentOf returns the SetAside.Front of evidence. Only an unaccepted document's parts are known to belong together.
+func DocumentOf(e *command.Evidence) string { return cmp.Or(e.Unaccepted, e.Id) }
 
 // WithSetAside returns the queries, followed by those for the names on documents that were set aside.
 func WithSetAside(queries []match.Query, documents []SetAside) []match.Query {
@@ -49,7 +57,8 @@ func SetAsideEvidence(row *command.Session) (all []*command.Evidence) {
 // MayBeOfAnother reports whether evidence is of a document that was set aside, and whose holder is not the session's.
 func (h *History) MayBeOfAnother(e *command.Evidence) bool {
 	return h != nil && slices.ContainsFunc(h.SetAside, func(d SetAside) bool {
-		return d.Front == e.Unaccepted && measurement.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != measurement.SameIdentity
+		return d.Front == DocumentOf(e) &&
+			measurement.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != measurement.SameIdentity
 	})
 }
 

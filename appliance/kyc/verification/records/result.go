@@ -78,7 +78,7 @@ type Detail struct {
 	EarlierSession string `json:"earlier_session,omitempty"`
 	// Outlines locates the document in its pictures. Results of earlier releases have none.
 	Outlines Outlines `json:"outlines,omitempty"`
-	// SetAside holds the documents that the customer was told to replace.
+	// SetAside holds the documents that the customer has replaced.
 	SetAside []SetAside `json:"set_aside,omitempty"`
 }
 

@@ -50,7 +50,7 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 	case state.SlotBack:
 		a.OtherSide = state.EvidenceIn(row, state.SlotFront)
 	}
-	if a.OtherSide.GetRefused() != "" || a.OtherSide.GetUnaccepted() != "" {
+	if a.OtherSide.GetRefused() != "" || state.EvidenceIn(row, state.SlotFront).GetUnaccepted() != "" {
 		a.OtherSide = nil
 	}
 	if e.Slot == state.SlotBack && a.OtherSide == nil { // an app may send the back first
