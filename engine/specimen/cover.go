@@ -57,7 +57,7 @@ func Dim(p *picture.Picture, share float64) *picture.Picture {
 	return out
 }
 
-// OnMonitor returns a plain drawing of a monitor on a desk, which shows the top of p.
+// OnMonitor returns a plain drawing of a monitor on a table, which shows the top of p.
 func OnMonitor(p *picture.Picture) *picture.Picture {
 	const width, height, left, top = 800, 560, 100, 70
 	out := picture.New(1000, 750)
