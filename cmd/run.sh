@@ -38,20 +38,21 @@ holder() { echo "$(value given_names "$dir/passport-$1.json") $(value surname "$
 # branch PROFILE LABEL creates the API client of a branch.
 branch() { ./gatehouse client create --profile "$dir/admin.json" --name "$2 branch" --branch "$2" --role operator --out "$dir/$1.json" --force >/dev/null; }
 
-# verify TITLE SEED SELFIE [FLAG…] prints the session, the decision and its reasons. Every call is for a new customer, and
+# verify TITLE SEED FLAG… prints the session, the decision and what led to it. Every call is for a new customer, and
 # the branches take turns.
 customers=0
 verify() {
-	customers=$((customers + 1)) seed=$2 selfie=$3
+	customers=$((customers + 1)) seed=$2
 	printf '\n%d. %s\n' $customers "$1"
-	shift 3
+	shift 2
 	case $((customers % 4)) in 3) at=harbour ;; 0) at=online ;; *) at=branch ;; esac
-	echo "customer $customers" | ./gatehouse session verify --profile "$dir/$at.json" --document "$dir/passport-$seed.jpg" --selfie "$samples/$selfie" \
+	echo "customer $customers" | ./gatehouse session verify --profile "$dir/$at.json" --document "$dir/passport-$seed.jpg" \
 		--subject-ref-file - --consent-text 2026-03 --consent-channel branch --wait 30s "$@" >"$dir/session.txt"
 	# The branch is not told the reasons; compliance is.
 	session=$(sed -n 's/^Session \([^:]*\):.*/\1/p' "$dir/session.txt")
 	./gatehouse session get "$session" --profile "$dir/compliance.json" >"$dir/session.txt"
-	sed -nE 's/^(Session |Decision: |Not decided)/   &/p; s/^  (review|rejected): /     - /p' "$dir/session.txt"
+	outcome=$(sed -n 's/^Session [^:]*: //p' "$dir/session.txt")
+	sed -nE "s/^(Session |Decision: |Not decided)/   &/p; s/^  $outcome: /     - /p" "$dir/session.txt"
 }
 
 if [ -n "$code" ]; then
@@ -75,15 +76,17 @@ END
 	./gatehouse lists activate --profile "$dir/compliance.json" invented >/dev/null
 	echo "Set it up for 'Specimen Bank', with API clients for three branches and for compliance, and an invented screening list."
 
-	verify 'The branch expected another name than the passport has.' 11 obama2.jpg --expected-name 'Erika Mustermann'
-	verify 'The holder of a specimen passport takes a selfie.' 7 obama2.jpg
-	verify 'Another person presents that passport.' 7 biden.jpg
-	verify 'The customer applies again, with a passport in another name.' 12 obama2.jpg
+	# A suspicion follows a face into later sessions. In this order, each case has only its own reason.
+	customer=$samples/obama2.jpg stranger=$samples/biden.jpg
+	verify 'The branch expected another name than the passport has.' 11 --selfie "$customer" --expected-name 'Erika Mustermann'
+	verify 'The holder of a specimen passport takes a selfie.' 7 --selfie "$customer"
+	verify 'The customer applies again, with a passport in another name.' 12 --selfie "$customer"
 	# Version 2 of the API would ask for a retake instead of opening a case.
-	verify "The selfie is a copy of the passport's portrait." 10 biden.jpg --api-version 1
-	# The alerts come last: after one, this face is approved with no other document.
-	verify 'The name on the next passport is on a sanctions list.' 8 obama2.jpg
-	verify 'The name on another is that of a politically exposed person.' 9 obama2.jpg
+	verify "The selfie is a copy of the passport's portrait." 10 --selfie "$stranger" --api-version 1
+	verify "Another person presents the customer's passport." 7 --selfie "$stranger"
+	# These have no selfie, because both faces are known by now.
+	verify 'A branch checks a passport whose holder is on a sanctions list.' 8 --kind document
+	verify 'A branch checks the passport of a politically exposed person.' 9 --kind document
 
 	./gatehouse audit prove --profile "$dir/compliance.json" 0 >/dev/null
 	printf "\nThe audit log has recorded all of this. Its first event is proved against the signed checkpoint.\n"

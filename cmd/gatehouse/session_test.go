@@ -82,7 +82,7 @@ func TestSessionCommands(t *testing.T) {
 		{"session put " + sessionID + " selfie " + obama, "PUT " + s + "/evidence/selfie", "", []string{"evd_1", "try 1"}},
 		{"session submit " + sessionID + " --wait 10s", "POST " + s + "/submit?wait=10s", "", []string{"submitted"}},
 		{"session get " + sessionID + " --wait 500ms", "GET " + s + "?wait=500ms", "", []string{sessionID + ": review", "REFUSED: two faces",
-			"Decision: REVIEW, score 71", "review: the faces may differ  [2J", "0.4321 (0.5)", "FMR ≤ 1.0e-03",
+			"Decision: REVIEW\n", "review: the faces may differ  [2J", "0.4321 (0.5)", "FMR ≤ 1.0e-03",
 			"unavailable; no list", "120.5", "default@1", "Audit: " + logOrigin + ", 42 events"}},
 		{"session list --limit 5 --cursor ccc", "GET /v1/sessions?cursor=ccc&limit=5", "", []string{sessionID, "review", "--cursor nnn"}},
 		{"session result " + sessionID + " --purpose review", "GET " + s + "/result", "", []string{"mrz.fields.surname", "ERIKSSON", "faces"}},

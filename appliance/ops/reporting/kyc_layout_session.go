@@ -241,8 +241,8 @@ func (x *Session) decisionBlocks() []document.Block {
 		return nil
 	}
 	score, models := "", []string{}
-	if d.Score != nil {
-		score = wording.Score(*d.Score)
+	if deciding := wording.DecidingScore(d.Score, d.Outcome, d.Reasons); deciding != nil {
+		score = wording.Score(*deciding)
 	}
 	for _, m := range d.Models {
 		models = append(models, fmt.Sprintf("%s\u00a0%.16s", m.Name, m.SHA256))

@@ -37,9 +37,6 @@ func Measurement(s *engine.Signal) (value, required string) {
 	return value, required
 }
 
-// Score returns a decision's score, which the rules count from 0 to 100, on the scale of all other scores: from 0 to 1.
-func Score(score float64) string { return strconv.FormatFloat(score/100, 'f', 2, 64) }
-
 // IsUnitScale reports whether a unit ranges from 0 to 1, with higher being better.
 func IsUnitScale(unit string) bool {
 	return unit == "cosine" || unit == "P(live)" || unit == "probability" || unit == "score"

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 )
@@ -97,8 +98,12 @@ func describeDecision(w *cli.Text, s *api.Session) {
 		title = "Earlier decision"
 	}
 	w.Printf("\n%s: %s", title, strings.ToUpper(string(d.Outcome)))
-	if d.Score != nil {
-		w.Printf(", score %.0f", *d.Score)
+	var reasons []records.Reason
+	for _, r := range d.Reasons {
+		reasons = append(reasons, records.Reason{Rule: r.Rule})
+	}
+	if score := wording.DecidingScore(d.Score, string(d.Outcome), reasons); score != nil {
+		w.Printf(", score %.0f", *score)
 	}
 	w.WriteString("\n")
 	if revoked {

@@ -56,3 +56,21 @@ func TestCaseSaysWhoDecidesAndWhy(t *testing.T) {
 		t.Errorf("after a tie: %s", got)
 	}
 }
+
+func TestScoreIsShownOnlyIfItDecided(t *testing.T) {
+	band, copied := api.Reason{Rule: "otherwise"}, api.Reason{Rule: "selfie.not_document.failed"}
+	for name, c := range map[string]struct {
+		decision api.Decision
+		want     string
+	}{
+		"approved":               {api.Decision{Outcome: "approved", Score: new(97.2)}, "APPROVED, score 97"},
+		"just below the band":    {api.Decision{Outcome: "review", Score: new(84.9), Reasons: []api.Reason{band}}, "REVIEW, score 84"},
+		"copied portrait":        {api.Decision{Outcome: "review", Score: new(100.0), Reasons: []api.Reason{copied}}, "REVIEW"},
+		"a rule before the band": {api.Decision{Outcome: "rejected", Score: new(80.0), Reasons: []api.Reason{copied, band}}, "REJECTED"},
+		"reasons withheld":       {api.Decision{Outcome: "review", Score: new(98.0)}, "REVIEW"},
+		"nothing measured":       {api.Decision{Outcome: "review", Reasons: []api.Reason{band}}, "REVIEW"},
+	} {
+		got := describeSession(&api.Session{State: api.SessionState(c.decision.Outcome), Decision: &c.decision})
+		assert.Contains(t, got, "\nDecision: "+c.want+"\n", name)
+	}
+}
