@@ -5,14 +5,14 @@
 // It must never trust a certificate other than those it is given, follow a redirect with its credential, or
 // retry a request that could take effect twice. Its errors must never contain a credential or request data.
 //
-// A program outside the repository needs a checkout of it, but no other module and no C compiler. Its go.mod
-// points to the checkout:
+// A program outside the repository needs the release's gatehouse-go.zip, but no other module and no C compiler. Its go.mod
+// points to the unpacked folder:
 //
 //	require gatehouse v0.0.0
 //
-//	replace gatehouse => ../gatehouse
+//	replace gatehouse => ./gatehouse-go
 //
-// See testdata/outside for an example.
+// The folder example holds a whole program.
 package client
 
 import (

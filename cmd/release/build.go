@@ -46,6 +46,9 @@ func (r release) build() (bundle string, err error) {
 	if err := r.writeDocuments(epoch); err != nil {
 		return "", err
 	}
+	if err := writeClientModule(".", r.path(clientArchive)); err != nil {
+		return "", err
+	}
 	if err := r.writePackages(info, epoch); err != nil {
 		return "", err
 	}
@@ -144,7 +147,7 @@ func (r release) writePackages(info *buildInfo, epoch string) error {
 // contents returns the files that the bundle holds beside the program and its list of components.
 func (r release) contents() (files []string, err error) {
 	for _, pattern := range []string{
-		r.path("*.deb"), r.path("*.rpm"), r.path("licences"), r.path("release-notes.md"), r.path("manual.tar.gz"),
+		r.path("*.deb"), r.path("*.rpm"), r.path("licences"), r.path("release-notes.md"), r.path("manual.tar.gz"), r.path(clientArchive),
 		r.path("share/doc/gatehouse/manual/audit/verifier.html"), "LICENSE", "NOTICE",
 		"appliance/ops/health/monitoring/*.yml", "appliance/ops/health/monitoring/*.json",
 	} {

@@ -71,6 +71,19 @@ func TestOverviewFitsOnAScreen(t *testing.T) {
 	}
 }
 
+func TestHelpBeginsWithWhatIsCommon(t *testing.T) {
+	_, overview, _ := run(t)
+	for _, line := range strings.Split(strings.Split(overview, "\n\n")[2], "\n")[1:] {
+		if code, _, stderr := run(t, "help", strings.Fields(line)[0]); code != 0 {
+			t.Errorf("%q: %s; want an existing command", line, stderr)
+		}
+	}
+	_, stdout, _ := run(t, "help", "run")
+	if common, more, _ := strings.Cut(stdout, "More flags:"); !strings.Contains(common, "  --listen ADDRESS") || !strings.Contains(more, "  --hsm-slot") {
+		t.Errorf("want --listen among the first flags, and --hsm-slot among the others:\n%s", stdout)
+	}
+}
+
 func TestCompletion(t *testing.T) {
 	const files, nothing, directories = ":0", ":4", ":16" // cobra's directives
 	for line, want := range map[string]string{

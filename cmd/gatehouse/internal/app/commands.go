@@ -15,8 +15,19 @@ import (
 	"gatehouse/cmd/gatehouse/internal/manual"
 )
 
-// group is a titled set of commands in the help overview.
+// These are the areas under which the overview lists the commands.
+const (
+	locally    = "Without a node"
+	verifying  = "Verify and review"
+	compliance = "Compliance"
+	access     = "Administration"
+	servers    = "Servers"
+	program    = "This program"
+)
+
+// group is a titled set of commands in 'help --all' and in the manual.
 type group struct {
+	area     string
 	title    string
 	commands []cli.Command
 }
@@ -32,35 +43,37 @@ func Groups(yield func(string, []cli.Command) bool) {
 
 func (a *app) groups() []group {
 	return []group{
-		{"On this machine", slices.Concat([]cli.Command{local.VerifyCommand(), local.PilotCommand()}, local.FaceCommands(),
+		{locally, "On this machine", slices.Concat([]cli.Command{local.VerifyCommand(), local.PilotCommand()}, local.FaceCommands(),
 			[]cli.Command{local.DocumentCommand()}, local.ModelCommands(), []cli.Command{local.SpecimenCommand(), local.SpecimenTestCommand()})},
-		{"This server", slices.Concat(host.InstallCommands(), []cli.Command{host.DoctorCommand()}, host.ConfigCommands())},
-		{"A node", slices.Concat([]cli.Command{host.RunCommand()}, host.DataCommands())},
-		{"A cluster of nodes", cluster.ClusterCommands()},
-		{"Backup of a cluster", slices.Concat(backup.BackupCommands(), []cli.Command{host.StandbyCommand()}, backup.StandbyCommands(),
+		{servers, "This server", slices.Concat(host.InstallCommands(), []cli.Command{host.DoctorCommand()}, host.ConfigCommands())},
+		{servers, "A node", slices.Concat([]cli.Command{host.RunCommand()}, host.DataCommands())},
+		{servers, "A cluster of nodes", cluster.ClusterCommands()},
+		{servers, "Backup of a cluster", slices.Concat(backup.BackupCommands(), []cli.Command{host.StandbyCommand()}, backup.StandbyCommands(),
 			backup.TierCommands())},
-		{"Releases on this server", host.UpgradeCommands()},
-		{"Verification by a node", slices.Concat(kyc.SessionCommands(), kyc.SessionReadCommands(), kyc.SubjectCommands())},
-		{"Manual review", kyc.CaseCommands()},
-		{"Rules and settings of a tenant", slices.Concat(kyc.PolicyCommands(), kyc.TrustCommands())},
-		{"Face galleries of a node", slices.Concat(kyc.GalleryCommands(), kyc.BlocklistCommands())},
-		{"Model packs of a cluster", kyc.ModelCommands()},
-		{"Data retention", slices.Concat(kyc.RetentionCommands(), kyc.HoldCommands())},
-		{"Screening by a node", slices.Concat(kyc.ListCommands(), []cli.Command{kyc.ScreenCommand()}, kyc.CustomerCommands(), kyc.RescreeningCommands())},
-		{"Calls to your own systems", slices.Concat(kyc.WebhookCommands(), kyc.ConnectorCommands())},
-		{"Reports and audit log", slices.Concat([]cli.Command{kyc.StatisticsCommand(), admin.TariffCommand()},
+		{servers, "Releases on this server", host.UpgradeCommands()},
+		{verifying, "Verification by a node", slices.Concat(kyc.SessionCommands(), kyc.SessionReadCommands(), kyc.SubjectCommands())},
+		{verifying, "Manual review", kyc.CaseCommands()},
+		{compliance, "Rules and settings of a tenant", slices.Concat(kyc.PolicyCommands(), kyc.TrustCommands())},
+		{verifying, "Face galleries of a node", slices.Concat(kyc.GalleryCommands(), kyc.BlocklistCommands())},
+		{servers, "Model packs of a cluster", kyc.ModelCommands()},
+		{compliance, "Data retention", slices.Concat(kyc.RetentionCommands(), kyc.HoldCommands())},
+		{compliance, "Screening by a node", slices.Concat(kyc.ListCommands(), []cli.Command{kyc.ScreenCommand()}, kyc.CustomerCommands(),
+			kyc.RescreeningCommands())},
+		{verifying, "Calls to your own systems", slices.Concat(kyc.WebhookCommands(), kyc.ConnectorCommands())},
+		{compliance, "Reports and audit log", slices.Concat([]cli.Command{kyc.StatisticsCommand(), admin.TariffCommand()},
 			kyc.ReportFileCommands(), audit.AuditCommands())},
-		{"Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand(), admin.ReadyCommand()},
+		{access, "Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand(), admin.ReadyCommand()},
 			admin.TenantExportCommands(),
 			admin.TenantCommands(), admin.TenantImportCommands(),
 			[]cli.Command{kyc.TenantCertificateCommand()},
 			admin.TenantKeyCommands(),
 			admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands(),
 			admin.CertificateCommands(), []cli.Command{admin.EmergencyCommand()})},
-		{"Monitoring and support", []cli.Command{diagnostics.MonitoringCommand(), diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(),
+		{servers, "Monitoring and support", []cli.Command{diagnostics.MonitoringCommand(), diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(),
 			diagnostics.SupportCommand()}},
-		{"Benchmarks on this machine", diagnostics.BenchCommands()},
-		{"About this program", []cli.Command{manual.Command(), host.VersionCommand(), host.LicencesCommand(), a.completionCommand(), a.manCommand()}},
+		{locally, "Benchmarks on this machine", diagnostics.BenchCommands()},
+		{program, "About this program", []cli.Command{manual.Command(), host.VersionCommand(), host.LicencesCommand(), a.completionCommand(),
+			a.manCommand()}},
 	}
 }
 

@@ -18,6 +18,14 @@ const (
 matches the face and checks liveness. Nothing leaves this machine, except what a
 command sends to the node that it calls.
 `
+	firstCommands = `Start here:
+  verify    check a document and a selfie, without a node
+  run       start a node; with --demo, one that has sample cases
+  install   set this server up for production
+  setup     create the first administrator of a new node
+  status    show whether a node is well
+  manual    read the manual
+`
 	exitCodes = `Exit codes: 0 done, whatever the decision; 1 failure; 2 wrong usage;
 3 an input was refused; 4 not allowed, or not signed in; 5 the node cannot be
 reached, is sealed or is too busy.
@@ -71,14 +79,9 @@ func (a *app) printHelp(w io.Writer, node *cobra.Command) {
 	name := commandName(node)
 	fmt.Fprintf(w, "gatehouse %s — %s\n\nUsage: gatehouse %s %s\n", name, node.Short, name, a.synopsis(node))
 	if c := a.commands[node]; c != nil {
-		fmt.Fprintf(w, "\n%s\n\nFlags:\n", strings.TrimSpace(c.Manual))
-		texts := c.Manual
-		c.AllFlags().VisitAll(func(f *flag.Flag) {
-			kind, text := flag.UnquoteUsage(f)
-			fmt.Fprintf(w, "  %-26s %s\n", strings.TrimSpace("--"+f.Name+" "+kind), text)
-			texts += " " + text
-		})
-		if page := manualPage.FindString(texts); page != "" && c.Name != "manual" {
+		text := "\n" + strings.TrimSpace(c.Manual) + "\n" + describeFlags(c)
+		fmt.Fprint(w, text)
+		if page := manualPage.FindString(text); page != "" && c.Name != "manual" {
 			fmt.Fprintf(w, "\n'gatehouse manual %s' prints that page.\n", page)
 		}
 	}
@@ -92,6 +95,28 @@ func (a *app) printHelp(w io.Writer, node *cobra.Command) {
 		}
 		fmt.Fprintf(w, "\n'gatehouse help %s COMMAND' prints its manual page.\n", name)
 	}
+}
+
+// describeFlags lists the flags of c. A long list begins with those that the usage line and the examples need.
+func describeFlags(c *cli.Command) string {
+	const short = 10
+	_, examples, _ := strings.Cut(c.Manual, "\nExample")
+	used := strings.FieldsFunc(c.Args+" "+examples, func(r rune) bool { return strings.ContainsRune(" \n[]()|=", r) })
+	var all, common, other []string
+	c.AllFlags().VisitAll(func(f *flag.Flag) {
+		kind, text := flag.UnquoteUsage(f)
+		row := fmt.Sprintf("  %-26s %s\n", strings.TrimSpace("--"+f.Name+" "+kind), text)
+		all = append(all, row)
+		if slices.Contains(used, "--"+f.Name) {
+			common = append(common, row)
+		} else {
+			other = append(other, row)
+		}
+	})
+	if len(all) <= short || len(common) == 0 {
+		return "\nFlags:\n" + strings.Join(all, "")
+	}
+	return "\nFlags:\n" + strings.Join(common, "") + "\nMore flags:\n" + strings.Join(other, "")
 }
 
 // synopsis returns what follows the name of node in its usage line.
@@ -114,20 +139,20 @@ func (a *app) subcommands(node *cobra.Command) (found []cli.Command) {
 	return found
 }
 
-// printOverview prints one line for each group, or for each command if all is set.
+// printOverview prints the first commands and the areas, or every command if all is set.
 func (a *app) printOverview(w io.Writer, all bool) {
-	fmt.Fprintf(w, "%s\nUsage: gatehouse %s\n\n", introduction, a.synopsis(a.root))
-	for i, g := range a.groups() {
-		if !all {
-			printGroup(w, g)
-			continue
+	fmt.Fprintf(w, "%s\nUsage: gatehouse %s\n", introduction, a.synopsis(a.root))
+	if all {
+		for _, g := range a.groups() {
+			fmt.Fprintf(w, "\n%s:\n", g.title)
+			for _, c := range g.commands {
+				fmt.Fprintf(w, commandRow, c.Name, c.Summary)
+			}
 		}
-		if i > 0 {
-			fmt.Fprintln(w)
-		}
-		fmt.Fprintf(w, "%s:\n", g.title)
-		for _, c := range g.commands {
-			fmt.Fprintf(w, commandRow, c.Name, c.Summary)
+	} else {
+		fmt.Fprint(w, "\n", firstCommands, "\nAll commands:\n")
+		for _, area := range []string{locally, verifying, compliance, access, servers, program} {
+			a.printArea(w, area)
 		}
 	}
 	fmt.Fprint(w, "\n'gatehouse help COMMAND' prints its manual page, or lists its subcommands.\n")
@@ -137,17 +162,24 @@ func (a *app) printOverview(w io.Writer, all bool) {
 	fmt.Fprint(w, "\n", exitCodes)
 }
 
-// printGroup prints the title of g and the first words of its commands, within 80 columns.
-func printGroup(w io.Writer, g group) {
+// printArea prints the name of an area and the first words of its commands, within 80 columns.
+func (a *app) printArea(w io.Writer, area string) {
 	var words []string
-	for _, c := range g.commands {
-		if word, _, _ := strings.Cut(c.Name, " "); !slices.Contains(words, word) {
-			words = append(words, word)
+	for _, g := range a.groups() {
+		for _, c := range g.commands {
+			if word, _, _ := strings.Cut(c.Name, " "); g.area == area && !slices.Contains(words, word) {
+				words = append(words, word)
+			}
 		}
 	}
-	title := g.title + ":"
-	for line := range slices.Chunk(words, 5) {
-		fmt.Fprintf(w, "  %-31s %s\n", title, strings.Join(line, ", "))
-		title = ""
+	line := fmt.Sprintf("  %-18s", area+":")
+	indent := strings.Repeat(" ", len(line))
+	for _, word := range words {
+		if len(line+word) > 78 {
+			fmt.Fprintln(w, line)
+			line = indent
+		}
+		line += " " + word + ","
 	}
+	fmt.Fprintln(w, strings.TrimSuffix(line, ","))
 }

@@ -60,6 +60,7 @@ node's; 13 the log needs a newer release; 14 the node was removed from its clust
 promoted standby has replaced the cluster. After 12 to 15, a restart does not help.
 
 Example:
+  gatehouse run --demo --data demo
   gatehouse run --data /var/lib/gatehouse --listen 0.0.0.0:8443 --name idv.bank.example`,
 		Flags: r.define,
 		Run:   r.run,
