@@ -27,12 +27,14 @@ func TestClientModule(t *testing.T) {
 	defer archive.Close()
 	require.NoError(t, os.CopyFS(dir, archive))
 
-	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, "Bearer gh_key", r.Header.Get("Authorization"), "the credential")
 		assert.Contains(t, r.FormValue("session"), `"subject_ref":"4711"`)
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprint(w, `{"id":"ses_1","state":"approved"}`)
 	}))
+	node.EnableHTTP2 = true
+	node.StartTLS()
 	defer node.Close()
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: node.Certificate().Raw})
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.pem"), ca, 0o600))
