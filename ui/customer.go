@@ -9,10 +9,9 @@ import (
 // Search is the page that finds customers, and lists the newest sessions.
 type Search struct {
 	Form
-	Text  string   // what was searched for
-	Names bool     // the user may search by name, and sees names
-	Tabs  []Option // empty for a teller
-	Found *Found   // nil unless the page shows the result of a search by name
+	Text  string // what was searched for
+	Names bool   // the user may search by name, and sees names
+	Found *Found // nil unless the page shows the result of a search by name
 	SessionFilter
 	MayStart bool   // the user may start a verification
 	Export   string // link to the export with these filters, if the user may export

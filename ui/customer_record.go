@@ -6,8 +6,7 @@ import "time"
 type Customers struct {
 	Form
 	Found
-	Tabs      []Option // whose values are paths
-	Due       string   // review, document or empty
+	Due       string // review, document or empty
 	Filters   []Filter
 	Country   string
 	Applied   []Pair // the filters of this list, which its export repeats

@@ -10,7 +10,7 @@ import (
 // Integration holds what all pages under Integrations have.
 type Integration struct {
 	Form
-	Tabs []MenuItem
+	Tabs []Link
 	// Secret is a key or signing secret that the request has just created. No later page shows it.
 	Secret string
 	// Upgrading means that the cluster's upgrade is not finalised, so keys cannot be rotated and branches not set.

@@ -55,11 +55,13 @@ type Term struct{ Name, Meaning, Values string }
 type SettingSection struct {
 	Title    string
 	Settings []Setting
+	Open     bool // a section with a change or a mistake is never folded
 }
 
 // Setting is a setting in the form.
 type Setting struct {
 	Path, Label, Help string
+	Topic             string // its section, if it is shown outside it
 	Default           string
 	Odds              int    // n for a rate of 1 in n
 	Active            string // the active value, if the draft has another
@@ -161,8 +163,7 @@ type Difference struct {
 // Approvals is the page of everything that awaits four-eyes approval.
 type Approvals struct {
 	Form
-	Changes []Approval // to the configuration
-	Cases   []Approval
+	Requests []Approval
 	// MoreCases is the number of further cases, which the page leaves out.
 	MoreCases int
 }
@@ -174,7 +175,8 @@ type Approval struct {
 	Title, Icon string
 	Text        string // what would happen
 	Changes     []ValueChange
-	Name        string // of a case's customer
+	Session     string // of a case
+	Name        string // of its customer
 	Reasons     []Badge
 	By          string // empty while a vote is secret
 	At          time.Time

@@ -5,14 +5,13 @@ import "time"
 // Queue is the page of cases that await review.
 type Queue struct {
 	Form
-	Unassigned, Mine, Overdue int
-	Tabs                      []QueueTab
-	View                      string // of the current tab
-	Filters                   []QueueFilter
-	Unfiltered                string // link to the tab without filters, if any is set
-	Cases                     []QueuedCase
-	From, To, Matches         int    // which of the matching cases these are
-	Previous, Next            string // links, if any
+	Tabs              []Link
+	View              string // of the current tab
+	Filters           []Filter
+	Unfiltered        string // link to the tab without filters, if any is set
+	Cases             []QueuedCase
+	From, To, Matches int    // which of the matching cases these are
+	Previous, Next    string // links, if any
 
 	Text        string // that was searched for; such a page does not refresh itself
 	Indexing    bool   // the search may have missed customers
@@ -20,19 +19,6 @@ type Queue struct {
 	NotUpgraded bool   // decided cases cannot be listed yet
 
 	Rescreening string // the stage of an unfinished full rescreening
-}
-
-// QueueTab is a link to a view of the queue.
-type QueueTab struct {
-	Name, Path, Tone string
-	Count            int
-	Here, Uncounted  bool
-}
-
-// QueueFilter is a control that narrows or orders the queue.
-type QueueFilter struct {
-	Name, Label string
-	Options     []Option
 }
 
 // QueuedCase is a row in a review queue.

@@ -12,6 +12,7 @@ type Shell struct {
 	Suspended bool
 	Brand     *Brand // nil if the organisation has set none
 	Menu      []MenuItem
+	Tabs      []Link // the pages of the current menu item
 	// Search is true if the user may search for customers.
 	Search bool
 	Done   string // confirmation message for the last action
@@ -36,12 +37,19 @@ func (b *Brand) Initial() string {
 
 // MenuItem is an item of the navigation menu.
 type MenuItem struct {
-	Name, Path string
-	Icon       string
-	Group      string // heading above this item, if it is the first of a group
-	Key        string // keyboard shortcut, pressed after g
-	Count      string // how much waits there, if anything
-	Here       bool
+	Link
+	Icon string
+	Tabs []Link
+}
+
+// Link leads to another page, or to another view of this one.
+type Link struct {
+	Text, Address string
+	Here          bool
+	Key           string // keyboard shortcut, pressed after g
+	Count         int    // how much waits there
+	Partial       bool   // more may wait than was counted
+	Tone          string // of the count
 }
 
 // Form holds the fields common to all forms.

@@ -15,12 +15,6 @@ type ReportFilter struct {
 // SetError sets the error to show beside the filter.
 func (f *ReportFilter) SetError(t *Trouble) { f.Trouble = t }
 
-// Link leads to another view of a page.
-type Link struct {
-	Text, Address string
-	Here          bool
-}
-
 // Overview is the page with the main figures of a range. It has only its filter if that was refused.
 type Overview struct {
 	ReportFilter

@@ -1,5 +1,7 @@
 import { say } from "./say";
 
+const moment = new Intl.DateTimeFormat("en-US", { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" });
+
 /** Starts the clocks of a page that has just been shown. */
 export function begin(): void {
   for (const e of document.querySelectorAll<HTMLElement>("[data-left]")) {
@@ -7,7 +9,8 @@ export function begin(): void {
   }
   for (const e of document.querySelectorAll<HTMLTimeElement>("time[datetime]")) {
     e.title ||= e.textContent ?? "";
-    e.textContent = new Date(e.dateTime).toLocaleString([], { day: "numeric", month: "short", year: "numeric", hour: "2-digit", minute: "2-digit", timeZoneName: "short" });
+    const p = Object.fromEntries(moment.formatToParts(new Date(e.dateTime)).map((part) => [part.type, part.value]));
+    e.textContent = `${p.day} ${p.month} ${p.year}, ${p.hour}:${p.minute} ${p.timeZoneName}`; // as package ui writes it, in the browser's zone
   }
   for (const e of document.querySelectorAll<HTMLElement>("[data-opens], [data-passkey]")) e.hidden = false; // which need this script
 }

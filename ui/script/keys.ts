@@ -42,10 +42,12 @@ addEventListener("keydown", (e) => {
   if (key === "Enter" && at.matches("a, button, summary, input")) return; // it has a meaning there
   let done: boolean;
   if (go) {
-    done = press(`[data-go="${CSS.escape(key)}"]`);
+    const link = document.querySelector<HTMLElement>(`[data-go="${CSS.escape(key)}"]`); // in the closed dialog of shortcuts
+    link?.click();
+    done = !!link;
     go = false;
   } else {
-    done = press(`[data-key="${CSS.escape(key)}"]`) || (key === "/" && press('[data-go="s"]')) || viewerKey(key) || (key === "j" && row(1)) || (key === "k" && row(-1));
+    done = press(`[data-key="${CSS.escape(key)}"]`) || viewerKey(key) || (key === "j" && row(1)) || (key === "k" && row(-1));
     go = !done && key === "g";
   }
   if (done) e.preventDefault();

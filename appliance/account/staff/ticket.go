@@ -22,6 +22,7 @@ const formTTL = 10 * time.Minute
 
 // Kinds of ticket.
 const (
+	ticketActivity      = "activity"
 	ticketAuthenticator = "authenticator"
 	ticketPasskey       = "passkey"
 	ticketDevice        = "device"

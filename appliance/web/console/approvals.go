@@ -27,18 +27,6 @@ func approvalAudience() (all audience) {
 	return all
 }
 
-// approvalCount returns the menu's count of the requests that wait for the user.
-func (v *requestContext) approvalCount() string {
-	n, partial, err := v.Approvals.Count(v.ctx(), v.who)
-	switch {
-	case err != nil || n == 0: // on error, the page must still be shown
-		return ""
-	case partial:
-		return strconv.Itoa(n) + "+"
-	}
-	return strconv.Itoa(n)
-}
-
 // pageAfterApproval returns the approvals page if the form came from there, and otherwise the request's own page.
 func (v *requestContext) pageAfterApproval(own string) string {
 	if v.r.PostForm.Get("back") == "approvals" {
@@ -62,7 +50,7 @@ func (v *requestContext) showApprovals() error {
 			p.MoreCases++
 			continue
 		}
-		a := ui.Approval{At: timeFromNs(r.AtNs), Own: r.Own, LinkText: "View"}
+		a := ui.Approval{At: timeFromNs(r.AtNs), Own: r.Own, Session: r.Session, LinkText: "View"}
 		if r.By != "" {
 			a.By = v.actorLabel(r.By)
 		}
@@ -71,7 +59,7 @@ func (v *requestContext) showApprovals() error {
 		}
 		if r.Session != "" {
 			v.describeCaseRequest(&a, &r)
-			p.Cases, sessions = append(p.Cases, a), append(sessions, r.Session)
+			p.Requests, sessions = append(p.Requests, a), append(sessions, r.Session)
 			continue
 		}
 		if err := v.describeChangeRequest(&a, &r); err != nil {
@@ -83,14 +71,14 @@ func (v *requestContext) showApprovals() error {
 		if !r.MayDecide {
 			a.Reject = nil
 		}
-		p.Changes = append(p.Changes, a)
+		p.Requests = append(p.Requests, a)
 	}
 	labels, err := v.Subjects.Labels(v.ctx(), v.who, "approvals", sessions...)
 	if err != nil {
 		return err
 	}
-	for i, session := range sessions {
-		p.Cases[i].Name = labels[session].Name
+	for i, a := range p.Requests {
+		p.Requests[i].Name = labels[a.Session].Name
 	}
 	return v.render("Approvals", p)
 }

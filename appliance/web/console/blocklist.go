@@ -194,11 +194,7 @@ func (v *requestContext) showUnblocking() error {
 	if err := v.requireRecentAuth(); err != nil {
 		return err
 	}
-	p, err := v.unblockingPage()
-	if err != nil {
-		return err
-	}
-	return v.render(unblockingTitle, p)
+	return show(unblockingTitle, rc.unblockingPage)(v)
 }
 
 func (v *requestContext) removeBlocked() error {

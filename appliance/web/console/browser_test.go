@@ -224,7 +224,7 @@ func TestPasskey(t *testing.T) {
 	b.click(`[action="/console/sign-out"] button`)
 	b.waitFor(`location.pathname === "/console/sign-in"`)
 	b.click("[data-passkey=get] button")
-	b.waitFor(`document.querySelector("nav [data-go=q]")`)
+	b.waitFor(`document.querySelector("[data-go=q]")`)
 	if who := evaluate[string](b, `document.querySelector(".nav-user bdi").textContent`); who != "Paula" {
 		t.Errorf("%q is signed in", who)
 	}

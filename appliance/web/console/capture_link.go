@@ -41,14 +41,6 @@ func (v *requestContext) sendLinkPage(u *upload) (*ui.NewVerification, error) {
 	return p, nil
 }
 
-func (v *requestContext) showSendLink() error {
-	p, err := v.sendLinkPage(&upload{})
-	if err != nil {
-		return err
-	}
-	return v.render(newVerificationTitle, p)
-}
-
 // startWithLink creates a session whose customer consents and takes the pictures on their own device.
 func (v *requestContext) startWithLink() error {
 	u := v.receiveUpload(append(customerFields(), "expires_in"), nil)

@@ -7,8 +7,6 @@ package console
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/base64"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -125,15 +123,9 @@ func OwnsPath(path string) bool {
 
 // Serve handles a request that the gate has admitted.
 func (c *Console) Serve(w http.ResponseWriter, r *http.Request, who access.Caller, operation string) error {
-	v := &requestContext{Console: c, w: w, r: r, who: who}
+	v := &requestContext{Console: c, w: w, r: r, who: who, operation: operation}
+	v.noteActivity()
 	return c.pages[operation].serve(v)
-}
-
-// randomToken returns an unguessable, unique string.
-func randomToken() string {
-	b := make([]byte, 18) // 144 bits
-	_, _ = rand.Read(b)   // it never fails
-	return base64.RawURLEncoding.EncodeToString(b)
 }
 
 // serveAsset serves a static file. Its name contains its hash, so it can be cached indefinitely.

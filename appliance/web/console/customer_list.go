@@ -20,8 +20,8 @@ const customersPath = "/console/customers"
 // customerStatus returns the badge of a customer's status.
 func customerStatus(status string) ui.Status {
 	return map[string]ui.Status{
-		customers.Verified: {Text: "Verified", Tone: "good", Icon: "check"}, customers.UnderReview: {Text: "In review", Tone: "warn", Icon: "queue"},
-		customers.Monitored: {Text: "Monitored", Tone: "info", Icon: "list"}, customers.Rejected: {Text: "Rejected", Tone: "bad", Icon: "close"},
+		customers.Verified: sessionStatus(state.Approved), customers.UnderReview: sessionStatus(state.InReview),
+		customers.Monitored: {Text: "Monitored", Tone: "info", Icon: "list"}, customers.Rejected: sessionStatus(state.Rejected),
 		customers.Former: {Text: "Former customer", Icon: "archive"}, customers.Unverified: {Text: "Not verified", Icon: "clock"},
 	}[status]
 }
@@ -48,15 +48,6 @@ func (v *requestContext) customerRow(r *customers.Record) ui.CustomerRow {
 		RiskReason: capitalise(r.RiskReason()), PEP: r.PEP, TrueMatch: r.TrueMatch, Review: v.dueDay(r.NextReview)}
 }
 
-// customerTabs returns the views of the customers. here is the path of the present one.
-func (v *requestContext) customerTabs(here string) (all []ui.Option) {
-	if !v.mayOpen("openCustomers") {
-		return nil
-	}
-	return selectOption(here, ui.Option{Value: customersPath, Text: "Customers"}, ui.Option{Value: customersPath + "?due=review", Text: "Reviews due"},
-		ui.Option{Value: customersPath + "?due=document", Text: "Expiring documents"}, ui.Option{Value: "/console/sessions", Text: "Verifications"})
-}
-
 func customerQuery(in url.Values) (customers.Query, error) {
 	days, err := strconv.Atoi(cmp.Or(in.Get("within_days"), strconv.Itoa(customers.NoticeDays)))
 	if err != nil {
@@ -79,7 +70,7 @@ func (v *requestContext) customersPage(in url.Values) *ui.Customers {
 	inWords := func(code string) string { return capitalise(strings.ReplaceAll(code, "_", " ")) }
 	branches, _ := state.Read(v.State, func(s *state.View) ([]string, error) { return s.CountedBranches(v.who.Tenant), nil }) // the list reports a failure
 	p := &ui.Customers{Form: newForm(), Due: in.Get("due"), Country: in.Get("country"), MayStart: v.mayOpen("openNewVerification"),
-		Tabs: v.customerTabs(strings.TrimSuffix(customersPath+"?due="+in.Get("due"), "?due=")), Purposes: purposeOptions("compliance")}
+		Purposes: purposeOptions("compliance")}
 	p.MayReview = v.mayOpen("openReview")
 	p.Filters = []ui.Filter{
 		{Name: "status", Label: "Status", Options: options("status", "Any status", customers.Statuses(),

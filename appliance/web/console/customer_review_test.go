@@ -82,7 +82,7 @@ func TestPeriodicReview(t *testing.T) {
 	officer.post(t, customer+"/rating", rating).want(t, 400).has(t, "cannot be in the past", "Cash &lt;b&gt;")
 	rating.Set("next_review", n.Clock.Now().AddDate(0, 0, 2).Format("2006-01-02"))
 	officer.post(t, customer+"/rating", rating).want(t, 303)
-	officer.get(t, due).want(t, 200).has(t, customer+"/review", "High")
+	officer.get(t, due).want(t, 200).has(t, customer+"/review", "High", `Work</span><span class="count">1<`)
 	officer.post(t, "/console/customers", url.Values{"risk": {"high"}, "purpose": {"compliance"}, "separator": {"semicolon"}}).want(t, 200).has(t, ";K-1;Emeka")
 	progress := officer.post(t, customer+"/link", url.Values{"expires_in": {"900"}}).want(t, 303).header.Get("Location")
 	officer.get(t, progress).want(t, 200).has(t, "/capture")

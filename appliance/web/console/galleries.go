@@ -11,15 +11,11 @@ import (
 	"gatehouse/ui"
 )
 
-func (v *requestContext) showGalleries() error {
-	stats, err := v.Faces.GalleryStats(v.ctx(), v.who)
+func (v *requestContext) galleriesPage() (*ui.Galleries, error) {
+	s, err := v.Faces.GalleryStats(v.ctx(), v.who)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return v.render("Face galleries", v.galleriesPage(stats))
-}
-
-func (v *requestContext) galleriesPage(s *faces.Stats) *ui.Galleries {
 	p := &ui.Galleries{Form: newForm(), Model: s.Model, MayChange: v.who.CanAccess(v.pages["rebuildGalleries"].Route)}
 	lists := []struct {
 		name string
@@ -49,7 +45,7 @@ func (v *requestContext) galleriesPage(s *faces.Stats) *ui.Galleries {
 			p.Task = what + " was built."
 		}
 	}
-	return p
+	return p, nil
 }
 
 func (v *requestContext) rebuildGalleries() error {
@@ -75,11 +71,10 @@ func (v *requestContext) verifyGalleries() error {
 		if err != nil {
 			return err
 		}
-		stats, err := v.Faces.GalleryStats(ctx, v.who)
+		p, err := v.galleriesPage()
 		if err != nil {
 			return err
 		}
-		p := v.galleriesPage(stats)
 		p.Checked = &ui.GalleryCheck{Whole: found.OK(), Templates: found.Templates, Damaged: found.Damaged, Missing: found.Missing,
 			Differ: found.Different, Extra: found.Extra}
 		return v.render("Face galleries", p)

@@ -24,7 +24,6 @@ func helpFor(path string) string {
 		{"/console/customers", "docs/compliance/customers.md"},
 		{"/console/sessions", "docs/compliance/console.md#find-a-customer"},
 		{"/console/find", "docs/compliance/console.md#find-a-customer"},
-		{"/console/customers", "docs/compliance/console.md#find-a-customer"},
 		{approvalsPath, "docs/compliance/rules.md#four-eyes-approval"},
 		{"/console/lists", "docs/compliance/lists.md"},
 		{fileScreeningPath, "docs/compliance/screening.md#screen-a-file-of-customers"},

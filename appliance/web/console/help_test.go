@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -17,8 +19,9 @@ func TestEveryPageOfTheMenuLinksToTheManual(t *testing.T) {
 	health := p.get(t, "/console/cluster").want(t, 200).has(t, `<a href="/manual/runbook.html" id="help">`)
 	menu := regexp.MustCompile(`<a href="([^"]+)" data-go=`).FindAllStringSubmatch(health.page, -1)
 	if len(menu) < 15 {
-		t.Errorf("the menu has %d entries", len(menu))
+		t.Errorf("the menu has %d pages", len(menu))
 	}
+	assert.Len(t, regexp.MustCompile(`<a `).FindAllString(find(t, health.page, `(?s)id="menu"(.*?)nav-end`), -1), 7, "entries of the fullest menu")
 	for _, entry := range menu {
 		if entry[1] == "/console/integrations" { // it redirects
 			entry[1] += "/webhooks"

@@ -17,6 +17,7 @@ import (
 const (
 	loginCookie    = "__Host-gh"
 	deviceCookie   = "__Host-gh-device"
+	activityCookie = "__Host-gh-active"
 	providerCookie = "__Host-gh-detour"
 	// signedOutCookie makes the identity provider ask for credentials. It spares the detour of staff.SignedOutError,
 	// and works before an upgrade is finalised.
@@ -33,7 +34,7 @@ const providerCookieAge = 10 * time.Minute
 // Identify sets *who to the signed-in user, based on the request's cookie. Without a login, the caller stays
 // anonymous.
 func (c *Console) Identify(r *http.Request, who *access.Caller) error {
-	known, _, err := c.lookupLogin(r)
+	known, _, err := c.Staff.Authenticate(cookieValue(r, loginCookie))
 	if errors.Is(err, problem.New(problem.SignedOut, "")) {
 		return nil
 	}
@@ -45,28 +46,26 @@ func (c *Console) Identify(r *http.Request, who *access.Caller) error {
 	return nil
 }
 
-func (c *Console) lookupLogin(r *http.Request) (access.Caller, *staff.Login, error) {
-	cookie, err := r.Cookie(loginCookie)
+// cookieValue returns a cookie of the request, or "" if it has none of that name.
+func cookieValue(r *http.Request, name string) string {
+	cookie, err := r.Cookie(name)
 	if err != nil {
-		return access.Caller{}, nil, problem.New(problem.SignedOut, "nobody is signed in")
+		return ""
 	}
-	return c.Staff.Authenticate(cookie.Value)
+	return cookie.Value
 }
 
 // currentLogin returns the signed-in user's login.
 func (v *requestContext) currentLogin() (*staff.Login, error) {
-	_, l, err := v.lookupLogin(v.r)
+	_, l, err := v.Staff.Authenticate(cookieValue(v.r, loginCookie))
 	return l, err
 }
 
 // visitor returns the sender's identity, address, origin and device.
 func (v *requestContext) visitor() staff.Visitor {
-	out := staff.Visitor{Caller: v.who, Address: v.r.RemoteAddr, Origin: "https://" + v.r.Host}
+	out := staff.Visitor{Caller: v.who, Address: v.r.RemoteAddr, Origin: "https://" + v.r.Host, Device: cookieValue(v.r, deviceCookie)}
 	if address, _, err := net.SplitHostPort(v.r.RemoteAddr); err == nil {
 		out.Address = address
-	}
-	if device, err := v.r.Cookie(deviceCookie); err == nil {
-		out.Device = device.Value
 	}
 	return out
 }

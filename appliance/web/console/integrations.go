@@ -30,7 +30,7 @@ func (v *requestContext) newIntegration() ui.Integration {
 	for _, tab := range [][2]string{{"openClients", "API clients"}, {"openWebhooks", "Webhooks"}, {"openProvider", "Single sign-on"},
 		{"openConnectors", "Connectors"}} {
 		if path := v.pages[tab[0]].Path; v.mayOpen(tab[0]) {
-			p.Tabs = append(p.Tabs, ui.MenuItem{Name: tab[1], Path: path, Here: strings.HasPrefix(v.r.URL.Path, path)})
+			p.Tabs = append(p.Tabs, ui.Link{Text: tab[1], Address: path, Here: strings.HasPrefix(v.r.URL.Path, path)})
 		}
 	}
 	return p
@@ -38,17 +38,7 @@ func (v *requestContext) newIntegration() ui.Integration {
 
 // redirectToIntegration redirects to the first tab that the user may open.
 func (v *requestContext) redirectToIntegration() error {
-	return v.redirect(v.newIntegration().Tabs[0].Path)
-}
-
-// integrationFlash returns the message after a form under Integrations, or "" for any other form.
-func integrationFlash(done string) string {
-	return map[string]string{
-		"client-created": "The client was created.", "client-branch": "The branch was saved.", "client-revoked": "The client was revoked.",
-		"overlap-ended": "Only the newest key works now.", "webhook-changed": "The webhook was changed.", "webhook-deleted": "The webhook was deleted.",
-		"webhook-retried": "Sending again. Reload the page to see the result.", "secret-dropped": "The secret is no longer used.",
-		"provider-saved": "Single sign-on is on. Try it in a private window.", "provider-removed": "Single sign-on is off.",
-	}[done]
+	return v.redirect(v.newIntegration().Tabs[0].Address)
 }
 
 // checkFirstSubmission refuses a repetition of a form that creates a key or secret. The API answers a repeated request

@@ -6,38 +6,61 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
-// menuEntry is a page of the side navigation.
+// menuEntry is an entry of the side navigation. Its pages are tabs, and it leads to the first that the user may open.
 type menuEntry struct {
-	group, operation, name, icon, key string
-	also                              []string // path prefixes, besides its own, of the pages that belong to it
+	name, icon string
+	pages      []menuPage
+}
+
+// menuPage is a tab of a menu entry.
+type menuPage struct {
+	operation, name string
+	key             string   // pressed after g
+	due             string   // narrows the list of customers
+	also            []string // path prefixes, besides its own, of the pages that belong to it
 }
 
 func menuEntries() []menuEntry {
 	return []menuEntry{
-		{"", "openOverview", "Overview", "overview", "o", nil},
-		{"", "openQueue", "Case queue", "queue", "q", []string{"/console/cases/"}},
-		{"", "openSessions", "Customers", "people", "s", []string{"/console/customers", "/console/find"}},
-		{"", "openApprovals", "Approvals", "four-eyes", "p", nil},
-		{"Compliance", "openLists", "Watchlists", "list", "l", []string{"/console/screening", "/console/rescreening"}},
-		{"Compliance", "openBlocklist", "Blocklist", "flag", "b", nil},
-		{"Compliance", "openReports", "Reports", "chart", "d", nil},
-		{"Compliance", "openRetention", "Retention", "archive", "r", nil},
-		{"Compliance", "openAudit", "Audit log", "file", "a", nil},
-		{"Administration", "openRules", "Rules", "rules", "u", nil},
-		{"Administration", "openSettings", "Settings", "sliders", "e", nil},
-		{"Administration", "openStaff", "Staff and roles", "person", "t", nil},
-		{"Administration", "openIntegrations", "Integrations", "swap", "i", nil},
-		{"System", "openCluster", "System health", "cluster", "c", nil},
-		{"System", "openGoLive", "Go-live check", "check", "", nil},
-		{"System", "openTenants", "Tenants", "people", "", nil},
-		{"System", "openBackups", "Backups", "archive", "k", nil},
-		{"System", "openGalleries", "Face galleries", "face", "f", nil},
-		{"System", "openModels", "Models", "model", "m", nil},
+		{"Overview", "overview", []menuPage{
+			{"openOverview", "Overview", "o", "", nil},
+			{"openCluster", "System health", "c", "", nil},
+		}},
+		{"Work", "queue", []menuPage{
+			{"openQueue", "Cases", "q", "", []string{"/console/cases/"}},
+			{"openApprovals", "Approvals", "p", "", nil},
+			{"openCustomers", "Reviews due", "w", directory.ReviewDue, nil},
+		}},
+		{"Customers", "people", []menuPage{
+			{"openCustomers", "Customers", "s", "", nil},
+			{"openSessions", "Verifications", "v", "", []string{"/console/find"}},
+			{"openCustomers", "Expiring documents", "x", directory.DocumentDue, nil},
+		}},
+		{"Lists", "list", []menuPage{
+			{"openLists", "Watchlists", "l", "", []string{"/console/screening", "/console/rescreening"}},
+			{"openBlocklist", "Blocklist", "b", "", nil},
+		}},
+		{"Reports", "chart", []menuPage{{"openReports", "Reports", "d", "", nil}}},
+		{"Audit", "file", []menuPage{{"openAudit", "Audit", "a", "", nil}}},
+		{"Settings", "sliders", []menuPage{
+			{"openSettings", "Settings", "e", "", nil},
+			{"openRules", "Rules", "u", "", nil},
+			{"openRetention", "Retention", "r", "", nil},
+			{"openStaff", "Staff and roles", "t", "", nil},
+			{"openIntegrations", "Integrations", "i", "", nil},
+			{"openTenants", "Tenants", "n", "", nil},
+			{"openBackups", "Backups", "k", "", nil},
+			{"openGalleries", "Face galleries", "f", "", nil},
+			{"openModels", "Models", "m", "", nil},
+			{"openGoLive", "Go-live check", "g", "", nil},
+		}},
 	}
 }
 
@@ -47,53 +70,58 @@ func (v *requestContext) mayOpen(operation string) bool {
 	return v.who.CanAccess(r) && !v.who.IsSuspendedFrom(r)
 }
 
-// menu returns the pages that the user may open. A group without such a page has no heading.
+// menu returns the entries of which the user may open a page.
 func (v *requestContext) menu() (all []ui.MenuItem) {
-	group := ""
 	for _, m := range menuEntries() {
-		if !v.mayOpen(m.operation) {
-			continue
-		}
-		item := ui.MenuItem{Name: m.name, Path: v.pages[m.operation].Path, Icon: m.icon, Key: m.key}
-		item.Here = slices.ContainsFunc(append(m.also, item.Path), func(prefix string) bool { return strings.HasPrefix(v.r.URL.Path, prefix) })
-		switch m.operation {
-		case "openQueue":
-			item.Count = v.queueSize()
-		case "openSessions":
-			if v.mayOpen("openCustomers") { // tellers see only verifications
-				item.Path = customersPath
+		item := ui.MenuItem{Link: ui.Link{Text: m.name}, Icon: m.icon}
+		for _, p := range m.pages {
+			if !v.mayOpen(p.operation) {
+				continue
 			}
-		case "openApprovals":
-			item.Count = v.approvalCount()
+			tab := v.menuTab(p)
+			item.Tabs = append(item.Tabs, tab)
+			item.Address = item.Tabs[0].Address
+			item.Here = item.Here || tab.Here
+			item.Count += tab.Count
+			item.Partial = item.Partial || tab.Partial
 		}
-		if m.group != group {
-			item.Group, group = m.group, m.group
+		if len(item.Tabs) > 0 {
+			all = append(all, item)
 		}
-		all = append(all, item)
 	}
 	return all
 }
 
-// queueSize returns the number of open cases in the user's queues, or "" if there are none. It asks no other node,
+// menuTab returns the link to a page, with the count of what waits there. It asks no other node and ignores errors,
 // because every page must also be shown without a leader.
-func (v *requestContext) queueSize() string {
-	queues, open := []string{state.QueueReview}, 0
-	if v.who.HasRole(access.Compliance) {
-		queues = append(queues, state.QueueCompliance)
+func (v *requestContext) menuTab(p menuPage) ui.Link {
+	tab := ui.Link{Text: p.name, Address: v.pages[p.operation].Path, Key: p.key}
+	isBelow := func(prefix string) bool { return strings.HasPrefix(v.r.URL.Path, prefix) }
+	tab.Here = v.r.URL.Query().Get("due") == p.due && slices.ContainsFunc(append(p.also, tab.Address), isBelow)
+	if p.due != "" {
+		tab.Address += "?due=" + p.due
 	}
-	for _, queue := range queues {
-		n, err := state.Read(v.State, func(s *state.View) (state.QueueCounts, error) {
-			return s.CountCases(v.who.Tenant, queue, v.who.Client, s.Time())
-		})
-		if err != nil { // the page must still be shown
-			return ""
-		}
-		open += n.Open
+	switch {
+	case p.operation == "openQueue":
+		tab.Count, _ = state.Read(v.State, v.countOpenCases)
+	case p.operation == "openApprovals":
+		tab.Count, tab.Partial, _ = v.Approvals.Count(v.ctx(), v.who)
+	case p.due == directory.ReviewDue && v.mayOpen("reviewCustomer"):
+		tab.Count = v.Subjects.Directory.CountReviews(v.who.Tenant, directory.DayOf(v.Now())+customers.NoticeDays)
+	case p.operation == "openSessions" && !v.mayOpen("openCustomers"):
+		tab.Key = "s" // for a teller, this page is Customers
 	}
-	if open == 0 {
-		return ""
+	return tab
+}
+
+// countOpenCases counts the cases in the user's queues.
+func (v *requestContext) countOpenCases(s *state.View) (int, error) {
+	review, err := s.CountCases(v.who.Tenant, state.QueueReview, v.who.Client, s.Time())
+	if err != nil || !v.who.HasRole(access.Compliance) {
+		return review.Open, err
 	}
-	return ui.Counts.Format(float64(open))
+	compliance, err := s.CountCases(v.who.Tenant, state.QueueCompliance, v.who.Client, s.Time())
+	return review.Open + compliance.Open, err
 }
 
 // redirectHome redirects to the page on which the user's work begins.
@@ -101,13 +129,11 @@ func (v *requestContext) redirectHome() error {
 	if v.who.Client == "" {
 		return v.redirect("/console/sign-in")
 	}
-	for _, home := range []string{"openQueue", "openOverview", "openCluster"} {
-		if v.mayOpen(home) {
-			return v.redirect(v.pages[home].Path)
-		}
+	if v.mayOpen("openQueue") {
+		return v.redirect("/console/queue")
 	}
 	if all := v.menu(); len(all) > 0 {
-		return v.redirect(all[0].Path)
+		return v.redirect(all[0].Address)
 	}
 	return v.redirect("/console/account") // the user has not chosen a sign-in method yet
 }
@@ -132,8 +158,9 @@ func roleName(r access.Role) string { return wording.Role(r) }
 func MenuPages(yield func(string, access.Route) bool) {
 	routes := Routes()
 	for _, m := range menuEntries() {
-		for _, r := range routes {
-			if r.Operation == m.operation && !yield(m.name, r) {
+		for _, p := range m.pages {
+			i := slices.IndexFunc(routes, func(r access.Route) bool { return r.Operation == p.operation })
+			if !yield(strings.Join(slices.Compact([]string{m.name, p.name}), " → "), routes[i]) {
 				return
 			}
 		}

@@ -113,7 +113,7 @@ func TestOverviewShowsTheBacklog(t *testing.T) {
 			t.Errorf("a missed deadline is expected: %v, in %s", want, body)
 		}
 	}
-	const one, inMenu = `</a></dt><dd class="stat-value"><bdi>1</bdi>`, `Case queue</span><span class="count">1<`
+	const one, inMenu = `</a></dt><dd class="stat-value"><bdi>1</bdi>`, `Work</span><span class="count">1<`
 	p := newUser(t, n, home, "Clara Meyer", access.Compliance)
 	p.get(t, "/console/overview").want(t, 200).has(t, `/console/queue">Open cases`+one, `?view=overdue">Overdue cases`+one,
 		`?order=oldest">Oldest open case`, `Deadlines met</dt><dd class="stat-value"><bdi>0%`, inMenu)

@@ -113,7 +113,7 @@ func outcomeShifts(t *session.DryRunResult) (all []ui.OutcomeShift, headline str
 	largest := 0
 	var before, after ui.Segment
 	for i, o := range []struct{ state, name, noun string }{
-		{state.Approved, "Approved", ""}, {state.InReview, "Review", "review"}, {state.Rejected, "Rejected", "rejection"},
+		{state.Approved, "Approved", ""}, {state.InReview, "In review", "review"}, {state.Rejected, "Rejected", "rejection"},
 	} {
 		was, by := t.Outcomes[o.state], shift[o.state]
 		before = ui.Segment{X: before.X + before.Width, Width: 100 * float64(was) / float64(t.Looked)}

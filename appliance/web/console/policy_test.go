@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -135,6 +136,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 
 	// Rows are added and removed without scripts, too. The change now waits for Ben.
 	call(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+	b.click(`.fold:has([id="review.reasons"]) > summary`)
 	b.click(`[name="review.reasons.0.remove"]`)
 	b.click(`[id="review.reasons"] summary`)
 	b.fillSetting("review.reasons.2.0", "selfie")
@@ -151,7 +153,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	newUser(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
 	b = openTab(t, n, ben)
 	b.goTo("/console/approvals")
-	b.waitFor(`document.querySelector("nav [data-go=p] .count").textContent.startsWith("2") && document.body.innerText.includes("selfie, Second review on")`)
+	b.waitFor(`document.querySelector("#tab-Approvals .badge").textContent.startsWith("2") && document.body.innerText.includes("selfie, Second review on")`)
 	b.screenshot("approvals")
 	b.audit("approvals", displays()...)
 	b.submitAndWait(`[action="/console/settings/approval"] .primary`, `document.querySelectorAll(".approvals > li").length === 1`)
@@ -169,4 +171,18 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.waitFor(`((e) => e.value.slice(e.selectionStart, e.selectionEnd).trim() === "when: agee < 18")(document.activeElement)`)
 	b.screenshot("rules error")
 	b.audit("rules error", displays()[:2]...)
+}
+
+func TestSettingsFoldAllButTen(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	p := newUser(t, n, n.Home, "Anna", access.TenantAdmin)
+	unfolded := func(a *response) string {
+		return strings.Join(regexp.MustCompile(`(?s)id="section-\d+" open>.*?</fieldset></details>`).FindAllString(a.page, -1), "")
+	}
+	assert.Equal(t, 10, strings.Count(unfolded(p.get(t, "/console/settings")), `<div class="setting `), "settings in view")
+	for days, code := range map[string]int{"many": 422, "400": 200} {
+		form := url.Values{"seen": {"0"}, "base": {"0"}, "statistics.keep_days": {"1"}, "statistics.keep_days.0.0": {days}}
+		assert.Contains(t, unfolded(p.post(t, "/console/settings/trial", form).want(t, code)), "Keep statistics", "in view after typing %s", days)
+	}
 }

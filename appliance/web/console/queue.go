@@ -69,9 +69,8 @@ func (v *requestContext) renderQueue(in url.Values, text string) error {
 	if err != nil {
 		return err
 	}
-	p := &ui.Queue{Form: newForm(), Unassigned: w.Counts[review.Unassigned], Mine: w.Counts[review.Mine], Overdue: w.Counts[review.Overdue],
-		View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases), Matches: w.Matches,
-		Text: text, Indexing: found.Building, Decided: f.View == review.Decided}
+	p := &ui.Queue{Form: newForm(), View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases),
+		Matches: w.Matches, Text: text, Indexing: found.Building, Decided: f.View == review.Decided}
 	p.NotUpgraded = p.Decided && !v.Reviews.CanAssign()
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
 		return err
@@ -80,7 +79,7 @@ func (v *requestContext) renderQueue(in url.Values, text string) error {
 	if p.Cases, err = v.caseRows(w.Cases); err != nil {
 		return err
 	}
-	return v.render("Queue", p)
+	return v.render("Cases", p)
 }
 
 // addQueueLinks adds the tabs, which drop the filters, and the links to other pages, which keep them.
@@ -96,10 +95,9 @@ func addQueueLinks(p *ui.Queue, in url.Values, w *review.Worklist) {
 		name, tone string
 	}{{review.AllOpen, "All open", ""}, {review.Mine, "My cases", "info"}, {review.Unassigned, "Unassigned", ""}, {review.Overdue, "Overdue", "bad"},
 		{review.SecondVote, "Awaiting four-eyes approval", ""}, {review.Decided, "Decided", ""}} {
-		tab := ui.QueueTab{Name: t.name, Tone: t.tone, Path: "/console/queue?view=" + string(t.view), Count: w.Counts[t.view], Here: string(t.view) == p.View,
-			Uncounted: t.view == review.Decided}
+		tab := ui.Link{Text: t.name, Tone: t.tone, Address: "/console/queue?view=" + string(t.view), Count: w.Counts[t.view], Here: string(t.view) == p.View}
 		if p.Tabs = append(p.Tabs, tab); tab.Here && (len(kept) > 0 || p.Text != "") {
-			p.Unfiltered = tab.Path
+			p.Unfiltered = tab.Address
 		}
 	}
 	if p.Text != "" { // a link cannot carry the text
@@ -115,7 +113,7 @@ func addQueueLinks(p *ui.Queue, in url.Values, w *review.Worklist) {
 	}
 }
 
-func (v *requestContext) queueFilters(f review.Filter, w *review.Worklist) []ui.QueueFilter {
+func (v *requestContext) queueFilters(f review.Filter, w *review.Worklist) []ui.Filter {
 	reasons, priorities := []ui.Option{{Text: "All reasons"}}, []ui.Option{{Text: "All priorities"}}
 	for _, r := range withChosen(w.Reasons, f.Reason) {
 		reasons = append(reasons, ui.Option{Value: r, Text: v.ownReason(r)})
@@ -123,7 +121,7 @@ func (v *requestContext) queueFilters(f review.Filter, w *review.Worklist) []ui.
 	for _, n := range []string{"1", "2", "3", "4"} {
 		priorities = append(priorities, ui.Option{Value: n, Text: "P" + n})
 	}
-	all := []ui.QueueFilter{
+	all := []ui.Filter{
 		{Name: "reason", Label: "Reason", Options: selectOption(f.Reason, reasons...)},
 		{Name: "priority", Label: "Priority", Options: selectOption(strconv.Itoa(f.Priority), priorities...)},
 	}
@@ -132,21 +130,21 @@ func (v *requestContext) queueFilters(f review.Filter, w *review.Worklist) []ui.
 		for _, name := range names {
 			branches = append(branches, ui.Option{Value: name, Text: statistics.BranchLabel(name)})
 		}
-		all = append(all, ui.QueueFilter{Name: "branch", Label: "Branch", Options: selectOption(f.Branch, branches...)})
+		all = append(all, ui.Filter{Name: "branch", Label: "Branch", Options: selectOption(f.Branch, branches...)})
 	}
 	label, anybody := "Assignee", "All assignees"
 	if f.View == review.Decided {
 		label, anybody = "Decided by", "All reviewers"
 	}
-	all = append(all, ui.QueueFilter{Name: "assignee", Label: label, Options: v.peopleOptions(anybody, f.Owner, withChosen(w.Owners, f.Owner))})
+	all = append(all, ui.Filter{Name: "assignee", Label: label, Options: v.peopleOptions(anybody, f.Owner, withChosen(w.Owners, f.Owner))})
 	if v.who.HasRole(access.Compliance) {
-		all = append(all, ui.QueueFilter{Name: "desk", Label: "Queue", Options: selectOption(f.Queue, ui.Option{Text: "Both queues"},
+		all = append(all, ui.Filter{Name: "desk", Label: "Queue", Options: selectOption(f.Queue, ui.Option{Text: "Both queues"},
 			ui.Option{Value: state.QueueReview, Text: "Review"}, ui.Option{Value: state.QueueCompliance, Text: "Compliance"})})
 	}
 	if f.View == review.Decided {
 		return all
 	}
-	return append(all, ui.QueueFilter{Name: "order", Label: "Order", Options: selectOption(f.Order, ui.Option{Text: "Most urgent first"},
+	return append(all, ui.Filter{Name: "order", Label: "Order", Options: selectOption(f.Order, ui.Option{Text: "Most urgent first"},
 		ui.Option{Value: review.ByDeadline, Text: "Earliest deadline first"}, ui.Option{Value: review.ByAge, Text: "Oldest first"})})
 }
 
@@ -191,10 +189,7 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 			row.Source = statistics.BranchLabel(c.Branch)
 		}
 		if vote := c.DecidingVote(); vote != nil {
-			row.Outcome, row.DecidedAt = ui.Badge{Text: "Rejected", Tone: "bad", Icon: "close"}, timeFromNs(vote.AtNs)
-			if vote.Outcome == state.Approved {
-				row.Outcome = ui.Badge{Text: "Approved", Tone: "good", Icon: "pass"}
-			}
+			row.Outcome, row.DecidedAt = ui.Badge(sessionStatus(vote.Outcome)), timeFromNs(vote.AtNs)
 		}
 		if c.AwaitsSecond() {
 			row.Reasons = append(row.Reasons, ui.Badge{Text: "Second decision needed", Tone: "info", Icon: "four-eyes"})

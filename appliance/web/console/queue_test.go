@@ -36,7 +36,7 @@ func TestQueueAndAssignment(t *testing.T) {
 	}
 	page := listed(anna, "", first, second)
 	assert.NotContains(t, page, "Name not read", "the queue")
-	assert.Contains(t, page, "2 unassigned", "the queue")
+	assert.Contains(t, page, `Unassigned <span class="badge ">2<`, "the queue")
 	shown := 0
 	for _, l := range home.Leaves(t) {
 		if l.Action == "access.names" {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"net/http"
@@ -32,7 +33,8 @@ type requestContext struct {
 	who  access.Caller
 	idem *proposal.Idempotency // detects a repeated submission; set by withKey
 
-	reasons map[string]string // texts of the tenant's rules by reason code; loaded on first use
+	operation string            // of the route
+	reasons   map[string]string // texts of the tenant's rules by reason code; loaded on first use
 }
 
 func (v *requestContext) ctx() context.Context { return v.r.Context() }
@@ -62,7 +64,7 @@ func (v *requestContext) idempotencyKey() (*proposal.Idempotency, error) {
 }
 
 // newForm returns the fields that every form has, with a new idempotency key.
-func newForm() ui.Form { return ui.Form{Key: randomToken()} }
+func newForm() ui.Form { return ui.Form{Key: rand.Text()} }
 
 // render responds with a page and status 200.
 func (v *requestContext) render(title string, p ui.Page) error {
@@ -103,7 +105,7 @@ func (v *requestContext) redirect(path string, query ...string) error {
 // buildLayout returns the parts that surround every page: title, user name, branding and menu.
 func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 	done := v.r.URL.Query().Get("done")
-	s := &ui.Shell{Title: title, Nonce: randomToken(), Done: cmp.Or(caseFlash(done, v.r.URL.Query().Get("case")), flashMessage(done)), Demo: v.isDemo()}
+	s := &ui.Shell{Title: title, Nonce: rand.Text(), Done: cmp.Or(caseFlash(done, v.r.URL.Query().Get("case")), flashMessage(done)), Demo: v.isDemo()}
 	s.Help = helpFor(v.r.URL.Path)
 	if v.who.Client == "" {
 		return s, nil
@@ -118,18 +120,25 @@ func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 		}
 	}
 	s.Menu, s.Role, s.Search = v.menu(), v.roleText(), v.mayOpen("find")
-	if slices.ContainsFunc(s.Menu, func(m ui.MenuItem) bool { return m.Path == v.r.URL.Path }) { // a case or session has its own notice
-		s.NotScreened, _ = v.Screening.NotScreened(v.who.Tenant) // on error, the page must still be shown
+	isAboutOne := v.r.PathValue("case")+v.r.PathValue("session")+v.r.PathValue("subject") != ""
+	for _, m := range s.Menu {
+		if m.Here && len(m.Tabs) > 1 && !isAboutOne {
+			s.Tabs = m.Tabs
+		}
+		if slices.ContainsFunc(m.Tabs, func(l ui.Link) bool { return l.Address == v.r.URL.Path }) { // a case or session has its own notice
+			s.NotScreened, _ = v.Screening.NotScreened(v.who.Tenant) // on error, the page must still be shown
+		}
 	}
 	return s, nil
 }
 
 // flashMessage returns the message to show after a form has redirected with the given "done" parameter.
 func flashMessage(what string) string {
-	if text := integrationFlash(what); text != "" {
-		return text
-	}
 	return map[string]string{
+		"client-created": "The client was created.", "client-branch": "The branch was saved.", "client-revoked": "The client was revoked.",
+		"overlap-ended": "Only the newest key works now.", "webhook-changed": "The webhook was changed.", "webhook-deleted": "The webhook was deleted.",
+		"webhook-retried": "Sending again. Reload the page to see the result.", "secret-dropped": "The secret is no longer used.",
+		"provider-saved": "Single sign-on is on. Try it in a private window.", "provider-removed": "Single sign-on is off.",
 		"identified":     "The identity was saved.",
 		"erased-blocked": "The person was erased. Their face stays on the blocklist, with the entry's reason, until the entry is removed.",
 		"noted":          "The note was saved.", "reassigned": "The assignment was changed.",

@@ -106,9 +106,9 @@ func routeTable() []route {
 
 		get("openSessions", "/console/sessions", like("listSessions"), audit.AccessNames, 0, rc.showSessions),
 		post("find", "/console/find", like("listSessions"), audit.AccessNames, 0, withForm(rc.find)),
-		get("openNewVerification", newVerificationPath, like("verify"), "", 0, rc.showNewVerification),
+		get("openNewVerification", newVerificationPath, like("verify"), "", 0, showBlank(newVerificationTitle, rc.newVerificationPage)),
 		post("startVerification", newVerificationPath, like("verify"), audit.SessionCreate, access.Bulk, rc.startVerification),
-		get("openSendLink", sendLinkPath, like("createSession"), "", 0, rc.showSendLink),
+		get("openSendLink", sendLinkPath, like("createSession"), "", 0, showBlank(newVerificationTitle, rc.sendLinkPage)),
 		post("startWithLink", sendLinkPath, like("createSession"), audit.SessionCreate, access.Bulk, rc.startWithLink),
 		post("issueLink", "/console/sessions/{session}/link", like("issueCaptureLink"), audit.SessionLinkIssue, 0, withForm(rc.issueLink)),
 		get("openProgress", "/console/sessions/{session}/progress", like("getSession"), audit.AccessNames, 0, rc.showProgress),
@@ -187,7 +187,7 @@ func routeTable() []route {
 		post("setHold", "/console/retention/hold", like("setHold"), audit.RetentionHoldSet, 0, requireStepUp(rc.setHold)),
 		post("liftHold", "/console/retention/lift", like("clearHold"), audit.RetentionHoldClear, 0, requireStepUp(rc.liftHold)),
 
-		get("openStaff", "/console/staff", like("listUsers"), "", 0, rc.showStaff),
+		get("openStaff", "/console/staff", like("listUsers"), "", 0, show("Staff and roles", rc.staffPage)),
 		post("inviteUser", "/console/staff", like("inviteUser"), audit.UserCreate, 0, requireStepUp(withKey(rc.inviteUser))),
 		post("changeUser", "/console/staff/{user}/roles", like("changeUser"), audit.UserChange, 0, requireStepUp(withKey(rc.changeRoles))),
 		post("setUserBranch", "/console/staff/{user}/branch", like("setUserBranch"), audit.UserChange, 0, requireStepUp(withKey(rc.changeUserBranch))),
@@ -224,7 +224,7 @@ func routeTable() []route {
 		post("enableTier", tierPath, like("enableTier"), audit.TierChange, 0, requireStepUp(rc.enableTier)),
 		post("disableTier", tierPath+"/disable", like("disableTier"), audit.TierChange, 0, requireStepUp(rc.disableTier)),
 
-		get("openGalleries", "/console/galleries", like("getGallery"), "", 0, rc.showGalleries),
+		get("openGalleries", "/console/galleries", like("getGallery"), "", 0, show("Face galleries", rc.galleriesPage)),
 		post("rebuildGalleries", "/console/galleries/rebuild", like("rebuildGallery"), audit.GalleryRebuild, 0, withKey(rc.rebuildGalleries)),
 		post("verifyGalleries", "/console/galleries/verify", like("verifyGallery"), audit.GalleryVerify, 0, withKey(rc.verifyGalleries)),
 		get("openModels", modelsPath, like("getModels"), "", 0, show("Models", rc.modelsPage)),

@@ -58,7 +58,7 @@ func sessionStatus(s string) ui.Status {
 
 func (v *requestContext) showSessions() error {
 	in := v.r.URL.Query()
-	p := &ui.Search{Form: newForm(), SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification"), Tabs: v.customerTabs("/console/sessions")}
+	p := &ui.Search{Form: newForm(), SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification")}
 	if v.mayOpen("openExport") {
 		p.Export = exportPath + "?" + in.Encode()
 	}

@@ -50,8 +50,15 @@ func editedSettings(form policy.Form, shown map[string]policy.Entry, in url.Valu
 	return edited, nil
 }
 
+// isFirstChoice reports whether a setting is among the ten that a bank must choose before its first customer.
+func isFirstChoice(path string) bool {
+	return slices.Contains([]string{"thresholds/match_fmr", "documents", "minimum_age", "minimum_presence/web", "minimum_presence/app",
+		"review/minutes", "screening/required", "changes/second_person", "branding/name", "capture/consent"}, path)
+}
+
 // settingSections builds the form from the draft's values, and marks those that differ from the active ones.
-func settingSections(form policy.Form, draft, active map[string]policy.Entry, mistakes strictyaml.Mistakes) (all []ui.SettingSection) {
+func settingSections(form policy.Form, draft, active map[string]policy.Entry, mistakes strictyaml.Mistakes) []ui.SettingSection {
+	all := []ui.SettingSection{{Title: "Choose these first", Open: true}}
 	for _, f := range form {
 		s := ui.Setting{Path: fieldName(&f), Label: f.Label, Help: f.Help, Default: f.Default(),
 			Layout: cmp.Or(map[policy.Layout]string{policy.Single: "single", policy.Tuple: "tuple", policy.Ticked: "ticked"}[f.Layout], "rows")}
@@ -73,7 +80,13 @@ func settingSections(form policy.Form, draft, active map[string]policy.Entry, mi
 		if f.Section != "" {
 			all = append(all, ui.SettingSection{Title: f.Section})
 		}
-		all[len(all)-1].Settings = append(all[len(all)-1].Settings, s)
+		section := &all[len(all)-1]
+		if isFirstChoice(f.Path) {
+			s.Topic = section.Title
+			section = &all[0]
+		}
+		section.Settings = append(section.Settings, s)
+		section.Open = section.Open || s.Active != "" || len(s.Errors) > 0
 	}
 	return all
 }

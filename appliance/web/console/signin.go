@@ -123,12 +123,8 @@ const maxProviderField = 6 << 10
 // refreshes, because the browser would not send the new SameSite cookie in a redirect that began on another
 // site.
 func (v *requestContext) providerCallback() error {
-	detour, err := v.r.Cookie(providerCookie)
-	if err != nil {
-		detour = &http.Cookie{}
-	}
 	v.setCookie(providerCookie, "", 0, http.SameSiteLaxMode)
-	in, err := v.Staff.FinishProviderSignIn(v.ctx(), v.visitor(), detour.Value, v.r.URL.Query())
+	in, err := v.Staff.FinishProviderSignIn(v.ctx(), v.visitor(), cookieValue(v.r, providerCookie), v.r.URL.Query())
 	if out := (staff.SignedOutError{}); errors.As(err, &out) {
 		return v.beginProviderSignIn(out.Tenant, staff.PromptAfterSignOut)
 	}

@@ -16,15 +16,8 @@ import (
 
 const usersPerPage = 50 // as in the API
 
-func (v *requestContext) showStaff() error {
-	p, err := v.staffPage(v.r.URL.Query().Get("after"))
-	if err != nil {
-		return err
-	}
-	return v.render("Staff and roles", p)
-}
-
-func (v *requestContext) staffPage(after string) (*ui.Staff, error) {
+func (v *requestContext) staffPage() (*ui.Staff, error) {
+	after := v.r.URL.Query().Get("after")
 	if after != "" && id.Check(id.User, after) != nil {
 		return nil, problem.New(problem.BadValue, "invalid pagination link")
 	}
@@ -95,7 +88,7 @@ func (v *requestContext) finishUserAction(u *staff.User, err error) error {
 	if err == nil && u.Link == "" {
 		return v.redirect("/console/staff", "done", "staff")
 	}
-	p, failed := v.staffPage("")
+	p, failed := v.staffPage()
 	if failed != nil {
 		return cmp.Or(err, failed)
 	}

@@ -3,7 +3,9 @@ package console
 import (
 	"cmp"
 	"errors"
+	"net/http"
 	"net/url"
+	"slices"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/problem"
@@ -62,12 +64,28 @@ func (v *requestContext) requireRecentAuth() error {
 	if err != nil || l.HasRecentStepUp(v.Now()) {
 		return err
 	}
+	// These two forms ask on behalf of the change that they send.
+	isReading := v.r.Method == http.MethodGet && v.operation != "openBackupSetup" && v.operation != "openReview"
+	if isReading && v.Staff.MayRead(l, cookieValue(v.r, activityCookie)) {
+		return nil
+	}
 	p, err := v.stepUpPage(url.Values{"next": {v.r.URL.RequestURI()}})
 	if err != nil {
 		return err
 	}
 	p.Action, p.First = continuePath, true
 	return &formError{"Confirm", p, stepUpError()}
+}
+
+// noteActivity prolongs the user's reading, unless the browser may have sent the request by itself.
+func (v *requestContext) noteActivity() {
+	isAutomatic := slices.Contains([]string{"openAsset", "reportViolation", "openPicture", "openProgress"}, v.operation)
+	if isAutomatic || v.r.Header.Get(refreshHeader) != "" {
+		return
+	}
+	if l, err := v.currentLogin(); err == nil {
+		v.setCookie(activityCookie, v.Staff.NoteActivity(l, cookieValue(v.r, activityCookie)), 0, http.SameSiteStrictMode)
+	}
 }
 
 func stepUpError() error {

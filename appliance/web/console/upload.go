@@ -127,3 +127,8 @@ func (v *requestContext) uploadKey(u *upload) (*proposal.Idempotency, error) {
 func anyChosen(all []ui.Option) bool {
 	return slices.ContainsFunc(all, func(o ui.Option) bool { return o.Chosen && o.Value != "" })
 }
+
+// showBlank is like show for a form with files, before anything is typed into it.
+func showBlank[P ui.Page](title string, load func(rc, *upload) (P, error)) handler {
+	return show(title, func(v rc) (P, error) { return load(v, &upload{}) })
+}

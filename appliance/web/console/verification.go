@@ -86,6 +86,12 @@ func (v *requestContext) consentForm(u *upload) (ui.ConsentForm, error) {
 	if !settings.Capture.RefuseUnknownConsent {
 		f.Other = u.value(otherVersionField)
 	}
+	if u.parts == nil { // a new form is for a customer at the counter; that they agreed is never preselected
+		f.Channels, f.When.Value = consentChannels("branch"), "now"
+		if len(f.Versions) == 1 {
+			f.Version.Value = f.Versions[0].Name
+		}
+	}
 	return f, nil
 }
 
@@ -109,14 +115,6 @@ func (v *requestContext) newVerificationPage(u *upload) (*ui.NewVerification, er
 	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
 		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
 	return p, nil
-}
-
-func (v *requestContext) showNewVerification() error {
-	p, err := v.newVerificationPage(&upload{})
-	if err != nil {
-		return err
-	}
-	return v.render(newVerificationTitle, p)
 }
 
 // startVerification checks the whole form before it creates the session.

@@ -45,7 +45,8 @@ func TestUploadMistakes(t *testing.T) {
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
 	p := newUser(t, n, home, "Otto", access.Operator)
 	page := p.get(t, newVerification).want(t, 200).page
-	assert.NotContains(t, page, " checked", "a part of the consent is preselected")
+	assert.Equal(t, 3, strings.Count(page, " checked"), "only the channel, the time and the only text are preselected")
+	assert.NotContains(t, page, `value="given" required checked`, "the teller must state the consent")
 	assert.NotContains(t, page, " selected", "a part of the consent is preselected")
 	for _, c := range []struct{ change, marked []string }{
 		{[]string{"document_front", "a letter", "document_back", string(e.Document[:300]), "selfie", ""},

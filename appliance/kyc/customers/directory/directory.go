@@ -12,6 +12,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -111,6 +112,17 @@ func (d *Directory) SearchAmong(ctx context.Context, tenant, text string, subjec
 // List returns a page of the customers that a filter selects, as of the latest write on any node.
 func (d *Directory) List(ctx context.Context, tenant string, f Filter) (Result, error) {
 	return d.consult(ctx, tenant, func(t *tenantIndex, r *Result) { r.Subjects, r.Total = t.register.list(&f) })
+}
+
+// CountReviews returns how many reviews are due by a day, as far as this node has read. Unlike List, it needs no leader.
+func (d *Directory) CountReviews(tenant string, until Day) (n int) {
+	t := d.indexOf(tenant)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, entries := range &t.register {
+		n += sort.Search(len(entries), func(i int) bool { return entries[i].review > until })
+	}
+	return n
 }
 
 func (d *Directory) search(ctx context.Context, tenant, text string, find func(*index, query) ([]string, int)) (Result, error) {
