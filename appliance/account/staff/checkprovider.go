@@ -210,7 +210,8 @@ func (s *Service) checkWayBack(ctx context.Context, c access.Caller) error {
 		return err
 	}
 	return problem.New(problem.Forbidden, "every administrator signs in through the provider, so a mistake here would lock everybody out").
-		WithHeading("Nothing was changed").WithAdvice("first invite an administrator under Settings → Staff and roles, and have them choose a password or a passkey")
+		WithHeading("Nothing was changed").
+		WithAdvice("first invite an administrator under Settings → Staff and roles, and have them choose a password or a passkey")
 }
 
 // HasLocalAdmin reports whether an administrator of the caller's tenant can sign in without the provider.
