@@ -26,7 +26,7 @@ CHAOS_TESTS  := $(addprefix chaos-,generator backup sweeps journeys races releas
 # with. DURATION=10m or ROWS=N shortens a run, which then leaves the page of measurements alone.
 MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
 
-.PHONY: gatehouse run install cluster deps assets manual generate references lint-quick lint quick test test-full test-times fuzz $(MEASUREMENTS) \
+.PHONY: gatehouse run install cluster deps assets manual generate references screenshots lint-quick lint quick test test-full test-times fuzz $(MEASUREMENTS) \
 	chaos $(CHAOS_TESTS) chaos-histories chaos-faults chaos-standby release reproduce cuda-pack \
 	field field-install field-peers field-release field-packages clean
 
@@ -70,6 +70,11 @@ generate: assets
 
 references: assets
 	go run ./cmd/gatehouse/reference
+
+# Retakes the manual's screenshots, with invented customers and drawn faces.
+screenshots: assets
+	@sh cmd/deps.sh test
+	go test -vet=off -ldflags='-s -w' -count 1 -run '^TestManualScreenshots$$' ./appliance/web/console -screenshots '$(CURDIR)/docs'
 
 # The lints that take seconds: formatting, long lines, retired words and failure messages.
 lint-quick:
