@@ -1,6 +1,9 @@
 package ui
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Case is the page on which a user reviews a case and, if they have claimed it, decides it.
 type Case struct {
@@ -31,8 +34,10 @@ type Case struct {
 	MayBlock, Blocking    bool           // the user may add the face to the blocklist, and has chosen to
 	Purposes              []Option       // set if the evidence of a decided case is shown once a purpose is chosen
 	Report                *KYCReportForm // set once that purpose is chosen
-	Pairs                 []FacePair     // at most three
+	Pairs                 []FacePair     // at most two
 	Pictures              []Picture
+	Selfie                string      // its path, if there is one
+	SetAside              []Picture   // of documents that the customer was told to replace
 	Earlier               []Picture   // pictures that were replaced
 	Before                []*Decision // the rules' decisions on those pictures
 	Groups                []HitGroup  // screening hits
@@ -51,8 +56,8 @@ type Case struct {
 	Applicant             Applicant
 	Decision              *Decision
 	Steps                 []HistoryEntry
-	Choices               []Choice
-	Approve, Reject       []Option // reasons
+	Questions             []Question
+	Outcomes              []Answer // those that need no answers
 	Retakes               []Retake
 	Note                  string
 	Seen                  string // the case's version when it was shown
@@ -67,6 +72,8 @@ type Case struct {
 	NeedsTwo        bool   // because of them, an approval takes two people
 	NeedsCompliance bool   // likewise
 	FirstApprover   string // who has given the first of two approvals
+	MustEscalate    bool   // only compliance can approve, and the user is not from it
+	Unjudged        bool   // an alert is open, so no approval is offered
 	Sanctioned      bool   // a true sanctions match forbids the approval
 	NeedsDiligence  bool   // an approval accepts a true match
 	Accepting       string // who has recorded enhanced due diligence, and waits for a second approver
@@ -101,12 +108,13 @@ type Retake struct {
 
 // SimilarPerson is another person on file with a similar face.
 type SimilarPerson struct {
+	Topic      string // of the question that it is evidence for
 	Link, Name string
 	Erased     bool   // a blocklist entry has outlived its customer
 	List       string // the gallery that has the face
 	Similarity string
 	Note       string
-	Pair       *FacePair // set if the faces are not at the top of the page
+	Pairs      []FacePair
 	Pictures   []Picture
 	Fields     []Comparison
 }
@@ -125,17 +133,28 @@ type HistoryEntry struct {
 	Location        string // where a vote was recorded
 }
 
-// Choice is a decision that the reviewer can select.
-type Choice struct {
-	Value, Name, Key string
-	Chosen           bool
+// Question is what a reviewer is asked about one kind of finding.
+type Question struct {
+	Topic, Text string
+	Answers     []Answer
+}
+
+// Answer is an option with the decision that it leads to.
+type Answer struct {
+	Option
+	Outcome string
+}
+
+// Asks reports whether there is a question on a topic. Its evidence is then shown there, and not again below.
+func (c *Case) Asks(topic string) bool {
+	return slices.ContainsFunc(c.Questions, func(q Question) bool { return q.Topic == topic })
 }
 
 func (*Case) template() string { return "case" }
 
 // Objection is a finding, a conflict with what is on file, or an earlier judgement that stands against an approval.
 type Objection struct {
-	Title, Text              string
+	Topic, Title, Text       string
 	Session, Customer, Entry string // what it links to; Entry is of the blocklist
 }
 

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"net/url"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -72,7 +73,7 @@ type Customer struct {
 	Purpose   string // access purpose; if empty, only the name is shown
 	Reference string // the bank's own reference
 	Picture   string // link to the face, if any
-	Badges    []Status
+	Status    Status // of the verification that the identity is from
 	Since     time.Time
 	Relation  string // relationship reported by the bank, if any
 	Linked    []LinkedSubject
@@ -83,7 +84,11 @@ type Customer struct {
 	Attachments            *Attachments
 	ConsentWithdrawn       time.Time
 	MayWithdraw, MayUnlink bool
-	MayReview, MayCorrect  bool
+	MayReview, MayRate     bool
+	Correction             string     // what reopening the source of the identity is called, if the user may
+	Task                   string     // the form that is open, if any
+	Input                  url.Values // what was typed into it
+	Ratings, Lives         []Option
 
 	Identity            []Pair
 	Source              string // the session that the identity is from
@@ -102,6 +107,7 @@ type Customer struct {
 	TrueMatches         []string        // a heading for each category but PEP
 	Blocked             []TimelineEntry // the blocklist's entries
 	Holds               []CustomerHold
+	Held                bool
 	Typed               HoldForm
 	MayBlock, MayRelate bool
 

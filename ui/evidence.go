@@ -95,7 +95,7 @@ func (s SignalRow) Brief() string {
 	switch {
 	case value == "–":
 		return ""
-	case s.Strip != nil:
+	case s.OnScale:
 		return value + ", needs " + s.Needed
 	}
 	return value

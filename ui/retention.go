@@ -66,15 +66,3 @@ type Hold struct {
 	api.Hold
 	Name, Reference string // empty unless the user may see them
 }
-
-// Relationship is the page that records whether a person is the bank's customer.
-type Relationship struct {
-	Form
-	ID, Name, Reference string
-	Purpose             string
-	Now                 string // the relationship as reported so far, if it was
-	Kept                string // retention periods, if any
-	State, Since        string // as typed
-}
-
-func (*Relationship) template() string { return "relationship" }

@@ -6,6 +6,7 @@ import (
 
 // Session is the page of one verification.
 type Session struct {
+	Form
 	HasLink           bool // the customer was sent a capture link
 	ID, Customer      string
 	Name, Reference   string
@@ -14,11 +15,9 @@ type Session struct {
 	Decision          *Decision      // the rules' decision; nil if there is none yet
 	Steps             []HistoryEntry // review history
 	Case              string         // case ID; empty if no review was needed
-	MayCorrect        bool
-	CheckReference    bool // the document names somebody other than the customer with this reference
+	CheckReference    bool           // the document names somebody other than the customer with this reference
 	Detached          bool
 	AlertsOf          string // of a monitoring record: the detached session whose alerts it keeps
-	Key               string // of that form
 	Purposes          []Option
 	Purpose           string // access purpose; if empty, pictures and document are hidden
 	Pictures          []Picture
@@ -38,6 +37,15 @@ type Session struct {
 	FaceSession string // of a re-authentication
 	Monitoring  bool   // it is a monitoring record
 	Screening   ScreeningHistory
+
+	Correcting            bool   // the forms that reopen and detach it are shown
+	Correction, Reopens   string // what reopening is called, and its case; empty if the user cannot
+	Rejected, Imported    bool
+	Identities            []CoveredIdentity
+	Held                  bool // a legal hold prevents the detachment; never set for a teller
+	MayDetach, MayApprove bool
+	ProposedBy            string // empty unless a detachment awaits approval
+	Proposed              time.Time
 }
 
 func (*Session) template() string { return "session" }
@@ -96,7 +104,7 @@ type SignalRow struct {
 	Name, Value, Needed string
 	Result              Result
 	Note                string
-	Strip               *Gauge // nil if the scale is unbounded
+	OnScale             bool // the value lies between 0 and 1, and has a threshold
 }
 
 // Result is the outcome of a measurement.
@@ -109,9 +117,6 @@ const (
 	Waived      Result = "waived"
 	Unavailable Result = "not measured"
 )
-
-// Gauge shows a value on a scale from 0 to 100, and which part of the scale passes.
-type Gauge struct{ At, From, Width int }
 
 // Field is a document field, as read from the MRZ and from the visual zone.
 type Field struct {

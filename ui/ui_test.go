@@ -17,11 +17,11 @@ func every() []Page {
 		&Clients{}, &ClientDetail{}, &Webhooks{}, &WebhookDetail{}, &SingleSignOn{}, &Connectors{},
 		&Overview{}, &Reports{}, &FaceChanges{}, &Tariff{}, &Trust{}, &Tenants{},
 		&Session{}, &Customer{}, &Cluster{}, &GoLive{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
-		&NewVerification{}, &Progress{}, &Export{}, &Relationship{}, &Blocklist{}, &Blocking{}, &Unblocking{},
+		&NewVerification{}, &Progress{}, &Export{}, &Blocklist{}, &Blocking{}, &Unblocking{},
 		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
 		&Columns{}, &FileSummary{}, &Entries{}, &EntryPage{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{},
-		&Customers{}, &Review{}, &Correction{}, &DataCopy{}}
+		&Customers{}}
 }
 
 const hostile = `"'><script>alert(1)</script><img src=x onerror=alert(1)>{{.}}&lt;`

@@ -15,7 +15,8 @@ function latin(e: KeyboardEvent): string {
 }
 
 function press(selector: string): boolean {
-  const e = [...document.querySelectorAll<HTMLElement>(selector)].find((e) => e.offsetParent && !(e as HTMLButtonElement).disabled);
+  const all = [...document.querySelectorAll<HTMLElement>(selector)].filter((e) => e.offsetParent && !(e as HTMLButtonElement).disabled);
+  const e = all.find((e) => e.matches(":indeterminate")) ?? all.find((e) => e.closest(".answers:focus-within")) ?? all[0]; // an open question first
   if (!e) return false;
   e.focus();
   if (!e.matches(`select, textarea, ${typed}`)) e.click();

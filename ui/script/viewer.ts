@@ -2,7 +2,7 @@
 
 /** Returns the viewer that fills the window or has the focus, or else the first. */
 function current(): Element | null {
-  return document.querySelector(".pictures:has(.enlarge:checked)") ?? document.activeElement?.closest(".pictures") ?? document.querySelector(".pictures");
+  return document.querySelector(".pictures:has(.enlarge:checked)") ?? document.activeElement?.closest(".pictures") ?? document.querySelector(":not(details) > .pictures");
 }
 
 /** Zooms by one level, and keeps the point under the pointer, or else the centre, in place. It reports whether there was such a level. */

@@ -21,7 +21,11 @@ func JudgeSetAside(r *measurement.Result) records.SetAside {
 	c := checks{Decision: &records.Decision{Signals: r.Signals}}
 	signs := []string{ruleset.NotPhotocopy, ruleset.NotScreen, ruleset.Validity, ruleset.NotSpecimen, ruleset.NotDocument}
 	doubt := func(signal string) {
-		out.Doubts = append(out.Doubts, fmt.Sprintf("the check %q failed", ruleset.Lookup(signal).Label))
+		text := fmt.Sprintf("the check %q failed", ruleset.Lookup(signal).Label)
+		if signal == ruleset.PossibleFace {
+			text = "its portrait does not match the selfie"
+		}
+		out.Doubts = append(out.Doubts, text)
 	}
 	for _, reason := range r.Reasons {
 		c.Reasons = append(c.Reasons, records.Reason{Signal: reason.Signal, Class: reason.Class})

@@ -111,7 +111,7 @@ func TestTwoReviewers(t *testing.T) {
 	anna.post(t, at+"/claim", nil).want(t, 303)
 	b := openTab(t, n, anna)
 	b.goTo(at)
-	b.press("a", "g", "1")
+	b.press("a")
 	b.do(sendKeys("textarea", "known at the counter"))
 
 	setOffline(b, true)
@@ -195,8 +195,7 @@ func TestBrowserWithoutScript(t *testing.T) {
 	b.waitFor(`location.pathname.startsWith("/console/cases/cas_")`)
 	b.click(".zoom[value='2']")
 	b.waitFor(`((of) => of.scrollWidth > 1.9 * of.clientWidth)(document.querySelector(".viewer"))`)
-	b.click("[value=reject]")
-	b.do(sendKeys("select[name=reject]", "2"))
+	b.click(".answers [data-outcome=reject]")
 	b.click(".decide [value=stop]")
 	b.waitFor(`location.pathname === "/console/queue" && document.getElementById("status").textContent.endsWith("was rejected.")`)
 }

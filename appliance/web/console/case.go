@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -56,14 +55,15 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
 		p.FirstOfTwo = isFirstOfTwo(c)
 		p.MayBlock = mayBlock && !p.FirstOfTwo
-		v.addChoices(p, s, c)
-		v.fitChoices(p, c, screened)
 		v.who.Purpose = "review" // the claim is the purpose
 		read, err := v.addEvidence(p, s, c)
 		if err != nil {
 			return nil, err
 		}
-		return p, v.addHits(p, c, screened, read)
+		err = v.addHits(p, c, screened, read)
+		p.MustEscalate = (p.NeedsCompliance || p.Unjudged) && !v.who.HasRole(access.Compliance)
+		v.addQuestions(p, s, c)
+		return p, err
 	case c.Claimed():
 		p.Holder = v.Staff.Name(v.who.Tenant, c.Holder.Id)
 	case c.State == state.CaseDecided:
@@ -117,15 +117,10 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 }
 
 func caseBadge(c *review.Case, s *session.Session) ui.Badge {
-	switch {
-	case c.State == state.CaseWaiting:
+	if c.State == state.CaseWaiting {
 		return ui.Badge{Text: "Awaiting resubmission", Icon: "clock"}
-	case s.State == state.Approved:
-		return ui.Badge{Text: "Approved", Tone: "good", Icon: "pass"}
-	case s.State == state.Rejected:
-		return ui.Badge{Text: "Rejected", Tone: "bad", Icon: "close"}
 	}
-	return ui.Badge{Text: strings.TrimSuffix(toSentence(stateText(s.State)), "."), Tone: "info"}
+	return ui.Badge(sessionStatus(s.State))
 }
 
 // headline returns why a case needs a review in a few words, or nil if there is nothing to say.

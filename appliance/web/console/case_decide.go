@@ -2,88 +2,46 @@ package console
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/review/wording"
-	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
-// Values of the decision field in the case form.
+// The decisions that the form of a case can lead to.
 const (
 	approve  = "approve"
 	reject   = "reject"
-	escalate = "escalate"
-	askAgain = "again"
+	escalate = question.Escalate
+	askAgain = question.Again
 )
-
-// addChoices adds the possible decisions and their reasons to the page.
-func (v *requestContext) addChoices(p *ui.Case, s *session.Session, c *review.Case) {
-	p.Choices = []ui.Choice{{Value: approve, Name: "Approve", Key: "a"}, {Value: reject, Name: "Reject", Key: "r"},
-		{Value: askAgain, Name: "Request resubmission", Key: "n"}}
-	if p.Queue != queueName(state.QueueCompliance) {
-		p.Choices = append(p.Choices, ui.Choice{Value: escalate, Name: "Escalate to compliance", Key: "e"})
-	}
-	p.Approve, p.Reject = v.reasonOptions(state.Approved, ""), v.reasonOptions(state.Rejected, "")
-	if p.Monitoring { // there are no pictures to ask for
-		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == askAgain })
-		if only, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id); only { // after an error, the decision itself refuses the others
-			shares := slices.Contains(c.Reasons, state.ReasonSharedFinding) || c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
-			unfit := func(o ui.Option) bool {
-				return o.Value != "" && !review.FitsMonitoring(s.Session, o.Value) && !(shares && o.Value == "confirmed")
-			}
-			p.Approve, p.Reject = slices.DeleteFunc(p.Approve, unfit), slices.DeleteFunc(p.Reject, unfit)
-		}
-	}
-	for _, slot := range state.SlotsOfKind(state.PictureSlot) {
-		if hasEvidence(s.Session, slot) && !p.Monitoring {
-			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: v.reasonOptions(review.Retake, slot)})
-		}
-	}
-}
-
-// reasonOptions returns the reasons for an outcome, numbered for keyboard selection. For a retake, it returns
-// only those that apply to slot.
-func (v *requestContext) reasonOptions(outcome, slot string) []ui.Option {
-	all := []ui.Option{{Text: "Choose a reason"}}
-	if outcome == review.Retake {
-		all[0].Text = "Keep, or choose what is wrong"
-	}
-	for _, r := range review.Reasons() {
-		if r.Outcome == outcome && (slot == "" || review.FitsSlot(r.Code, slot)) {
-			all = append(all, ui.Option{Value: r.Code, Text: fmt.Sprintf("%d  %s", len(all), r.Text)})
-		}
-	}
-	return all
-}
 
 // decideCase decides a case and, if requested, claims the next one. If the decision is refused, it shows the
 // form again with the user's input.
 func (v *requestContext) decideCase() error {
-	of := v.r.PathValue("case")
-	if in := v.r.PostForm; in.Get("decision") == reject && in.Has("blocklist") {
+	of, in := v.r.PathValue("case"), v.r.PostForm
+	done, reason := v.submittedDecision()
+	if done == reject && in.Has("blocklist") {
 		if err := v.checkBlockOnReject(of); err != nil {
 			return v.caseFormError(of, err)
 		}
 	}
-	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.applyDecision(of) })
+	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.applyDecision(of, done, reason) })
 	if err != nil {
 		return v.caseFormError(of, err)
 	}
-	in := v.r.PostForm
-	done := in.Get("decision")
 	if c.State == state.CaseOpen && (done == approve || done == reject) {
 		done = "voted"
 	}
 	if done == reject && in.Has("blocklist") {
 		// The note stays with the case: it may name the person, and the entry outlives their erasure.
-		if err := v.addToBlocklist(c, wording.Step(state.StepDecide, state.Rejected, in.Get("reject"))); err != nil {
+		if err := v.addToBlocklist(c, wording.Step(state.StepDecide, state.Rejected, reason)); err != nil {
 			return v.caseFormError(of, err) // the page shows the rejection, and offers the blocklist again
 		}
 		done = "blocked"
@@ -130,17 +88,14 @@ func isFirstOfTwo(c *review.Case) bool {
 }
 
 // applyDecision carries out the decision in the submitted form.
-func (v *requestContext) applyDecision(of string) (*review.Case, error) {
+func (v *requestContext) applyDecision(of, decision, reason string) (*review.Case, error) {
 	in := v.r.PostForm
 	note := in.Get("note")
-	switch in.Get("decision") {
+	switch decision {
 	case approve, reject:
-		d := review.Decision{Outcome: state.Approved, Reason: in.Get("approve"), Note: note, Diligence: in.Get("due_diligence")}
-		if in.Get("decision") == reject {
-			d.Outcome, d.Reason = state.Rejected, in.Get("reject")
-		}
-		if d.Reason == "" {
-			return nil, problem.New(problem.BadValue, "a decision needs a reason").WithField("reason").WithAdvice("choose a reason (keyboard shortcut: g)")
+		d := review.Decision{Outcome: state.Approved, Reason: reason, Note: note, Diligence: in.Get("due_diligence")}
+		if decision == reject {
+			d.Outcome = state.Rejected
 		}
 		if d.Reason == state.ReasonSameOnFile {
 			if err := v.checkLinkConfirmed(of); err != nil {
@@ -163,7 +118,7 @@ func (v *requestContext) applyDecision(of string) (*review.Case, error) {
 		}
 		return v.Reviews.RequestRetake(v.ctx(), v.who, of, again, note, v.idem)
 	}
-	return nil, problem.New(problem.BadValue, "choose a decision").WithField("decision").WithAdvice("the keyboard shortcuts are a, r, e and n")
+	return nil, problem.New(problem.BadValue, "answer every question, or choose another outcome").WithField("outcome")
 }
 
 // whileClaimed runs an action on a claimed case. If the claim has expired, it runs the action again under a new one,
@@ -213,13 +168,6 @@ func (v *requestContext) typedCasePage(of string) (*ui.Case, error) {
 	if in.Has("name") {
 		p.Identity, p.Typing = v.typedIdentity(), true
 	}
-	for i := range p.Choices {
-		p.Choices[i].Chosen = p.Choices[i].Value == in.Get("decision")
-	}
-	p.Approve, p.Reject = selectOption(in.Get("approve"), p.Approve...), selectOption(in.Get("reject"), p.Reject...)
-	for i, r := range p.Retakes {
-		p.Retakes[i].Reasons = selectOption(in.Get("again."+r.Slot), r.Reasons...)
-	}
 	return p, nil
 }
 
@@ -228,7 +176,8 @@ func (v *requestContext) typedCasePage(of string) (*ui.Case, error) {
 func (v *requestContext) returnToCase(of, done string) error {
 	in := v.r.PostForm
 	for name := range in {
-		if typed := name == "note" || name == "due_diligence" || strings.HasPrefix(name, "rationale."); typed && in.Get(name) != "" {
+		kind, _, _ := strings.Cut(name, ".")
+		if slices.Contains([]string{"note", "due_diligence", "rationale", "answer"}, kind) && in.Get(name) != "" {
 			p, err := v.typedCasePage(of)
 			if err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
@@ -36,9 +37,9 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(uncropped(pictureViews(s.Session, v.who.Purpose, 1), 1), s.Session, v.who.Purpose)
 	p.Pictures, p.Challenge = seen.withRectified(p.Pictures, s, v.who.Purpose), seen.challengeView()
 	seen.captionFrames(p.Pictures, s.Session, v.who.Purpose)
-	for _, e := range c.Replaced {
-		p.Earlier = append(p.Earlier, ui.Picture{Number: len(p.Pictures) + len(p.Earlier) + 1, Name: wording.Slot(e.Slot),
-			Note: "of " + timeFromNs(e.AddedNs).UTC().Format("2006-01-02 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)})
+	v.addReplaced(p, s, c, seen)
+	if hasEvidence(s.Session, state.SlotSelfie) {
+		p.Selfie = picturePath(s.Id, state.SlotSelfie, v.who.Purpose)
 	}
 	for _, d := range c.Before {
 		p.Before = append(p.Before, decisionView(d))
@@ -63,10 +64,29 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 		return nil, err
 	}
 	if own := applicant.ownPair(); own != nil {
-		p.Pairs = append(p.Pairs, applicant.withChip(*own, seen)...)
-		p.Pairs = p.Pairs[:min(len(p.Pairs), maxPairs)]
+		p.Pairs = applicant.withChip(*own, seen)
 	}
 	return read, v.addFaceOnFile(p, applicant)
+}
+
+// addReplaced adds the pictures that the decision does not rest on, also those that the customer has left in an unfinished session.
+func (v *requestContext) addReplaced(p *ui.Case, s *session.Session, c *review.Case, seen *resultDetail) {
+	aside := records.SetAsideEvidence(s.Session)
+	for i, e := range c.Replaced {
+		one := ui.Picture{Number: len(p.Pictures) + i + 1, Name: wording.Slot(e.Slot),
+			Note: "of " + timeFromNs(e.AddedNs).UTC().Format(dayLayout+", 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)}
+		if slices.ContainsFunc(aside, func(o *command.Evidence) bool { return o.Id == e.Id }) {
+			p.SetAside = append(p.SetAside, one)
+		} else {
+			p.Earlier = append(p.Earlier, one)
+		}
+	}
+	for _, d := range seen.SetAside {
+		if d.Session != "" {
+			p.SetAside = append(p.SetAside, ui.Picture{Number: len(p.Pictures) + len(p.SetAside) + len(p.Earlier) + 1, Name: "Document",
+				Note: "of an unfinished verification", Path: picturePath(d.Session, d.Front, v.who.Purpose)})
+		}
+	}
 }
 
 // addPastEvidence adds the evidence of a decided case. As on the page of a session, that takes a purpose and a
@@ -130,13 +150,15 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 	}
 	beside := map[string]bool{} // show each person once, however many sessions they have
 	for _, list := range []struct {
-		name string
+		name  string
+		topic question.Topic
 		measurement.ListResult
 		signal, gone string // the signal that a match fails, and what to say if no match is left
 	}{
-		{"On the blocklist", found.Blocklist, ruleset.NotListed, "The blocklist entry that this face matched has since been removed."},
-		{"On file as a customer", found.Subjects, ruleset.Unique, "The customer this face matched has since been erased, or their face is no longer kept."},
-		{"Earlier attempt, not approved", attempts, "", ""},
+		{"On the blocklist", question.Blocklist, found.Blocklist, ruleset.NotListed, "The blocklist entry that this face matched has since been removed."},
+		{"On file as a customer", question.Duplicate, found.Subjects, ruleset.Unique,
+			"The customer this face matched has since been erased, or their face is no longer kept."},
+		{"Earlier attempt, not approved", question.Duplicate, attempts, "", ""},
 	} {
 		if len(list.Candidates) == 0 && hasFailed(applicant.Decision, list.signal) {
 			p.Gone = append(p.Gone, list.gone)
@@ -154,7 +176,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 				return err
 			}
 			beside[one.Person()], shown = true, shown+1
-			other.List, other.Similarity = list.name, fmt.Sprintf("%.2f", one.Similarity)
+			other.List, other.Topic, other.Similarity = list.name, string(list.topic), fmt.Sprintf("%.2f", one.Similarity)
 			addOther(p, applicant, other, theirs, seen.searchScale(one.ID))
 		}
 	}
@@ -162,21 +184,17 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 }
 
 // addOther puts another session beside the applicant's. theirs is nil if it has no pictures, and scale if the faces were
-// not compared. The first that has pictures is shown at the top of the page.
+// not compared.
 func addOther(p *ui.Case, applicant *facesOf, other *ui.SimilarPerson, theirs *facesOf, scale *ui.Scale) {
 	if theirs != nil {
-		numbered := len(p.Pictures) + len(p.Earlier)
+		numbered := len(p.Pictures) + len(p.SetAside) + len(p.Earlier)
 		for _, o := range p.Others {
 			numbered += len(o.Pictures)
 		}
 		theirs.role = other.List
 		other.Pictures = uncropped(pictureViews(theirs.Session.Session, applicant.purpose, 1), numbered+1)
 		other.Pictures = slices.DeleteFunc(other.Pictures, func(p ui.Picture) bool { return !strings.Contains(p.Path, "/"+state.SlotFront+"?") })
-		if pairs := applicant.pairsWith(theirs, scale); len(p.Pairs) == 0 {
-			p.Pairs = pairs
-		} else if len(pairs) > 0 {
-			other.Pair = &pairs[0]
-		}
+		other.Pairs = applicant.pairsWith(theirs, scale)
 	}
 	p.Others = append(p.Others, *other)
 }
@@ -192,7 +210,7 @@ func (v *requestContext) addComparedFaces(p *ui.Case, applicant *facesOf, seen *
 		if err != nil {
 			return err
 		}
-		other.List, other.Name = one.title, cmp.Or(other.Name, "Name not read")
+		other.List, other.Topic, other.Name = one.title, one.topic, cmp.Or(other.Name, "Name not read")
 		if id.Check(id.Session, one.id) == nil {
 			other.Link = "/console/sessions/" + one.id
 		}
@@ -265,7 +283,7 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 	faces := &facesOf{Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}
 	if theirs.Customer != nil || this.Customer != nil { // a monitoring record has no fields of a document
 		a, b := documentPerson(this), documentPerson(theirs)
-		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: a.born, Other: b.born},
+		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: formatDay(a.born), Other: formatDay(b.born)},
 			{Name: "Document number", This: a.document, Other: b.document}}
 		return o, faces, nil
 	}
@@ -279,6 +297,7 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		case row.This != row.Other:
 			row.Says, row.Differs = "Differs", true
 		}
+		row.This, row.Other = formatDay(row.This), formatDay(row.Other)
 		o.Fields = append(o.Fields, row)
 	}
 	return o, faces, nil
@@ -306,9 +325,6 @@ func (d *resultDetail) withRectified(all []ui.Picture, s *session.Session, purpo
 	}
 	return all
 }
-
-// maxPairs is the number of face pairs that the style sheet can switch between.
-const maxPairs = 3
 
 func (d *resultDetail) chipFacts() (all []ui.ChipFact) {
 	for _, f := range wording.Chip(d.Chip) {

@@ -55,7 +55,7 @@ func (f *facesOf) face(view string) (ui.Face, bool) {
 	}
 	out := ui.Face{Path: picturePath(f.Id, view, f.purpose), Alt: what + ": " + f.role, Role: f.role, Name: cmp.Or(f.who.Name, "Name not read"), Link: f.link}
 	if f.who.Birth != "" {
-		out.Lines = append(out.Lines, "Born "+f.who.Birth+" · "+cmp.Or(f.who.Number, "no number"))
+		out.Lines = append(out.Lines, "Born "+formatDay(f.who.Birth)+" · "+cmp.Or(f.who.Number, "no number"))
 	}
 	switch {
 	case state.HasImportedFace(f.Session.Session):

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
@@ -29,6 +29,7 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 	}
 	for _, m := range earlier {
 		o := ui.Objection{Title: "Earlier true match", Text: m.String() + " Judged by " + v.Staff.Name(v.who.Tenant, m.By) + ".", Customer: m.Subject}
+		o.Topic = string(question.Lists)
 		if m.Why == screening.ExactHit {
 			o.Title = "Exact sanctions hit"
 		}
@@ -56,9 +57,10 @@ func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdic
 	}
 	for _, o := range described {
 		view := ui.Objection{Title: review.ShortReason(o.Reason), Text: o.Text, Session: opt.Value(o.Session), Entry: opt.Value(o.BlocklistEntry)}
+		view.Topic = string(question.TopicOf(o.Reason))
 		switch {
 		case view.Entry != "":
-			view.Title = "On the blocklist"
+			view.Title, view.Topic = "On the blocklist", string(question.Blocklist)
 		case o.Reason != state.ReasonSharedFinding:
 		case opt.Value(o.Confirmed):
 			view.Title = "Confirmed finding"
@@ -70,19 +72,8 @@ func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdic
 	return all, err
 }
 
-// fitChoices removes the decisions and reasons that do not answer the objections of a case.
-func (v *requestContext) fitChoices(p *ui.Case, c *review.Case, hits *screening.Result) {
-	if p.NeedsCompliance && !v.who.HasRole(access.Compliance) {
-		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == approve })
-	}
-	isAboutLists := hits != nil && len(hits.Hits) > 0 || len(p.Screening.Events) > 0 || slices.ContainsFunc(c.Reasons, state.IsHitReason)
-	if len(p.Objections) > 0 && !isAboutLists && !p.Monitoring {
-		p.Approve = slices.DeleteFunc(p.Approve, func(o ui.Option) bool { return o.Value == "not_listed" || o.Value == state.ReasonMatchAccepted })
-	}
-}
-
 // comparedFace is a session or a blocklist entry that a case shows beside its applicant.
-type comparedFace struct{ id, title string }
+type comparedFace struct{ id, title, topic string }
 
 // maxComparedFaces limits the faces of objections on a page. A persistent impostor has dozens, which all have a link.
 const maxComparedFaces = 3
@@ -90,14 +81,14 @@ const maxComparedFaces = 3
 // comparedFaces returns what a case is about besides its own session: the sources of its objections, and the approval in
 // which the customer had another identity or face.
 func comparedFaces(c *review.Case, objections []ui.Objection, seen *resultDetail) (all []comparedFace) {
-	add := func(id, title string) {
+	add := func(id, title, topic string) {
 		if id != "" && id != c.Session && !slices.ContainsFunc(all, func(o comparedFace) bool { return o.id == id }) {
-			all = append(all, comparedFace{id, title})
+			all = append(all, comparedFace{id, title, topic})
 		}
 	}
-	add(seen.EarlierSession, "This customer on file")
+	add(seen.EarlierSession, "This customer on file", string(question.Customer))
 	for _, o := range objections {
-		add(cmp.Or(o.Entry, o.Session), o.Title)
+		add(cmp.Or(o.Entry, o.Session), o.Title, o.Topic)
 	}
 	return all[:min(len(all), maxComparedFaces)]
 }

@@ -53,17 +53,18 @@ func TestCaseByKeys(t *testing.T) {
 	b.press("x")
 	b.waitFor(`((of) => of[0].offsetLeft > of[1].offsetLeft)(document.querySelectorAll(".pair-0 figure"))`)
 	b.press("t", "u", "i", "f")
-	b.waitFor(`((of) => of.rotate === "270deg" && of.filter === "invert(1)")(getComputedStyle(document.querySelector(".viewer img")))`)
-	b.waitFor(`document.querySelector(".pictures").offsetWidth > 1200`)
+	b.waitFor(`((of) => of.rotate === "270deg" && of.filter === "invert(1)")(getComputedStyle(document.querySelector(".grid > .pictures img")))`)
+	b.waitFor(`document.querySelector(".grid > .pictures").offsetWidth > 1200`)
 	b.press("Escape", "=")
-	b.waitFor(`((of) => of.scrollLeft > 0 && of.scrollWidth > 1.9 * of.clientWidth && of.clientWidth < 1200)(document.querySelector(".viewer"))`)
+	b.waitFor(`((of) => of.scrollLeft > 0 && of.scrollWidth > 1.9 * of.clientWidth && of.clientWidth < 1200)(document.querySelector(".viewer:focus"))`)
 	b.screenshot("turned")
-	b.press("a", "g", "3", "Ctrl+Enter")
+	b.press("a", "a", "Ctrl+Enter")
 	b.waitFor(`location.pathname.endsWith("` + second + `")`)
 	if said := evaluate[string](b, `document.getElementById("status").textContent + scrollY`); said != "Case …"+first[len(first)-8:]+" was approved.0" {
 		t.Errorf("it says %q", said)
 	}
-	b.press("r", "g", "8", "Ctrl+Enter") // a rejection for fraud would reopen the first, who has the same face
+	evaluate[string](b, `document.getElementById("outcome").value = "not_established"`) // a rejection for fraud would reopen the first, who has the same face
+	b.press("Ctrl+Enter")
 	b.waitFor(`location.pathname === "/console/queue"`)
 	for one, want := range map[string]string{first: "approved", second: "rejected"} {
 		if got := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, one), nil).Text(t, "state"); got != want {

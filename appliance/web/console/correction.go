@@ -39,36 +39,40 @@ func (v *requestContext) identitiesOf(subject string) (all []ui.CoveredIdentity,
 	return all, err
 }
 
-// mayReopen reports whether the user can take a session back to review.
-func (v *requestContext) mayReopen(s *command.Session) bool {
-	return v.who.HasRole(access.Compliance) && (s.State == state.Approved || s.State == state.Rejected || s.State == state.Monitored && state.IsImported(s))
+// correctionText says what taking a session back to review is for, or returns "" if the user cannot.
+func (v *requestContext) correctionText(s *command.Session) string {
+	switch {
+	case !v.who.HasRole(access.Compliance) || !v.mayOpen("openCorrection"):
+	case s.State == state.Approved:
+		return "Revoke the approval, or correct the name"
+	case s.State == state.Rejected:
+		return "Hear an appeal, or correct the name"
+	case s.State == state.Monitored && state.IsImported(s):
+		return "Review the imported customer"
+	}
+	return ""
 }
 
-// correctionPage offers what can be done about a verification. A teller sees only their own label of it.
-func (v *requestContext) correctionPage() (*ui.Correction, error) {
-	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session"))
+// correctionPage is the page of a verification with the forms that correct it. A teller sees only their own label of it.
+func (v *requestContext) correctionPage() (*ui.Session, error) {
+	p, err := v.sessionPage()
 	if err != nil {
 		return nil, err
 	}
-	labels, err := v.Subjects.Labels(v.ctx(), v.who, "correction", s.Id)
-	if err != nil {
-		return nil, err
-	}
-	p := &ui.Correction{Form: newForm(), ID: s.Id, Name: labels[s.Id].Name, Reference: labels[s.Id].Reference, Status: statusOf(s.Session),
-		MayDetach: s.State != state.Erased && !state.IsMonitoring(s.Session), Imported: state.IsImported(s.Session)}
+	p.Correcting = true
 	compliance := v.who.HasRole(access.Compliance)
-	if v.mayReopen(s.Session) {
-		p.Case, p.Rejected = cmp.Or(s.Case, state.CaseID(s.Id)), s.State == state.Rejected
+	if p.Correction != "" {
+		p.Reopens = cmp.Or(p.Case, state.CaseID(p.ID))
 	}
-	pending, err := v.Subjects.PendingDetachment(v.who, s.Id)
+	pending, err := v.Subjects.PendingDetachment(v.who, p.ID)
 	if pending != nil {
 		p.ProposedBy, p.Proposed, p.MayApprove = v.actorLabel(pending.By.GetId()), timeFromNs(pending.AtNs), compliance && pending.By.GetId() != v.who.Client
 	}
-	if err != nil || !session.IsStaff(v.who) || s.State == state.Erased {
+	if err != nil || !session.IsStaff(v.who) || p.Erased {
 		return p, err
 	}
-	v.who.Purpose = "compliance"
-	r, err := v.Subjects.Record(v.ctx(), v.who, s.Subject)
+	v.who.Purpose = cmp.Or(p.Purpose, "compliance")
+	r, err := v.Subjects.Record(v.ctx(), v.who, p.Customer)
 	if err == nil {
 		p.Held = r.Held
 		p.Identities, err = v.identities(r)
@@ -76,7 +80,7 @@ func (v *requestContext) correctionPage() (*ui.Correction, error) {
 	return p, err
 }
 
-func (v *requestContext) detachSession(p *ui.Correction) error {
+func (v *requestContext) detachSession(p *ui.Session) error {
 	step := v.r.PostForm.Get("step")
 	if step == state.StepApprove {
 		if err := v.checkConfirmed(); err != nil {
@@ -103,22 +107,6 @@ func (v *requestContext) unlinkSubject() error {
 	return v.backToCustomer(of, "unlinked", v.Subjects.Unlink(v.ctx(), v.who, of, v.idem))
 }
 
-// showDataCopy names whom a data copy covers, before it is downloaded.
-func (v *requestContext) showDataCopy() error {
-	if err := cmp.Or(v.requireRecentAuth(), v.requirePurpose(cmp.Or(v.r.URL.Query().Get("purpose"), "subject_request"))); err != nil {
-		return err
-	}
-	r, err := v.Subjects.Record(v.ctx(), v.who, v.r.PathValue("subject"))
-	if err != nil {
-		return err
-	}
-	p := &ui.DataCopy{Form: newForm(), ID: v.r.PathValue("subject"), Name: r.Name, Reference: r.Reference, Purpose: v.who.Purpose}
-	if p.Identities, err = v.identities(r); err != nil {
-		return err
-	}
-	return v.render("Data copy", p)
-}
-
 // checkLinkConfirmed asks before an approval joins the applicant to a customer on file, and names that customer.
 func (v *requestContext) checkLinkConfirmed(of string) error {
 	c, err := v.Reviews.CaseOf(v.who, of)
@@ -130,7 +118,7 @@ func (v *requestContext) checkLinkConfirmed(of string) error {
 		return err
 	}
 	return problem.New(problem.BadValue, "this reason joins the applicant to the customer on file, so that a data copy, an erasure and a hold cover both").
-		WithField("link").WithAdvice("tick the box below the reason if they are one person, or choose another reason")
+		WithField("link").WithAdvice("tick the box below the outcome if they are one person, or choose another answer")
 }
 
 // addCustomerToCase adds the customer's attachments to a case and, for its holder, whom "already on file" would join them to.

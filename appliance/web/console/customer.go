@@ -18,28 +18,47 @@ import (
 	"gatehouse/ui"
 )
 
-func (v *requestContext) showCustomer() error {
-	of := v.r.PathValue("subject")
-	if id.Check(id.Subject, of) != nil {
+// customerTitle has no name, because the browser's history keeps it.
+const customerTitle = "Customer"
+
+// showCustomer returns a handler that shows a customer with the form of a task open. The task's purpose applies unless another is chosen.
+func showCustomer(task, purpose string) handler {
+	return show(customerTitle, func(v rc) (*ui.Customer, error) {
+		query := v.r.URL.Query()
+		p := &ui.Customer{Task: cmp.Or(task, query.Get("task")), Purpose: cmp.Or(query.Get("purpose"), purpose)}
+		if p.Purpose != "" {
+			if err := v.requireRecentAuth(); err != nil {
+				return nil, err
+			}
+		}
+		return p, v.fillCustomer(p)
+	})
+}
+
+// onCustomer returns the handler of a task's form. It asks for a confirmation, which the page of an active reader has not.
+func onCustomer(task, purpose string, do func(rc, *ui.Customer) error) handler {
+	load := func(v rc) (*ui.Customer, error) {
+		p := &ui.Customer{Task: task, Purpose: cmp.Or(v.r.PostForm.Get("purpose"), purpose), Input: v.r.PostForm}
+		return p, v.fillCustomer(p)
+	}
+	return requireStepUp(onPage(customerTitle, load, do))
+}
+
+// fillCustomer adds the customer's data to a page, or only the name if it has no purpose.
+func (v *requestContext) fillCustomer(p *ui.Customer) error {
+	p.Form, p.ID, p.Purposes = newForm(), v.r.PathValue("subject"), purposeOptions(p.Purpose)
+	if id.Check(id.Subject, p.ID) != nil {
 		return problem.New(problem.NotFound, "the subject does not exist")
 	}
-	purpose, err := v.parsePurpose()
-	if err != nil {
+	if p.Purpose == "" {
+		labels, err := v.Subjects.Labels(v.ctx(), v.who, "customer", p.ID)
+		p.Name, p.Reference = labels[p.ID].Name, labels[p.ID].Reference
 		return err
 	}
-	p := &ui.Customer{ID: of, Purposes: purposeOptions(purpose), Purpose: purpose, Form: newForm()}
-	if purpose == "" {
-		labels, err := v.Subjects.Labels(v.ctx(), v.who, "customer", of)
-		if err != nil {
-			return err
-		}
-		p.Name, p.Reference = labels[of].Name, labels[of].Reference
-		return v.render("Customer", p)
-	}
-	if err := v.requireRecentAuth(); err != nil {
+	if err := v.requirePurpose(p.Purpose); err != nil {
 		return err
 	}
-	u, err := v.Subjects.Profile(v.ctx(), v.who, of)
+	u, err := v.Subjects.Profile(v.ctx(), v.who, p.ID)
 	if err != nil {
 		return err
 	}
@@ -49,14 +68,9 @@ func (v *requestContext) showCustomer() error {
 		return err
 	}
 	if u.ErasedNs != 0 {
-		err = v.addCertificate(p)
-	} else {
-		err = v.addProfile(p, u)
+		return v.addCertificate(p)
 	}
-	if err != nil {
-		return err
-	}
-	return v.render("Customer", p) // the title has no name, because the browser's history keeps it
+	return v.addProfile(p, u)
 }
 
 // addSessions adds the newest sessions, and what they say about the customer.
@@ -77,7 +91,7 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 			p.Consent = &ui.Consent{At: timeFromNs(c.GivenAtNs), Channel: capitalise(c.Channel), Text: c.TextVersion}
 		}
 		if s.Id == u.Label.Source {
-			p.Badges = append(p.Badges, row.Status)
+			p.Status, p.Correction = row.Status, v.correctionText(s.Session)
 			if s.State == state.Approved && hasEvidence(s.Session, state.SlotSelfie) {
 				p.Picture = picturePath(s.Id, faceView, p.Purpose)
 			} else if view := bestCrop(s.Session); state.IsImported(s.Session) && state.GivesFace(s.Session) && hasCrop(s.Session, view) {
@@ -112,6 +126,7 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 		p.Kept = capitalise(periodsText(u.Periods))
 	}
 	p.Relation, p.Findings, p.LastScreened = relationshipText(u), u.Findings, u.LastScreened
+	p.Held = u.Held
 	why, err := v.Screening.NotScreened(v.who.Tenant)
 	if err != nil {
 		return err
@@ -122,23 +137,11 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 		return err
 	}
 	p.Screening, p.TrueMatches = v.historyView(history), standingMatches(u, history.Events)
-	for _, match := range p.TrueMatches {
-		p.Badges = append(p.Badges, ui.Status{Text: match, Tone: "bad", Icon: "shield"})
-	}
 	if err := v.addBlocklist(p); err != nil {
 		return err
 	}
 	if p.Holds, err = v.customerHolds(u.Holds); err != nil {
 		return err
-	}
-	if slices.ContainsFunc(p.OpenCases, func(c ui.OpenCase) bool { return c.Alert }) {
-		p.Badges = append(p.Badges, ui.Status{Text: "Open screening alert", Tone: "bad", Icon: "shield"})
-	}
-	if p.Screening.KnownPEP {
-		p.Badges = append(p.Badges, ui.Status{Text: "PEP", Tone: "risk", Icon: "shield"})
-	}
-	if u.Held {
-		p.Badges = append(p.Badges, ui.Status{Text: "Legal hold", Tone: "warn", Icon: "lock"})
 	}
 	if err := v.addRecord(p, u); err != nil {
 		return err
@@ -157,7 +160,6 @@ func (v *requestContext) addBlocklist(p *ui.Customer) error {
 			By: e.AddedBy.String(), Note: e.Reason, Session: e.Session})
 	}
 	if len(entries) > 0 {
-		p.Badges = append(p.Badges, ui.Status{Text: "On the blocklist", Tone: "bad", Icon: "flag"})
 		p.Timeline, p.MayBlock = append(p.Timeline, p.Blocked...), false
 	}
 	return err
@@ -268,52 +270,13 @@ func (v *requestContext) exportCustomer() error {
 	return v.ExportSubject(v.w, v.r, v.who, of)
 }
 
-const relationshipTitle = "Business relationship"
-
-func (v *requestContext) relationshipPage(purpose string) (*ui.Relationship, error) {
-	if err := v.requirePurpose(cmp.Or(purpose, "compliance")); err != nil {
-		return nil, err
-	}
-	u, err := v.Subjects.Profile(v.ctx(), v.who, v.r.PathValue("subject"))
-	if err != nil {
-		return nil, err
-	}
-	if u.ErasedNs != 0 {
-		return nil, problem.New(problem.SubjectErased, "the person was erased")
-	}
-	p := &ui.Relationship{Form: newForm(), ID: u.Id, Name: u.Label.Name, Reference: u.Reference, Purpose: v.who.Purpose, Now: relationshipText(u),
-		State: v.r.PostForm.Get("state"), Since: v.r.PostForm.Get("since")}
-	if u.Periods != nil {
-		p.Kept = periodsText(u.Periods)
-	}
-	return p, nil
-}
-
-func (v *requestContext) showRelationship() error {
-	if err := v.requireRecentAuth(); err != nil {
-		return err
-	}
-	p, err := v.relationshipPage(v.r.URL.Query().Get("purpose"))
-	if err != nil {
-		return err
-	}
-	return v.render(relationshipTitle, p)
-}
-
-func (v *requestContext) setRelationship() error {
-	p, err := v.relationshipPage(v.r.PostForm.Get("purpose"))
-	if err != nil {
-		return err
-	}
-	since, err := parseDay("since", p.Since)
-	if err == nil && p.State == state.RelationshipEnded && v.r.PostForm.Get("confirm") == "" {
+func (v *requestContext) setRelationship(p *ui.Customer) error {
+	since, err := parseDay("since", p.Input.Get("since"))
+	if err == nil && p.Input.Get("state") == state.RelationshipEnded && p.Input.Get("confirm") == "" {
 		err = problem.New(problem.BadValue, "confirm that the retention periods may begin").WithField("confirm")
 	}
 	if err == nil {
-		_, err = v.Retention.SetRelationship(v.ctx(), v.who, p.ID, p.State, since)
+		_, err = v.Retention.SetRelationship(v.ctx(), v.who, p.ID, p.Input.Get("state"), since)
 	}
-	if err != nil {
-		return &formError{relationshipTitle, p, err}
-	}
-	return v.redirect("/console/customers/"+p.ID, "purpose", p.Purpose, "done", "relationship")
+	return v.backToCustomer(p.ID, "relationship", err)
 }

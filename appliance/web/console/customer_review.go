@@ -16,12 +16,10 @@ import (
 	"gatehouse/ui"
 )
 
-const reviewTitle = "Risk and review"
-
 // addRecord adds the rating, the notes, the attachments and the identities to a profile.
 func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 	p.MayWithdraw, p.MayUnlink = v.mayOpen("withdrawConsent"), v.mayOpen("unlinkSubject")
-	p.MayReview, p.MayCorrect = v.mayOpen("openReview"), p.MayUnlink && v.mayOpen("openCorrection")
+	p.MayReview, p.MayRate = v.mayOpen("openReview"), v.mayOpen("rateCustomer")
 	for _, other := range u.Linked {
 		link := ui.LinkedSubject{ID: other, Later: other}
 		if other == u.Person.Id {
@@ -47,6 +45,7 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 		return err
 	}
 	p.Record, p.ConsentWithdrawn = new(v.customerRow(r)), r.ConsentWithdrawn
+	p.Ratings, p.Lives = v.ratingOptions(r), linkLives("86400")
 	p.Timeline, p.Imported = slices.Concat(p.Timeline, v.noteEntries(r), importEntries(r.Imports)), importFacts(r.Imports)
 	if p.Identities, err = v.identities(r); err != nil {
 		return err
@@ -79,56 +78,38 @@ func (v *requestContext) noteEntries(r *customers.Record) (all []ui.TimelineEntr
 	return all
 }
 
-// reviewPage serves the page and its forms, which carry the purpose in different places.
-func (v *requestContext) reviewPage() (*ui.Review, error) {
+// ratingOptions returns the ratings that can be set, with the submitted or else the present one selected.
+func (v *requestContext) ratingOptions(r *customers.Record) []ui.Option {
 	in := v.r.PostForm
-	if err := v.requirePurpose(cmp.Or(in.Get("purpose"), v.r.URL.Query().Get("purpose"), "review")); err != nil {
-		return nil, err
-	}
-	r, err := v.Subjects.Record(v.ctx(), v.who, v.r.PathValue("subject"))
-	if err != nil {
-		return nil, err
-	}
-	p := &ui.Review{Form: newForm(), CustomerRow: v.customerRow(r), Purpose: v.who.Purpose, MayRate: v.mayOpen("rateCustomer"), History: v.noteEntries(r),
-		Note: in.Get("note"), Reason: in.Get("reason"), Lives: linkLives("86400")}
-	slices.Reverse(p.History)
-	p.Ratings = []ui.Option{{Text: "As the rules say: " + r.Rating.ByRules}}
+	all := []ui.Option{{Text: "As the rules say: " + r.Rating.ByRules}}
 	for _, rating := range ruleset.Ratings() {
-		p.Ratings = append(p.Ratings, ui.Option{Value: rating, Text: capitalise(rating)})
+		all = append(all, ui.Option{Value: rating, Text: capitalise(rating)})
 	}
 	chosen := in.Get("rating")
 	if n := r.Rating.Override; n != nil && !in.Has("rating") {
 		chosen = n.Rating
 	}
-	p.Ratings = selectOption(chosen, p.Ratings...)
-	return p, nil
+	return selectOption(chosen, all...)
 }
 
-func (v *requestContext) showReview() error {
-	if err := v.requireRecentAuth(); err != nil {
-		return err
-	}
-	return show(reviewTitle, (*requestContext).reviewPage)(v)
-}
-
-func (v *requestContext) reviewCustomer(p *ui.Review) error {
+func (v *requestContext) reviewCustomer(p *ui.Customer) error {
 	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
 	if err == nil {
-		_, err = v.Subjects.RecordReview(v.ctx(), v.who, p.ID, p.Note, next, v.idem)
+		_, err = v.Subjects.RecordReview(v.ctx(), v.who, p.ID, p.Input.Get("note"), next, v.idem)
 	}
 	return v.backToCustomer(p.ID, "reviewed", err)
 }
 
-func (v *requestContext) rateCustomer(p *ui.Review) error {
+func (v *requestContext) rateCustomer(p *ui.Customer) error {
 	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
 	if err == nil {
-		_, err = v.Subjects.Rate(v.ctx(), v.who, p.ID, v.r.PostForm.Get("rating"), p.Reason, next, v.idem)
+		_, err = v.Subjects.Rate(v.ctx(), v.who, p.ID, v.r.PostForm.Get("rating"), p.Input.Get("reason"), next, v.idem)
 	}
 	return v.backToCustomer(p.ID, "rated", err)
 }
 
 // sendReviewLink starts a new verification of a customer on file, who takes the pictures on their own device.
-func (v *requestContext) sendReviewLink(p *ui.Review) error {
+func (v *requestContext) sendReviewLink(p *ui.Customer) error {
 	life, err := parseLinkLife(v.r.PostForm.Get("expires_in"))
 	if err != nil {
 		return err

@@ -90,11 +90,14 @@ func TestCustomerFile(t *testing.T) {
 	b.click("#found a")
 	b.waitFor(`document.querySelector("button[value=legal]")`)
 	b.click("button[value=legal]")
-	b.waitFor(`document.querySelector("#place-hold")`)
+	b.waitFor(`document.querySelector(".menu")`)
 	at := evaluate[string](b, "location.pathname")
-	b.click("#place-hold summary")
+	b.click(".menu summary")
+	reach("actions", `document.querySelector(".menu[open]")`)
+	b.click(".menu [href$=hold]")
+	reach("hold", `document.querySelector("#place-hold")`)
 	b.do(sendKeys("#place-hold [name=reason]", "Court order 17/26"))
-	b.click("#place-hold form button")
+	b.click("#place-hold button")
 	reach("held", `document.querySelector("[action$=lift]") && document.body.innerText.includes("Court order 17/26")`)
 	if page := newUser(t, n, home, "Rita", access.Reviewer).get(t, at+"?purpose=review").want(t, 200).has(t, "On hold").page; strings.Contains(page, "Court") {
 		t.Error("a reviewer sees the reason of the hold")
@@ -118,6 +121,7 @@ func TestCustomerFile(t *testing.T) {
 	unwarned := url.Values{"reason": {"error"}, "confirm": {strings.TrimPrefix(at, "/console/customers/")}}
 	p.post(t, at+"/erase", unwarned).want(t, 400).has(t, "have changed")
 
+	b.click(".menu summary")
 	b.click("a[href*='/erase']")
 	reach("erasure", `document.querySelector("#erase-reason")`)
 	evaluate[string](b, `document.querySelector("#erase-reason").value = "subject_request"`)

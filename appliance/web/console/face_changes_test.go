@@ -36,7 +36,7 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	second.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
 	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")
 
-	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Correct…")
+	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Revoke the approval")
 	at = "/console/cases/" + id.WithKind(id.Case, customer)
 	p.post(t, at+"/reopen", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "Opened by compliance")

@@ -45,6 +45,7 @@ func (v *requestContext) addHits(p *ui.Case, c *review.Case, r *screening.Result
 		p.Groups = append(p.Groups, g)
 	}
 	slices.SortStableFunc(p.Groups, func(a, b ui.HitGroup) int { return min(b.Alerts, 1) - min(a.Alerts, 1) })
+	p.Unjudged = slices.ContainsFunc(r.Hits, func(h screening.Hit) bool { return h.Alert && h.Judged == "" })
 	p.MayJudge = v.who.CanAccess(v.pages["judgeHit"].Route)
 	if r.Missing == screening.Unloaded {
 		return nil
@@ -54,9 +55,7 @@ func (v *requestContext) addHits(p *ui.Case, c *review.Case, r *screening.Result
 		return err
 	}
 	p.Sanctioned, p.NeedsDiligence = len(held.Sanctioned) > 0, len(held.Sanctioned) == 0 && len(held.Unaccepted) > 0
-	if p.Sanctioned {
-		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == approve })
-	}
+	p.Unjudged = p.Unjudged || held.OpenIn != ""
 	if first := c.Accepting(); first != nil && len(first.Diligence) > 0 && p.NeedsDiligence {
 		p.Accepting = v.Staff.Name(v.who.Tenant, first.By.GetId())
 	}

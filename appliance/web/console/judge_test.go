@@ -60,12 +60,13 @@ func TestAcceptedPEP(t *testing.T) {
 	clara.post(t, at+"/claim", nil).want(t, 303)
 	page := clara.get(t, at).want(t, 200).page
 	has(page, "Possible PEP match on list peps, found by ongoing monitoring on 20", "Customer since 20", "These 2 alerts mean one party")
+	assert.NotContains(t, page, ">Approve<", "an approval beside an alert that is not judged")
 	group := regexp.MustCompile(`name="rationale\.(\w+)"`).FindStringSubmatch(page)[1]
 	judge := func(judgement, why, note string) url.Values {
 		return url.Values{"judge": {judgement + " " + group}, "rationale." + group: {why}, "note": {note}}
 	}
 	has(clara.post(t, at+"/hits", judge("same", " ", "call her")).want(t, 400).page, "needs a rationale", "call her")
-	has(clara.post(t, at+"/hits", judge("same", "She is the <b>minister</b>", "call her")).want(t, 200).page, "call her", `name="due_diligence"`)
+	has(clara.post(t, at+"/hits", judge("same", "She is the <b>minister</b>", "call her")).want(t, 200).page, "call her", `name="due_diligence"`, ">Approve<")
 
 	// Clara cannot reverse it alone, and Otto confirms it.
 	clara.post(t, at+"/hits", judge("other", "Or is she?", "")).want(t, 303)
@@ -75,7 +76,7 @@ func TestAcceptedPEP(t *testing.T) {
 	otto.post(t, at+"/hits", judge("same", "She is.", "")).want(t, 303)
 
 	approval := func(diligence string) url.Values {
-		return url.Values{"decision": {"approve"}, "approve": {"match_accepted"}, "due_diligence": {diligence}}
+		return url.Values{"asked": {"match"}, "answer.match": {"match_accepted"}, "due_diligence": {diligence}}
 	}
 	has(otto.post(t, at+"/decide", approval("")).want(t, 409).page, "only with enhanced due diligence")
 	otto.post(t, at+"/decide", approval("Salary verified")).want(t, 303)

@@ -102,6 +102,9 @@ func (v *requestContext) facesInCase(of string) (ids []string, err error) {
 	if s.FaceSession != "" {
 		ids = append(ids, s.FaceSession)
 	}
+	for _, d := range seen.SetAside {
+		ids = append(ids, d.Session)
+	}
 	objections, err := v.objectionViews(c, verdict)
 	for _, one := range comparedFaces(c, objections, seen) {
 		ids = append(ids, one.id)

@@ -219,7 +219,7 @@ func TestCaseOnOneScreen(t *testing.T) {
 	p.post(t, "/console/cases/"+alert+"/identity", url.Values{"name": {"Emeka Zoltowska"}, "birth_date": {"1974"},
 		"document_number": {"L898902C3"}}).want(t, 303)
 	b := openTab(t, n, p)
-	for _, c := range []struct{ name, id, evidence string }{{"doubt", doubt, ".data tbody tr"}, {"alert", alert, ".judge"}} {
+	for _, c := range []struct{ name, id, evidence string }{{"doubt", doubt, ".question"}, {"alert", alert, ".judge"}} {
 		p.post(t, "/console/cases/"+c.id+"/claim", nil).want(t, 303)
 		b.goTo("/console/cases/" + c.id)
 		b.fitsOnScreen(c.name, c.evidence)

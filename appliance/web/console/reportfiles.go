@@ -9,11 +9,8 @@ import (
 	"gatehouse/ui"
 )
 
-// kycReportForm returns the download form for the page at path, or nil if no purpose is chosen yet.
+// kycReportForm returns the download form for the page at path.
 func kycReportForm(path, purpose string) *ui.KYCReportForm {
-	if purpose == "" {
-		return nil
-	}
 	return &ui.KYCReportForm{Action: path + "/report", Purpose: purpose}
 }
 

@@ -22,10 +22,10 @@ import (
 	"gatehouse/ui"
 )
 
-func (v *requestContext) showSession() error {
+func (v *requestContext) sessionPage() (*ui.Session, error) {
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	p := &ui.Session{ID: s.Id, Status: statusOf(s.Session), Kind: kindView(s.Kind), FaceSession: s.FaceSession, Created: timeFromNs(s.CreatedNs),
 		Finished: timeFromNs(s.FinishedNs), Decision: decisionView(s.Decision), Monitoring: state.IsMonitoring(s.Session)}
@@ -39,7 +39,9 @@ func (v *requestContext) showSession() error {
 		p.Case = s.Case
 	}
 	if v.mayOpen("openCorrection") {
-		p.MayCorrect, p.CheckReference = s.State != state.Erased && !p.Monitoring || state.IsImported(s.Session) && v.mayReopen(s.Session), s.CheckReference
+		p.Form, p.Correction = newForm(), v.correctionText(s.Session)
+		p.MayDetach, p.CheckReference = s.State != state.Erased && !p.Monitoring, s.CheckReference
+		p.Imported, p.Rejected = state.IsImported(s.Session), s.State == state.Rejected
 	}
 	p.AlertsOf, p.Detached = s.AlertsOf, s.DetachedNs != 0
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
@@ -59,33 +61,33 @@ func (v *requestContext) showSession() error {
 	}
 	labels, err := v.Subjects.Labels(v.ctx(), v.who, "session", s.Id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	p.Name, p.Reference = labels[s.Id].Name, labels[s.Id].Reference
 	if !session.IsStaff(v.who) {
 		trimForTeller(p)
 	}
 	if p.Erased || !session.IsStaff(v.who) {
-		return v.render("Session", p)
+		return p, nil
 	}
 	if p.Purpose, err = v.parsePurpose(); err != nil {
-		return err
+		return nil, err
 	}
 	if p.Purposes = purposeOptions(p.Purpose); p.Purpose == "" {
-		return v.render("Session", p)
+		return p, nil
 	}
 	if err := v.requireRecentAuth(); err != nil {
-		return err
+		return nil, err
 	}
 	p.Pictures, p.Report = pictureViews(s.Session, p.Purpose, 1), kycReportForm("/console/sessions/"+s.Id, p.Purpose)
 	history, err := v.Reviews.History(v.ctx(), v.who, s.Subject)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	p.Screening = v.historyView(history)
 	seen, err := v.loadResult(s.Id)
 	if err != nil && !errors.Is(err, problem.New(problem.NotDecided, "")) && !errors.Is(err, problem.New(problem.NotFound, "")) {
-		return err
+		return nil, err
 	}
 	if seen != nil {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
@@ -93,7 +95,7 @@ func (v *requestContext) showSession() error {
 		p.Challenge, p.Applicant.Undone = seen.challengeView(), undoneNotice(s.Session)
 		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
 	}
-	return v.render("Session", p)
+	return p, nil
 }
 
 // trimForTeller leaves out what is of no use at the counter: hashes, nodes, stage times, and measurements with their error
@@ -128,7 +130,8 @@ type resultDetail struct {
 	Chip           *measurement.ChipReport
 	Challenge      []measurement.ChallengeTry
 	Expected       measurement.ExpectedIdentity
-	EarlierSession string `json:"earlier_session"`
+	SetAside       []struct{ Session, Front string } `json:"set_aside"`
+	EarlierSession string                            `json:"earlier_session"`
 }
 
 // loadResult returns a session's verification result. The access is recorded in the audit log first.
@@ -179,8 +182,8 @@ func decisionView(d *records.Decision) *ui.Decision {
 	}
 	out := &ui.Decision{Outcome: stateText(d.Outcome), Assurance: d.Assurance.String(), Rules: d.Rules, NotScreened: d.NotScreened(),
 		Location: d.Location.String(), Stages: stageViews(d.TimingsMS)}
-	if d.Score != nil {
-		out.Score = wording.Score(*d.Score)
+	if score := wording.DecidingScore(d.Score, d.Outcome, d.Reasons); score != nil {
+		out.Score = wording.Score(*score)
 	}
 	for _, r := range d.Reasons {
 		text := toSentence(wording.WithoutAdvice(r.Text))
@@ -230,10 +233,7 @@ func signalView(s *engine.Signal) ui.SignalRow {
 		m.Result = ui.Waived
 	}
 	m.Value, m.Needed = wording.Measurement(s)
-	if s.Value != nil && s.Threshold != nil && wording.IsUnitScale(s.Unit) {
-		least := toPercent(*s.Threshold)
-		m.Strip = &ui.Gauge{At: min(toPercent(*s.Value), 98), From: least, Width: 100 - least}
-	}
+	m.OnScale = s.Value != nil && s.Threshold != nil && wording.IsUnitScale(s.Unit)
 	return m
 }
 
@@ -248,6 +248,8 @@ func (d *resultDetail) fieldRows() []ui.Field {
 		if row.Differs {
 			conflicting = append(conflicting, row)
 		} else {
+			row.MRZ, row.Chip, row.Barcode = formatDay(f.MRZ), formatDay(f.Chip), formatDay(f.Barcode) // a conflict is shown as it was read
+			row.Print = formatDay(f.Printed)
 			others = append(others, row)
 		}
 	}

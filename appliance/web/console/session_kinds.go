@@ -95,7 +95,6 @@ func (v *requestContext) addFaceOnFile(p *ui.Case, applicant *facesOf) error {
 	}
 	add(wording.SlotIn(from.Kind, state.SlotSelfie)+" on file", faceView, applicant.matchScale())
 	add("Portrait on file", portraitView, ofPortrait)
-	p.Pairs = p.Pairs[:min(len(p.Pairs), maxPairs)]
 	return nil
 }
 

@@ -64,8 +64,8 @@ func (v *requestContext) requireRecentAuth() error {
 	if err != nil || l.HasRecentStepUp(v.Now()) {
 		return err
 	}
-	// These two forms ask on behalf of the change that they send.
-	isReading := v.r.Method == http.MethodGet && v.operation != "openBackupSetup" && v.operation != "openReview"
+	// That form asks on behalf of the change that it sends.
+	isReading := v.r.Method == http.MethodGet && v.operation != "openBackupSetup"
 	if isReading && v.Staff.MayRead(l, cookieValue(v.r, activityCookie)) {
 		return nil
 	}

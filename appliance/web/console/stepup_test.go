@@ -33,7 +33,7 @@ func TestActivitySparesOnlyReading(t *testing.T) {
 			continue
 		}
 		asked[r.Method]++
-		changes := r.Method == "POST" || r.Operation == "openBackupSetup" || r.Operation == "openReview"
+		changes := r.Method == "POST" || r.Operation == "openBackupSetup"
 		assert.Equal(t, changes, active.requestRoute(t, r, unknownIDs()).asksForCode(), "whether %s asks an active user", r.Operation)
 	}
 	assert.GreaterOrEqual(t, asked["POST"], 62, "writes and exports that ask")

@@ -194,6 +194,7 @@ func TestUploadAndBlock(t *testing.T) {
 
 	b.click("#result a")
 	b.waitFor(`document.querySelector("a[href*='blocklist/new']")`)
+	b.click(".menu summary")
 	b.click("a[href*='blocklist/new']")
 	b.waitFor(`document.querySelector("#blocking .alert")?.textContent.includes("K-2041")`)
 	b.do(sendKeys("[name=reason]", "Opened accounts for other people"))

@@ -284,7 +284,7 @@ func (m *consoleRun) paint(b *browserTab) error {
 	return nil
 }
 
-// decide decides cases by keyboard only: approve, pick the third reason, go to the next case.
+// decide decides cases by keyboard only: answer up to three questions for the applicant, and go to the next case.
 func (m *consoleRun) decide(b *browserTab) error {
 	var whole, next []float64
 	const ready = `location.pathname.startsWith("/console/cases/cas_") && document.querySelector(".decide") && [...document.images].every((i) => ` +
@@ -301,7 +301,7 @@ func (m *consoleRun) decide(b *browserTab) error {
 			return err
 		}
 		begin := time.Now()
-		if err := chromedp.Do(b, browser.Press("a", "g", "3")); err != nil {
+		if err := chromedp.Do(b, browser.Press("a", "a", "a")); err != nil {
 			return err
 		}
 		decided := time.Now()

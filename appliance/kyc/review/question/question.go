@@ -1,0 +1,144 @@
+// Package question turns the reasons of a case into plain questions, and a reviewer's answers into a decision.
+//
+// It must never be relied on to refuse a decision: package review checks each one, however it was reached.
+package question
+
+import (
+	"slices"
+	"strings"
+
+	"gatehouse/store/state"
+)
+
+// Topic is what a question is about. Reasons that the same look at the same evidence settles share one.
+type Topic string
+
+// The topics.
+const (
+	Lists     Topic = "lists"
+	TrueMatch Topic = "match"
+	Reopened  Topic = "reopened"
+	SetAside  Topic = "aside"
+	Blocklist Topic = "blocklist"
+	Finding   Topic = "finding"
+	Customer  Topic = "customer"
+	Duplicate Topic = "duplicate"
+	Person    Topic = "person"
+	Live      Topic = "live"
+	Document  Topic = "document"
+	Other     Topic = "other"
+)
+
+// Question is what a reviewer is asked about a topic. Its first answer speaks for the applicant.
+type Question struct {
+	Topic   Topic
+	Text    string
+	Answers []Answer
+}
+
+// Answer is a possible answer. Its code is a reviewer's reason, Again or Escalate.
+type Answer struct{ Code, Text string }
+
+// All returns the questions in the order in which they are asked.
+func All() []Question {
+	again := Answer{Again, "I need a new picture"}
+	return []Question{
+		{Lists, "Is the customer clear of the screening lists?", []Answer{
+			{"not_listed", "Yes, they name somebody else"},
+			{"listed", "No, the customer is listed"},
+		}},
+		{TrueMatch, "Do you accept this customer in spite of the true match?", []Answer{
+			{state.ReasonMatchAccepted, "Yes, with enhanced due diligence"},
+			{"listed", "No"},
+		}},
+		{Reopened, "On a second look, are the person and the document genuine?", []Answer{
+			{"same_person", "Yes"},
+			{state.ReasonForged, "No, the document is forged"},
+			{state.ReasonOtherPerson, "No, it is somebody else’s"},
+			{"document_not_valid", "The document is expired or not accepted"},
+			{NotEstablished, "It is not established"},
+		}},
+		{SetAside, "Is the document that was sent first genuine, and this person’s own?", []Answer{
+			{"same_person", "Yes"},
+			{state.ReasonOtherPerson, "No, it is somebody else’s"},
+			{state.ReasonForged, "No, it is forged"},
+		}},
+		{Blocklist, "Is this the person on the blocklist?", []Answer{
+			{state.ReasonOtherOnFile, "No, a look-alike"},
+			{"blocklisted", "Yes"},
+		}},
+		{Finding, "Does the earlier finding apply to this person?", []Answer{
+			{state.ReasonOtherOnFile, "No, a look-alike"},
+			{"same_person", "No, this is the victim"},
+			{"confirmed", "No, I have cleared it up"},
+			{state.ReasonOtherPerson, "Yes, an impostor"},
+			{state.ReasonForged, "Yes, a forged document"},
+		}},
+		{Customer, "Is this the customer whom the bank knows or expects?", []Answer{
+			{"confirmed", "Yes, I have confirmed it"},
+			{NotEstablished, "No, but it may be a mistake"},
+			{state.ReasonOtherPerson, "No, an impostor"},
+		}},
+		{Duplicate, "Is this the same person as the one on file?", []Answer{
+			{state.ReasonOtherOnFile, "No, a look-alike"},
+			{state.ReasonSameOnFile, "Yes, join the two records"},
+			{"same_person", "Yes, but keep the records apart"},
+			{"several_identities", "Yes, under a false identity"},
+		}},
+		{Person, "Do the pictures show the same person?", []Answer{
+			{"same_person", "Yes"},
+			{"confirmed", "I confirmed it in another way"},
+			{state.ReasonOtherPerson, "No, somebody else"},
+			again,
+		}},
+		{Live, "Was a live person in front of the camera?", []Answer{
+			{"same_person", "Yes"},
+			{"confirmed", "I confirmed it in another way"},
+			{"not_live", "No, a copy, a screen or a mask"},
+			again,
+		}},
+		{Document, "Is the document genuine and valid?", []Answer{
+			{"same_person", "Yes"},
+			{"confirmed", "I confirmed it in another way"},
+			{state.ReasonForged, "No, forged or altered"},
+			{"document_not_valid", "No, expired or not accepted"},
+			again,
+		}},
+		{Other, "Is the identity established all the same?", []Answer{
+			{"same_person", "Yes, by the pictures"},
+			{"confirmed", "Yes, in another way"},
+			{NotEstablished, "No"},
+		}},
+	}
+}
+
+// TopicOf returns the topic of a rule's reason code. A code that it does not know, such as a tenant's own, is still asked about.
+func TopicOf(code string) Topic {
+	group, _, _ := strings.Cut(code, ".")
+	is := func(names ...string) bool { return slices.Contains(names, code) || slices.Contains(names, group) }
+	switch {
+	case strings.HasSuffix(code, ".not_searched"):
+		return Other
+	case is(state.ReasonSameFace, "duty.screening") || state.IsHitReason(code):
+		return Lists
+	case is(state.ReasonDoubted, state.ReasonAppealed):
+		return Reopened
+	case is("document.set_aside"):
+		return SetAside
+	case is("blocklist", "duty.blocklist"):
+		return Blocklist
+	case is(state.ReasonSharedFinding):
+		return Finding
+	case is("subject", "document.other_face"):
+		return Customer
+	case is("duplicate"):
+		return Duplicate
+	case is("liveness", "presence", "duty.liveness", "selfie.document", "selfie.grey", "selfie.not_human"):
+		return Live
+	case is("match", "selfie", "duty.identity") || strings.HasSuffix(code, ".other_person"):
+		return Person
+	case is("document", "chip", "registry", "duty.document"):
+		return Document
+	}
+	return Other
+}

@@ -1,0 +1,118 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/question"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+// topicsOf returns what a case must ask about. An alert that is not judged is a question of its own.
+func topicsOf(p *ui.Case, c *review.Case) map[question.Topic]bool {
+	asked := map[question.Topic]bool{}
+	for _, code := range c.Reasons {
+		asked[question.TopicOf(code)] = true
+	}
+	for _, o := range p.Objections {
+		asked[question.Topic(o.Topic)] = true
+	}
+	if len(asked) == 0 || slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Action == state.StepReopen && s.Reason == "" }) {
+		asked[question.Reopened] = true
+	}
+	asked[question.TrueMatch] = p.NeedsDiligence && !p.Unjudged
+	asked[question.Lists] = asked[question.Lists] && !p.NeedsDiligence && !p.Unjudged && !p.Sanctioned
+	return asked
+}
+
+// addQuestions adds the questions of a claimed case, and the outcomes that the user can choose without answering them.
+func (v *requestContext) addQuestions(p *ui.Case, s *session.Session, c *review.Case) {
+	in, asked, fits := v.r.PostForm, topicsOf(p, c), v.answerFilter(p, s, c)
+	offer := func(all []ui.Answer, field, code, text string) []ui.Answer {
+		if !fits(code) || slices.ContainsFunc(all, func(a ui.Answer) bool { return a.Value == code }) {
+			return all
+		}
+		return append(all, ui.Answer{Option: ui.Option{Value: code, Text: text, Chosen: in.Get(field) == code}, Outcome: decisionOf(code)})
+	}
+	firstFit := func(codes ...string) string { return codes[max(0, slices.IndexFunc(codes, fits))] }
+	for _, q := range question.All() {
+		if !asked[q.Topic] {
+			continue
+		}
+		one, field := ui.Question{Topic: string(q.Topic), Text: q.Text}, "answer."+string(q.Topic)
+		q.Answers[0].Code = firstFit(q.Answers[0].Code, "confirmed", "not_listed") // a customer from a file can be cleared too
+		for _, a := range q.Answers {
+			one.Answers = offer(one.Answers, field, a.Code, a.Text)
+		}
+		one.Answers = offer(one.Answers, field, firstFit(escalate, question.NotEstablished), "I cannot tell")
+		p.Questions = append(p.Questions, one)
+	}
+	p.Outcomes = offer(p.Outcomes, "outcome", askAgain, "Request resubmission")
+	p.Outcomes = offer(p.Outcomes, "outcome", escalate, "Escalate to compliance")
+	for _, r := range review.Reasons() {
+		if r.Outcome == state.Rejected {
+			p.Outcomes = offer(p.Outcomes, "outcome", r.Code, "Reject: "+r.Text)
+		}
+	}
+	for _, slot := range state.SlotsOfKind(state.PictureSlot) {
+		if hasEvidence(s.Session, slot) && fits(askAgain) {
+			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: retakeOptions(slot, in.Get("again."+slot))})
+		}
+	}
+}
+
+// answerFilter returns a function that reports whether the review service would take an answer for this case.
+func (v *requestContext) answerFilter(p *ui.Case, s *session.Session, c *review.Case) func(code string) bool {
+	onlyMonitoring, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id) // after an error, the decision itself refuses the others
+	shares := slices.Contains(c.Reasons, state.ReasonSharedFinding) || c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
+	return func(code string) bool {
+		switch code {
+		case askAgain:
+			return !c.Monitoring
+		case escalate:
+			return c.Desk != state.QueueCompliance
+		case state.ReasonSameOnFile:
+			return p.OnFile != nil
+		}
+		return !onlyMonitoring || review.FitsMonitoring(s.Session, code) || shares && code == "confirmed"
+	}
+}
+
+func retakeOptions(slot, chosen string) []ui.Option {
+	all := []ui.Option{{Text: "Keep, or choose what is wrong"}}
+	for _, r := range review.Reasons() {
+		if r.Outcome == review.Retake && review.FitsSlot(r.Code, slot) {
+			all = append(all, ui.Option{Value: r.Code, Text: r.Text})
+		}
+	}
+	return selectOption(chosen, all...)
+}
+
+// decisionOf returns the decision that an answer leads to.
+func decisionOf(answer string) string {
+	for _, r := range review.Reasons() {
+		if r.Code == answer {
+			return map[string]string{state.Approved: approve, state.Rejected: reject}[r.Outcome]
+		}
+	}
+	return answer
+}
+
+// submittedDecision returns the decision that follows from the form, and its reason. The form of an earlier release names both.
+func (v *requestContext) submittedDecision() (decision, reason string) {
+	in := v.r.PostForm
+	if in.Has("decision") {
+		return in.Get("decision"), in.Get(in.Get("decision"))
+	}
+	var answers []string
+	for _, topic := range in["asked"] {
+		answers = append(answers, in.Get("answer."+topic))
+	}
+	reason = cmp.Or(in.Get("outcome"), question.Conclude(answers))
+	return decisionOf(reason), reason
+}
