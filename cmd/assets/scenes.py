@@ -15,7 +15,16 @@ from collections.abc import Iterator
 from typing import TypeAlias
 
 import numpy as np
-from covers import Array, Sitter, between, fit, list_sitters, open_features, random, write_layer
+from covers import (
+    Array,
+    Sitter,
+    between,
+    fit,
+    list_sitters,
+    open_features,
+    random,
+    write_layer,
+)
 from PIL import Image, ImageChops, ImageDraw, ImageEnhance, ImageFilter, ImageOps
 
 Size: TypeAlias = tuple[int, int]

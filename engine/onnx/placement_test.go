@@ -103,7 +103,9 @@ func (n *scriptedNetwork) Run(shape []int64, data []float32) (out []onnx.Output,
 		n.took = b.small
 	}
 	err = n.cpu.Run(n.t.Context(), shape, data, func(all []onnx.Output) error {
-		out = []onnx.Output{{Shape: all[0].Shape, Data: slices.Clone(all[0].Data)}}
+		for _, o := range all {
+			out = append(out, onnx.Output{Shape: o.Shape, Data: slices.Clone(o.Data)})
+		}
 		for i := range out[0].Data {
 			out[0].Data[i] *= 1 + b.scale
 		}
