@@ -57,6 +57,7 @@ func New() (*UI, error) {
 		"asset": func(name string) string { return links[name] },
 		"iso":   func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 		"utc":   func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04") + " UTC" },
+		"day":   Day,
 		"clock": formatRemaining,
 		"tail":  shortID,
 		"icon":  icons.render,
@@ -156,4 +157,18 @@ func newAsset(name, kind string, b []byte) Asset {
 	sum := sha256.Sum256(b)
 	ext := path.Ext(name)
 	return Asset{AssetPath + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:8]) + ext, kind, b}
+}
+
+// DayLayout is the console's only format of a day.
+const DayLayout = "2 Jan 2006"
+
+// Day spells out an ISO date, or several that semicolons separate. It leaves a partial one as it is.
+func Day(iso string) string {
+	all := strings.Split(iso, "; ")
+	for i := range all {
+		if day, err := time.Parse(time.DateOnly, all[i]); err == nil {
+			all[i] = day.Format(DayLayout)
+		}
+	}
+	return strings.Join(all, "; ")
 }

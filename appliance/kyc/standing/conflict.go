@@ -302,3 +302,27 @@ func holds(x *command.Session, document []byte) bool {
 	}
 	return state.HasDocument(x, document) && (!state.IsMonitoring(x) || state.GivesFace(x))
 }
+
+// checkLateDuplicates objects to each customer who has the face of a session in review under another identity, unless the case
+// is about a duplicate anyway. The rules cannot have seen a customer who was approved while the case waited.
+func (s *Service) checkLateDuplicates(r *Assessment) error {
+	const reason = "duplicate.face"
+	x := r.applicant.Session
+	if r.isTest || !state.VerifiesPerson(x) || state.IsOnFile(x) || slices.Contains(x.Reasons, reason) {
+		return nil
+	}
+	for _, p := range r.others {
+		i := slices.IndexFunc(p.OnFile, r.hasFaceOf)
+		if i < 0 || r.isWeighed(state.LookAlikeKey(p.OnFile[i].Subject)) {
+			continue
+		}
+		d, isNamed, err := s.difference(r.applicant, p.OnFile[i])
+		if err != nil && !records.IsUnreadable(err) {
+			return err
+		}
+		if !isNamed || d != measurement.SameIdentity {
+			r.conflict(Objection{Reason: reason, Session: p.OnFile[i].Id, Text: "this face is now on file as another customer"})
+		}
+	}
+	return nil
+}

@@ -171,6 +171,9 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 		if err != nil {
 			return nil, err
 		}
+		if err := s.checkLateDuplicates(r); err != nil {
+			return nil, err
+		}
 		out.add(r, sessions)
 	}
 	return out, nil

@@ -213,3 +213,14 @@ func TestDetachedFindingCanBeAppealed(t *testing.T) {
 	b.Approve(b.SecondOfficer, kept, "confirmed")
 	assert.Equal(t, state.Approved, b.Onboard("K-2", emeka).State, "state after the appeal")
 }
+
+func TestCaseShowsACustomerWhoWasApprovedMeanwhile(t *testing.T) {
+	b := banktest.New(t)
+	first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
+	b.Approve(b.Officer, first, "same_person")
+	v, err := b.Reviews.Verdict(t.Context(), b.Case(second))
+	require.NoError(t, err)
+	require.Len(t, v.Objections, 1, "objections to the same face under a second name")
+	assert.Equal(t, "duplicate.face", v.Objections[0].Reason, "the reason")
+	assert.Equal(t, first.Id, v.Objections[0].Session, "the session to compare with")
+}

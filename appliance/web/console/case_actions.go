@@ -98,7 +98,7 @@ func (v *requestContext) addAssignees(p *ui.Case, c *review.Case) error {
 	if c.Assignee != "" && !slices.Contains(all, c.Assignee) { // a client, or somebody who has left
 		all = append(all, c.Assignee)
 	}
-	p.Assignees = v.peopleOptions("Assigned to nobody", c.Assignee, all)
+	p.Assignees = v.peopleOptions("Unassigned", c.Assignee, all)
 	return err
 }
 

@@ -97,6 +97,11 @@ func (v *requestContext) applyDecision(of, decision, reason string) (*review.Cas
 		if decision == reject {
 			d.Outcome = state.Rejected
 		}
+		if decision == approve && in.Has("asked") {
+			if err := v.checkAllAsked(of); err != nil {
+				return nil, err
+			}
+		}
 		if d.Reason == state.ReasonSameOnFile {
 			if err := v.checkLinkConfirmed(of); err != nil {
 				return nil, err

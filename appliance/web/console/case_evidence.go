@@ -74,7 +74,7 @@ func (v *requestContext) addReplaced(p *ui.Case, s *session.Session, c *review.C
 	aside := records.SetAsideEvidence(s.Session)
 	for i, e := range c.Replaced {
 		one := ui.Picture{Number: len(p.Pictures) + i + 1, Name: wording.Slot(e.Slot),
-			Note: "of " + timeFromNs(e.AddedNs).UTC().Format(dayLayout+", 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)}
+			Note: "of " + timeFromNs(e.AddedNs).UTC().Format(ui.DayLayout+", 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)}
 		if slices.ContainsFunc(aside, func(o *command.Evidence) bool { return o.Id == e.Id }) {
 			p.SetAside = append(p.SetAside, one)
 		} else {
@@ -283,7 +283,7 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 	faces := &facesOf{Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}
 	if theirs.Customer != nil || this.Customer != nil { // a monitoring record has no fields of a document
 		a, b := documentPerson(this), documentPerson(theirs)
-		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: formatDay(a.born), Other: formatDay(b.born)},
+		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: ui.Day(a.born), Other: ui.Day(b.born)},
 			{Name: "Document number", This: a.document, Other: b.document}}
 		return o, faces, nil
 	}
@@ -297,7 +297,7 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		case row.This != row.Other:
 			row.Says, row.Differs = "Differs", true
 		}
-		row.This, row.Other = formatDay(row.This), formatDay(row.Other)
+		row.This, row.Other = ui.Day(row.This), ui.Day(row.Other)
 		o.Fields = append(o.Fields, row)
 	}
 	return o, faces, nil

@@ -55,15 +55,15 @@ func (f *facesOf) face(view string) (ui.Face, bool) {
 	}
 	out := ui.Face{Path: picturePath(f.Id, view, f.purpose), Alt: what + ": " + f.role, Role: f.role, Name: cmp.Or(f.who.Name, "Name not read"), Link: f.link}
 	if f.who.Birth != "" {
-		out.Lines = append(out.Lines, "Born "+formatDay(f.who.Birth)+" · "+cmp.Or(f.who.Number, "no number"))
+		out.Lines = append(out.Lines, "Born "+ui.Day(f.who.Birth)+" · "+cmp.Or(f.who.Number, "no number"))
 	}
 	switch {
 	case state.HasImportedFace(f.Session.Session):
-		what += ", imported on " + timeFromNs(f.Imported.FaceNs).UTC().Format(dayLayout)
+		what += ", imported on " + timeFromNs(f.Imported.FaceNs).UTC().Format(ui.DayLayout)
 	case state.IsMonitoring(f.Session.Session):
 		what += " from an import that was undone"
 	default:
-		what += " of " + timeFromNs(f.SubmittedNs).UTC().Format(dayLayout)
+		what += " of " + timeFromNs(f.SubmittedNs).UTC().Format(ui.DayLayout)
 	}
 	out.Lines = append(out.Lines, what)
 	return out, hasCrop(f.Session.Session, view)

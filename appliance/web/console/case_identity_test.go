@@ -45,7 +45,7 @@ func TestEnterIdentity(t *testing.T) {
 		"half a thought</textarea>")
 	has(p.post(t, at+"/identity", typed("Anna <b>Eriksson", "12.08.1974")).want(t, 200).page, "half a thought</textarea>")
 	page := p.get(t, at).want(t, 200).page
-	has(page, "<bdi>Anna &lt;b&gt;Eriksson</bdi>, born 1974-08-12", "typed by <bdi>Rita Meyer</bdi>")
+	has(page, "<bdi>Anna &lt;b&gt;Eriksson</bdi>, born 12 Aug 1974", "typed by <bdi>Rita Meyer</bdi>")
 	if strings.Contains(page, "Not screened.") {
 		t.Errorf("the case is still marked as not screened: %s", page)
 	}
@@ -71,5 +71,5 @@ func TestIdentityKeepsTheNote(t *testing.T) {
 	b.waitFor(`document.readyState === "complete" && document.getElementById("note")`)
 	evaluate[bool](b, `(document.getElementById("note").value = "half a thought", document.getElementById("birth").value = "26.05.1993",
 		document.querySelector("form.identity").requestSubmit(), true)`)
-	b.waitFor(`document.body?.textContent.includes("born 1993-05-26") && document.getElementById("note")?.value === "half a thought"`)
+	b.waitFor(`document.body?.textContent.includes("born 26 May 1993") && document.getElementById("note")?.value === "half a thought"`)
 }

@@ -39,6 +39,9 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 		d.Reasons = slices.DeleteFunc(d.Reasons, func(r ui.Reason) bool {
 			return slices.ContainsFunc(verdict.Objections, func(o standing.Objection) bool { return toSentence(o.Text) == r.Text })
 		})
+		if len(p.Objections) > 0 {
+			d.Nearest = "" // the rules' nearest outcome ignores them
+		}
 	}
 	p.NeedsTwo, p.NeedsCompliance = verdict.Second || len(earlier) > 0, verdict.Compliance
 	if first := c.Accepting(); first != nil && c.State == state.CaseOpen {

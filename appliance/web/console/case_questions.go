@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/review/wording"
@@ -28,6 +29,26 @@ func topicsOf(p *ui.Case, c *review.Case) map[question.Topic]bool {
 	asked[question.TrueMatch] = p.NeedsDiligence && !p.Unjudged
 	asked[question.Lists] = asked[question.Lists] && !p.NeedsDiligence && !p.Unjudged && !p.Sanctioned
 	return asked
+}
+
+// checkAllAsked returns an error if an objection has come up since the submitted form was shown.
+func (v *requestContext) checkAllAsked(of string) error {
+	c, err := v.Reviews.Get(v.ctx(), v.who, of)
+	if err != nil || c.State != state.CaseOpen {
+		return err
+	}
+	verdict, err := v.Reviews.Verdict(v.ctx(), c)
+	if err != nil {
+		return err
+	}
+	objections, err := v.objectionViews(c, verdict)
+	for _, o := range objections {
+		// The state itself refuses an approval beside a new alert.
+		if o.Topic != string(question.Lists) && !slices.Contains(v.r.PostForm["asked"], o.Topic) {
+			return problem.New(problem.CaseClosed, "the case has a new question").WithAdvice("answer it, then decide")
+		}
+	}
+	return err
 }
 
 // addQuestions adds the questions of a claimed case, and the outcomes that the user can choose without answering them.

@@ -20,7 +20,7 @@ const correctionTitle = "Correct a verification"
 func (v *requestContext) identities(r *customers.Record) (all []ui.CoveredIdentity, err error) {
 	found, err := v.Subjects.IdentitiesOf(r)
 	for _, i := range found {
-		all = append(all, ui.CoveredIdentity{Name: i.Name, Birth: formatDay(i.Birth), Sessions: i.Sessions, Withheld: i.Withheld,
+		all = append(all, ui.CoveredIdentity{Name: i.Name, Birth: ui.Day(i.Birth), Sessions: i.Sessions, Withheld: i.Withheld,
 			MayCorrect: v.mayOpen("openCorrection")})
 	}
 	return all, err

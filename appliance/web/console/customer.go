@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
@@ -171,10 +170,10 @@ func relationshipText(u *customers.Profile) string {
 		return ""
 	}
 	if ns := u.Person.RelationshipNs; u.Person.Relationship == state.RelationshipActive && ns == u.Monitoring.GetImported().GetActiveNs() {
-		return "Existing customer, imported on " + timeFromNs(ns).Format(dayLayout)
+		return "Existing customer, imported on " + timeFromNs(ns).Format(ui.DayLayout)
 	}
 	return map[string]string{state.RelationshipActive: "Customer since ", state.RelationshipEnded: "Relationship ended on "}[u.Person.Relationship] +
-		timeFromNs(u.Person.RelationshipNs).Format(dayLayout)
+		timeFromNs(u.Person.RelationshipNs).Format(ui.DayLayout)
 }
 
 func identitySource(u *customers.Profile) string {
@@ -200,14 +199,14 @@ func identityFacts(u *customers.Profile) (all []ui.Pair) {
 		}
 		return u.Document.Values()[name]
 	}
-	kind, expiry := "", formatDay(field("expiry"))
+	kind, expiry := "", ui.Day(field("expiry"))
 	if u.Document != nil && u.Document.Type != "unknown" {
 		kind = capitalise(strings.ReplaceAll(u.Document.Type, "_", " "))
 	}
 	if strings.HasPrefix(field("expiry"), "9999-") { // the document reader's value for "no expiry"
 		expiry = "Never"
 	}
-	for _, f := range []ui.Pair{{Name: "Full name", Value: u.Label.Name}, {Name: "Date of birth", Value: formatDay(u.Label.Birth)},
+	for _, f := range []ui.Pair{{Name: "Full name", Value: u.Label.Name}, {Name: "Date of birth", Value: ui.Day(u.Label.Birth)},
 		{Name: "Nationality", Value: field("nationality")},
 		{Name: "Sex", Value: cmp.Or(map[string]string{"F": "Female", "M": "Male"}[field("sex")], field("sex"))},
 		{Name: "Document", Value: strings.TrimSpace(kind + " " + u.Label.Number)}, {Name: "Issued by", Value: field("issuer")},
@@ -217,16 +216,6 @@ func identityFacts(u *customers.Profile) (all []ui.Pair) {
 		}
 	}
 	return all
-}
-
-const dayLayout = "2 Jan 2006"
-
-// formatDay spells out an ISO date. It leaves a partial one as it is.
-func formatDay(iso string) string {
-	if day, err := time.Parse(time.DateOnly, iso); err == nil {
-		return day.Format(dayLayout)
-	}
-	return iso
 }
 
 func capitalise(s string) string { return wording.Capitalise(s) }

@@ -20,7 +20,7 @@ func importFacts(imports []records.ImportedFacts) (all []ui.Pair) {
 		if len(all) > 0 {
 			one.Problem = ""
 		}
-		for _, f := range wording.Import(one, dayLayout) {
+		for _, f := range wording.Import(one, ui.DayLayout) {
 			if !slices.ContainsFunc(all, func(p ui.Pair) bool { return p.Name == f.Name }) {
 				all = append(all, ui.Pair{Name: f.Name, Value: capitalise(f.Value)})
 			}
@@ -32,7 +32,7 @@ func importFacts(imports []records.ImportedFacts) (all []ui.Pair) {
 func importEntries(imports []records.ImportedFacts) (all []ui.TimelineEntry) {
 	for _, one := range imports {
 		parts := []string{"Import " + one.Import}
-		for _, f := range wording.Import(one, dayLayout)[1:] {
+		for _, f := range wording.Import(one, ui.DayLayout)[1:] {
 			parts = append(parts, f.Name+": "+f.Value)
 		}
 		all = append(all, ui.TimelineEntry{Status: importedStatus(), At: one.At, Detail: strings.Join(parts, " · ")})

@@ -71,7 +71,7 @@ func (v *requestContext) noteEntries(r *customers.Record) (all []ui.TimelineEntr
 			e.Text = "Risk set to " + n.Rating
 		}
 		if !n.NextReview.IsZero() {
-			e.Detail += "Next review brought forward to " + n.NextReview.Format(dayLayout) + "."
+			e.Detail += "Next review brought forward to " + n.NextReview.Format(ui.DayLayout) + "."
 		}
 		all = append(all, e)
 	}

@@ -59,7 +59,7 @@ func TestAcceptedPEP(t *testing.T) {
 	has(clara.get(t, "/console/queue").want(t, 200).page, "PEP alert")
 	clara.post(t, at+"/claim", nil).want(t, 303)
 	page := clara.get(t, at).want(t, 200).page
-	has(page, "Possible PEP match on list peps, found by ongoing monitoring on 20", "Customer since 20", "These 2 alerts mean one party")
+	has(page, "Possible PEP match on list peps, found by ongoing monitoring on ", "Customer since ", "These 2 alerts mean one party")
 	assert.NotContains(t, page, ">Approve<", "an approval beside an alert that is not judged")
 	group := regexp.MustCompile(`name="rationale\.(\w+)"`).FindStringSubmatch(page)[1]
 	judge := func(judgement, why, note string) url.Values {

@@ -263,7 +263,7 @@ func hitView(h *screening.Hit, who *screenedPerson) ui.Hit {
 	}
 	for _, side := range []ui.Comparison{
 		{Name: "Name", This: who.name, Other: h.Name}, {Name: "Also", Other: strings.Join(also, "; ")},
-		{Name: "Born", This: who.born, Other: strings.Join(h.Births, "; ")},
+		{Name: "Born", This: ui.Day(who.born), Other: ui.Day(strings.Join(h.Births, "; "))},
 		{Name: "Nationality", This: who.nationality, Other: strings.Join(h.Nationalities, ", ")},
 		{Name: "Documents", This: who.document, Other: strings.Join(h.Documents, "; ")},
 		{Name: "Listed for", Other: strings.Join(h.Programs, "; ")},

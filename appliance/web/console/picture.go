@@ -24,6 +24,7 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/ui"
 )
 
 // Pictures that are cropped from the evidence and have no slot of their own.
@@ -174,7 +175,7 @@ func withWatermark(img *image.RGBA, who, id string, now time.Time) (*image.RGBA,
 	draw.Draw(out, out.Rect, image.NewUniform(color.Gray{Y: 60}), image.Point{}, draw.Src)
 	draw.Draw(out, image.Rect(0, band, width, band+height), img, img.Rect.Min, draw.Src)
 	d := &font.Drawer{Dst: out, Src: image.NewUniform(color.Gray{Y: 220}), Face: face}
-	when := now.UTC().Format(dayLayout + ", 15:04 UTC")
+	when := now.UTC().Format(ui.DayLayout + ", 15:04 UTC")
 	for top, text := range map[int]string{0: who + " · " + when, band + height: when + " · " + who} { // a narrow picture shows both
 		for d.Dot = fixed.P(size/2, top+size*11/10); d.Dot.X.Ceil() < width; {
 			d.DrawString(text + "      ")

@@ -248,13 +248,13 @@ func (d *resultDetail) fieldRows() []ui.Field {
 		if row.Differs {
 			conflicting = append(conflicting, row)
 		} else {
-			row.MRZ, row.Chip, row.Barcode = formatDay(f.MRZ), formatDay(f.Chip), formatDay(f.Barcode) // a conflict is shown as it was read
-			row.Print = formatDay(f.Printed)
+			row.MRZ, row.Chip, row.Barcode = ui.Day(f.MRZ), ui.Day(f.Chip), ui.Day(f.Barcode) // a conflict is shown as it was read
+			row.Print = ui.Day(f.Printed)
 			others = append(others, row)
 		}
 	}
 	for _, h := range d.Document.AlsoPrinted {
-		others = append(others, ui.Field{Name: "Also printed", Print: strings.TrimSpace(h.GivenNames + " " + h.Surname + " " + h.Birth),
+		others = append(others, ui.Field{Name: "Also printed", Print: strings.TrimSpace(h.GivenNames + " " + h.Surname + " " + ui.Day(h.Birth)),
 			Says: "– may be misread"})
 	}
 	return append(conflicting, others...)
@@ -265,5 +265,5 @@ func (d *resultDetail) applicantView() ui.Applicant {
 	if c := d.Customer; c != nil {
 		return ui.Applicant{Monitored: (*ui.MonitoredCustomer)(c), Imported: importFacts(d.Imports)}
 	}
-	return ui.Applicant{ExpectedName: d.Expected.Name, ExpectedBirth: d.Expected.Birth, EarlierSession: d.EarlierSession}
+	return ui.Applicant{ExpectedName: d.Expected.Name, ExpectedBirth: ui.Day(d.Expected.Birth), EarlierSession: d.EarlierSession}
 }

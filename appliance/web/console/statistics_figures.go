@@ -154,15 +154,15 @@ func (f *figures) plot(title, empty string, measure ui.Measure) ui.Plot {
 	p := ui.Plot{Title: title + " per " + bucket, Heading: wording.Capitalise(bucket), Measure: measure, Empty: empty}
 	for _, i := range f.Series {
 		start, last := i.Start.In(f.now.Location()), i.End.Add(-time.Second).In(f.now.Location())
-		slot := ui.Slot{Short: start.Format("2 Jan"), Name: start.Format(dayLayout) + " – " + last.Format(dayLayout)}
+		slot := ui.Slot{Short: start.Format("2 Jan"), Name: start.Format(ui.DayLayout) + " – " + last.Format(ui.DayLayout)}
 		switch f.Query.Bucket {
 		case statistics.Hour:
-			slot.Name = start.Format(dayLayout + ", 15:04 MST") // the time zone tells apart the hour that repeats in autumn
+			slot.Name = start.Format(ui.DayLayout + ", 15:04 MST") // the time zone tells apart the hour that repeats in autumn
 			if f.Query.From == f.Query.To || start.Hour() > 0 {
 				slot.Short = start.Format("15:04")
 			}
 		case statistics.Day:
-			slot.Name = start.Format(dayLayout)
+			slot.Name = start.Format(ui.DayLayout)
 		case statistics.Month:
 			slot.Short = start.Format("Jan 2006")
 		}

@@ -112,10 +112,10 @@ func (f *figures) filter(path, view string) ui.ReportFilter {
 	out.Branches = selectOption(q.Branch, options...)
 	if len(f.Series) > 0 {
 		out.Export = f.address(reportsPage+"/export", "days", "", "from", q.From, "to", q.To, "zone", q.Zone)
-		last := f.Current.End.Add(-time.Second).In(f.now.Location()).Format(dayLayout)
+		last := f.Current.End.Add(-time.Second).In(f.now.Location()).Format(ui.DayLayout)
 		out.Range, out.Compared = last, "Compared with the day before"
 		if days := f.Current.End.Sub(f.Current.Start).Round(24*time.Hour) / (24 * time.Hour); days > 1 {
-			out.Range = f.Current.Start.In(f.now.Location()).Format(dayLayout) + " – " + last
+			out.Range = f.Current.Start.In(f.now.Location()).Format(ui.DayLayout) + " – " + last
 			out.Compared = fmt.Sprintf("Compared with the previous %d days", days)
 		}
 	}

@@ -88,7 +88,8 @@ func All() []Question {
 		{Person, "Do the pictures show the same person?", []Answer{
 			{"same_person", "Yes"},
 			{"confirmed", "I confirmed it in another way"},
-			{state.ReasonOtherPerson, "No, somebody else"},
+			{NotEstablished, "No, but it may be a mistake"},
+			{state.ReasonOtherPerson, "No, an impostor"},
 			again,
 		}},
 		{Live, "Was a live person in front of the camera?", []Answer{

@@ -20,7 +20,7 @@ command sends to the node that it calls.
 `
 	firstCommands = `Start here:
   verify    check a document and a selfie, without a node
-  run       start a node; with --demo, one that has sample cases
+  run       start a node; with --demo, one to try the console
   install   set this server up for production
   setup     create the first administrator of a new node
   status    show whether a node is well
