@@ -239,3 +239,13 @@ func TestBackOfARefusedCardDoesNotHoldUpAPassport(t *testing.T) {
 	assert.False(t, a.send(emeka.Passport()).HasBack, "whether the card's back stays")
 	assert.Equal(t, state.Approved, a.submit().State, "state")
 }
+
+func TestManyAbandonedDocumentsHideNone(t *testing.T) {
+	for abandoned, want := range map[int]string{6: state.Approved, 7: state.InReview} {
+		b, r := banktest.New(t), session.Request{Kind: state.KindDocument, Reference: "K-1"}
+		for range abandoned {
+			newApplicantFor(t, b, r).send(emeka.Passport())
+		}
+		assert.Equal(t, want, newApplicantFor(t, b, r).submit(emeka.Passport()).State, "state after %d abandoned sessions", abandoned)
+	}
+}

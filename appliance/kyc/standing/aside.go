@@ -60,7 +60,7 @@ func JudgeReplaced(r *measurement.Result, isBack bool) records.SetAside {
 	return JudgeSetAside(r)
 }
 
-// differenceFrom compares a document with the applicant. An unsure reading counts only if a trusted MRZ names somebody else altogether.
+// differenceFrom compares a document with the applicant. An unsure reading counts only if a trusted MRZ has a wholly different identity.
 func (a *Applicant) differenceFrom(d records.SetAside) measurement.Difference {
 	worst := measurement.SameIdentity
 	for _, own := range a.Identities {

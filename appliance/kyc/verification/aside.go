@@ -23,6 +23,7 @@ type asideDocument struct {
 	session  *command.Session
 	evidence []*command.Evidence
 	loaded   *measurement.Evidence // nil if that has failed
+	isExcess bool                  // it stands for all beyond maxAbandoned
 }
 
 func (d *asideDocument) id() string         { return records.DocumentOf(d.evidence[0]) }
@@ -71,7 +72,11 @@ func (p *Pipeline) findSetAside(row *command.Session) ([]*asideDocument, error) 
 		}
 	}
 	abandoned := slices.Concat(unaccepted, rest)
-	return append(setAsideDocuments(row, false), abandoned[:min(len(abandoned), maxAbandoned)]...), err
+	if len(abandoned) > maxAbandoned {
+		abandoned = abandoned[:maxAbandoned+1]
+		abandoned[maxAbandoned].isExcess = true
+	}
+	return append(setAsideDocuments(row, false), abandoned...), err
 }
 
 // examineSetAside checks each document that the customer has replaced, as if it had been submitted with the selfie.
@@ -87,7 +92,7 @@ func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 			return err
 		}
 		found.Front = d.id()
-		if d.session.Id != v.session.Id { // somebody else may have had that link, so it gives no finding against this face
+		if d.session.Id != v.session.Id { // another person may have had that link, so it gives no finding against this face
 			found.Session, found.Suspicions = d.session.Id, nil
 		}
 		v.setAside = append(v.setAside, found)
@@ -96,6 +101,9 @@ func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 }
 
 func (p *Pipeline) examine(ctx context.Context, v *verification, d *asideDocument) (none records.SetAside, err error) {
+	if d.isExcess {
+		return records.SetAside{Doubts: []string{"unfinished sessions hold too many documents to screen them all"}}, nil
+	}
 	if d.loaded == nil {
 		return records.SetAside{Doubts: []string{"its pictures are not available"}}, nil
 	}

@@ -44,7 +44,7 @@ func All() []Question {
 	again := Answer{Again, "I need a new picture"}
 	return []Question{
 		{Lists, "Is the customer clear of the screening lists?", []Answer{
-			{"not_listed", "Yes, they name somebody else"},
+			{"not_listed", "Yes, they name another person"},
 			{"listed", "No, the customer is listed"},
 		}},
 		{TrueMatch, "Do you accept this customer in spite of the true match?", []Answer{
@@ -54,13 +54,13 @@ func All() []Question {
 		{Reopened, "On a second look, are the person and the document genuine?", []Answer{
 			{"same_person", "Yes"},
 			{state.ReasonForged, "No, the document is forged"},
-			{state.ReasonOtherPerson, "No, it is somebody else’s"},
+			{state.ReasonOtherPerson, "No, it is another person’s"},
 			{"document_not_valid", "The document is expired or not accepted"},
 			{NotEstablished, "It is not established"},
 		}},
 		{SetAside, "Is the document that was sent first genuine, and this person’s own?", []Answer{
 			{"same_person", "Yes"},
-			{state.ReasonOtherPerson, "No, it is somebody else’s"},
+			{state.ReasonOtherPerson, "No, it is another person’s"},
 			{state.ReasonForged, "No, it is forged"},
 		}},
 		{Blocklist, "Is this the person on the blocklist?", []Answer{
