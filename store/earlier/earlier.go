@@ -23,7 +23,7 @@ const (
 )
 
 // Previous is the commit of the release before this one, from which upgrades are tried.
-const Previous = Version5
+const Previous = Version6
 
 // ExtractSource extracts a commit, or the given paths of it, into dir. The calling test must be in a package
 // two folders below the repository root.
