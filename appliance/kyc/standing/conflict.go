@@ -303,12 +303,14 @@ func holds(x *command.Session, document []byte) bool {
 	return state.HasDocument(x, document) && (!state.IsMonitoring(x) || state.GivesFace(x))
 }
 
+// reasonDuplicate is the reason that the rules give for a face that is on file as another customer.
+const reasonDuplicate = "duplicate.face"
+
 // checkLateDuplicates objects to each customer who has the face of a session in review under another identity, unless the case
 // is about a duplicate anyway. The rules cannot have seen a customer who was approved while the case waited.
 func (s *Service) checkLateDuplicates(r *Assessment) error {
-	const reason = "duplicate.face"
 	x := r.applicant.Session
-	if r.isTest || !state.VerifiesPerson(x) || state.IsOnFile(x) || slices.Contains(x.Reasons, reason) {
+	if r.isTest || !state.VerifiesPerson(x) || state.IsOnFile(x) || slices.Contains(x.Reasons, reasonDuplicate) {
 		return nil
 	}
 	for _, p := range r.others {
@@ -321,7 +323,7 @@ func (s *Service) checkLateDuplicates(r *Assessment) error {
 			return err
 		}
 		if !isNamed || d != measurement.SameIdentity {
-			r.conflict(Objection{Reason: reason, Session: p.OnFile[i].Id, Text: "this face is now on file as another customer"})
+			r.conflict(Objection{Reason: reasonDuplicate, Session: p.OnFile[i].Id, Text: "this face is now on file as another customer"})
 		}
 	}
 	return nil

@@ -224,6 +224,11 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	case p.Reason == state.ReasonOtherOnFile:
 		v.weighed = append(v.weighed, v.lookAlikes...)
 	}
+	// The voter may have read the case before the other customer was approved. Only these reasons show that they have compared the two.
+	isCompared := p.Reason == state.ReasonOtherOnFile || p.Reason == state.ReasonSameOnFile
+	if !isCompared && slices.ContainsFunc(v.Objections, func(o Objection) bool { return o.Reason == reasonDuplicate }) {
+		v.Second = true
+	}
 	for _, x := range v.verifications { // a template may have expired before an appeal, and no finding would reach that customer's face
 		if err := s.enrolFace(ctx, x); err != nil {
 			return err

@@ -224,3 +224,17 @@ func TestCaseShowsACustomerWhoWasApprovedMeanwhile(t *testing.T) {
 	assert.Equal(t, "duplicate.face", v.Objections[0].Reason, "the reason")
 	assert.Equal(t, first.Id, v.Objections[0].Session, "the session to compare with")
 }
+
+func TestOneVoteDoesNotOverlookACustomerWhoWasApprovedMeanwhile(t *testing.T) {
+	for reason, want := range map[string]string{"same_person": state.InReview, state.ReasonOtherOnFile: state.Approved} {
+		b := banktest.New(t)
+		first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
+		b.Approve(b.Officer, first, "same_person")
+		b.Approve(b.Officer, second, reason)
+		require.Equal(t, want, b.State(second), "state after one vote with %s", reason)
+		if want == state.InReview {
+			b.Approve(b.SecondOfficer, second, reason)
+			assert.Equal(t, state.Approved, b.State(second), "state after two votes")
+		}
+	}
+}
