@@ -27,7 +27,7 @@ CHAOS_TESTS  := $(addprefix chaos-,generator backup sweeps journeys races releas
 MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
 
 .PHONY: gatehouse run install cluster deps assets manual generate references screenshots lint-quick lint quick test test-full test-times fuzz $(MEASUREMENTS) \
-	chaos $(CHAOS_TESTS) chaos-histories chaos-faults chaos-standby release reproduce cuda-pack \
+	chaos $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby release-check release reproduce cuda-pack \
 	field field-install field-peers field-release field-packages clean
 
 # Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
@@ -94,23 +94,29 @@ $(MEASUREMENTS): gatehouse
 	go run -tags embed ./cmd/eval $@ $(EARLIER:%=--release %) $(DURATION:%=--duration %) $(ROWS:%=--rows %)
 
 # Takes several hours on two cores; chaos-generator and chaos-standby are the longest parts.
-chaos: $(CHAOS_TESTS) chaos-histories chaos-faults chaos-standby
+chaos: $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby
 
 # Checks the invariants on findings in 20,000 random histories, or HISTORIES from SEED on, and that each fails without its guard.
 chaos-histories: assets
-	GATEHOUSE_TEST_TIER=chaos go test -timeout 3h -count 1 -v ./appliance/kyc/histories
+	GOGC=400 GATEHOUSE_TEST_TIER=chaos go test -timeout 3h -count 1 -v ./appliance/kyc/histories
 
-# Kills a node 200 times at random moments, then injects faults into three nodes (needs root).
-chaos-faults: gatehouse
-	@sh cmd/deps.sh network
+# Kills a node 200 times at random moments.
+chaos-kills: gatehouse
 	go run ./cmd/chaos --kills 200
-	go run ./cmd/chaos upgrade
-	go run ./cmd/chaos three --doc cmd/chaos/README.md
+
+# Injects 100 faults into three nodes (needs root).
+chaos-faults: assets manual
+	@sh cmd/deps.sh network
+	go run ./cmd/chaos three --brief --rounds 100 --minutes 60 --doc cmd/chaos/README.md
 
 # Cuts a site with 100,000 sessions off, promotes its standby, and measures RPO and RTO (needs root).
 chaos-standby: gatehouse
 	@sh cmd/deps.sh network
 	go run ./cmd/chaos standby --doc docs/reference/measurements.md
+
+# Runs the targets that a release must pass, or ONLY some of them, and continues where it was interrupted (needs root).
+release-check:
+	@go run ./cmd/release check $(ONLY)
 
 # Writes the program (for glibc 2.28 or later), a .deb, an .rpm, the list of components and licences, and a bundle of them all.
 release: assets

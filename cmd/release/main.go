@@ -19,6 +19,7 @@ import (
 const usage = `usage:
   go run ./cmd/release keygen NAME FILE       make a release key: FILE, and the public one in FILE.pub
   go run ./cmd/release build [FLAGS]          build a release; the flags are --out DIR, --keys FILE and --version V
+  go run ./cmd/release check [TARGET…]        run what a release must pass, or only these targets of it
   go run ./cmd/release reproduce [FLAGS]      build it twice, and compare the programs
   go run ./cmd/release field before|now|next  build a release for 'make field'
   go run ./cmd/release bundle PROGRAM FILE…   make build/release/gatehouse-VERSION.bundle, unsigned
@@ -46,6 +47,8 @@ func run(args []string) error {
 			_, err = pack(args[1], info, args[2:])
 		}
 		return err
+	case len(args) >= 1 && args[0] == "check":
+		return runCheck(args[1:])
 	case len(args) == 2 && args[0] == "field":
 		return buildForField(args[1])
 	case len(args) >= 1 && (args[0] == "build" || args[0] == "reproduce"):
