@@ -5,12 +5,14 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"os/exec"
 	"strings"
 	"time"
 
@@ -36,6 +38,15 @@ func (t *trial) run(commands ...string) string { return t.on(t.office, commands.
 
 // try runs a shell command in the office that may fail.
 func (t *trial) try(command string) (string, error) { return t.office.Run(t.ctx, "sh", "-ec", command) }
+
+// exitRefused is the CLI's exit code for a refused input.
+const exitRefused = 3
+
+// exitedWith reports whether err says that a program exited with the code.
+func exitedWith(err error, code int) bool {
+	var exit *exec.ExitError
+	return errors.As(err, &exit) && exit.ExitCode() == code
+}
 
 // refused requires a command to end with the exit code, and to say text. It returns the command's output.
 func (t *trial) refused(code int, text, command string) string {

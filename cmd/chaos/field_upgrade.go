@@ -22,6 +22,24 @@ func (s *server) upgrade(ctx context.Context, command string) error {
 	return err
 }
 
+// inTurn has do run 'gatehouse upgrade COMMAND' on one server after another. One that is refused goes last, as the
+// leader must.
+func inTurn(servers []*server, command string, do func(*server) error) error {
+	refusals := 0
+	for left := slices.Clone(servers); len(left) > 0; left = left[1:] {
+		switch err := do(left[0]); {
+		case exitedWith(err, exitRefused):
+			if refusals++; refusals > len(servers) {
+				return fmt.Errorf("no server may begin with upgrade %s: %w", command, err)
+			}
+			left = append(left, left[0])
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
 // rollOut carries out a rollout under a load that it sends with the API key. The names of its figures begin with prefix.
 func (t *trial) rollOut(prefix, key string, r rollout) {
 	branches := t.clients(key, len(t.primary))

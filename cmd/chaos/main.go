@@ -63,10 +63,10 @@ func run(ctx context.Context) error {
 		}
 	}
 	measure := map[string]func(context.Context, *figures) error{"": s.scenarios, "cluster": s.cluster, "failover": s.failover, "three": s.three,
-		"standby": s.standby, "upgrade": s.upgrade, "field": s.onServers((*trial).tryInstall), "peers": s.onServers((*trial).tryPeers),
+		"standby": s.standby, "field": s.onServers((*trial).tryInstall), "peers": s.onServers((*trial).tryPeers),
 		"release": s.onServers((*trial).tryRelease)}[what]
 	if measure == nil || flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 {
-		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|upgrade|" +
+		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|" +
 			"three [--rounds N] [--minutes N] [--nemesis NAMES] [--brief] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {

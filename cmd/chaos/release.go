@@ -15,6 +15,7 @@ type release struct {
 
 	first, second *bank // the first operates the cluster
 	sandbox       sandbox
+	legacy        legacy
 	reads         []string       // commands whose output must survive
 	recorded      map[string]any // their output
 	pictures      []picture
@@ -38,12 +39,14 @@ func (t *trial) tryRelease(ctx context.Context) error {
 		{"three servers run the previous release", t.formCluster},
 		{"two tenants have staff, rules, customers, lists, blocklists, holds and an erasure", t.populateBanks},
 		{"a test tenant has every outcome", t.populateSandbox},
+		{"a tenant has customers from a file, an open alert and a rejected forgery", t.populateLegacy},
 		{"the backup is enabled, and the keys are being rotated", t.protectCluster},
 		{"auditors have verified their first bundles", t.beginAudits},
 
 		{"the cluster is upgraded, and the old data reads the same", t.upgrade},
 		{"the upgrade is finalised, and the old data reads the same", t.finalise},
 		{"work from before the upgrade is finished", t.finishOldWork},
+		{"the old forgery is a finding, and an imported customer has a face", t.useFindings},
 		{"the models are migrated, and the old faces are found", t.migrateModels},
 
 		{"the nodes unseal with the HSM, and a tenant has its own key", t.adoptHSM},

@@ -33,7 +33,7 @@ func (t *trial) allowTier(s *server) {
 	t.dropIn(s, "tier", "ReadWritePaths="+tierFolder)
 }
 
-// shareFolders gives a server's service the backup and the tier by hand, as the previous release's manual says.
+// shareFolders gives a server's service the backup and the tier by hand, as banks did before 'install' could.
 func (t *trial) shareFolders(s *server) {
 	t.on(s, "groupadd --gid "+sharedGroup+" gatehouse-backup")
 	t.dropIn(s, "backup", "ReadWritePaths="+backupFolder+" "+keysFolder, "SupplementaryGroups=gatehouse-backup", "UMask=0007")

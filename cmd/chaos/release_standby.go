@@ -112,6 +112,7 @@ func (t *trial) checkNewSite() {
 	t.requireErased()
 	t.requireRefusals()
 	t.requireFaces(t.second)
+	t.requireFindings()
 	t.requireKYCReport(t.second)
 	tier := t.awaitTier(func(target api.TierTarget) bool { return !target.ReadOnly })
 	require(tier.Pictures > 0, "the new site has no pictures in the tier")

@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"encoding/json"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -43,12 +44,14 @@ func TestEverythingBesideTheRelease(t *testing.T) {
 	t.Run("0.2.0", func(t *testing.T) { runBesideRelease(t, earlier.Version3, 3) })
 	t.Run("0.3.0", func(t *testing.T) { runBesideRelease(t, earlier.Version4, 4) })
 	t.Run("0.4.0", func(t *testing.T) { runBesideRelease(t, earlier.Version5, 5) })
+	t.Run("0.5.0", func(t *testing.T) { runBesideRelease(t, earlier.Version6, 6) })
 }
 
 // runBesideRelease runs this build beside a release with the given command version.
 func runBesideRelease(t *testing.T, commit string, released uint32) {
 	t.Parallel()
-	c := startCluster(t, buildEarlierRelease(t, commit))
+	old := earlier.Program(t, commit)
+	c := startCluster(t, old)
 	for _, s := range c.nodes {
 		if released >= 4 {
 			s.stop(t)
@@ -102,6 +105,9 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	if released >= 5 {
 		v.proposeRestOfVersion5()
 	}
+	if released >= 6 {
+		v.proposeSinceVersion6(released)
+	}
 	v.assertNewCommandsRefused(released)
 	v.stop()
 	c.assertAllCommandsLogged(third, all.Index, 1, released)
@@ -122,6 +128,7 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	c.waitForEqualStates()
 	third.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	c.assertActiveVersion(commands.Version)
+	c.useReleasedProgram(old, third)
 	if released < 4 {
 		c.useVersion4(third)
 	}
@@ -137,6 +144,20 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	if released < 5 {
 		v.proposeRestOfVersion5()
 	}
+	v.proposeSinceVersion6(commands.Version)
+	v.stop()
+	c.assertAllCommandsLogged(third, all.Index, released+1, commands.Version)
+	third.start(t)
+	c.assertServing("with all that is new", c.nodes...)
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
+	for _, s := range c.nodes {
+		s.stop(t)
+	}
+}
+
+// proposeSinceVersion6 proposes every type of command from version 6 to the active one.
+func (v *voter) proposeSinceVersion6(active uint32) {
 	v.assertOutcome(state.NoChange, "", commands.Type_PERMIT_BACKUP, &commands.PermitBackup{})
 	v.assertOutcome(state.Malformed, "", commands.Type_SET_API_AUTHORITY, &commands.SetAPIAuthority{})
 	v.assertOutcome("", "", commands.Type_SET_SEAL_POLICY, &commands.SealPolicy{})
@@ -147,7 +168,7 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	v.assertOutcome(state.NoUser, v.tenant, commands.Type_DELETE_USER, &commands.DeleteUser{})
 	v.assertOutcome(state.NoPolicy, v.tenant, commands.Type_UNDO_RETENTION, &commands.UndoRetention{Version: 1000})
 	v.assertOutcome("", v.tenant, commands.Type_ANNOUNCE_DUE, &commands.AnnounceDue{})
-	newest, _ := introducedIn(6, commands.Version)
+	newest, _ := introducedIn(6, active)
 	for _, t := range newest { // whatever their empty payloads lead to, the states must stay equal
 		if commands.IsClusterWide(t) {
 			v.propose("", t, nil, audit.NodeStart)
@@ -155,15 +176,30 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 			v.propose(v.tenant, t, nil, audit.NodeStart)
 		}
 	}
-	v.stop()
-	c.assertAllCommandsLogged(third, all.Index, released+1, commands.Version)
-	third.start(t)
-	c.assertServing("with all that is new", c.nodes...)
-	c.waitForEqualStates()
-	c.assertNoLostWrites()
-	for _, s := range c.nodes {
-		s.stop(t)
+}
+
+// useReleasedProgram takes a person from verification to erasure with an earlier release's command line.
+func (c *testCluster) useReleasedProgram(program string, s *testNode) {
+	c.Helper()
+	profile, err := json.Marshal(map[string]string{"server": s.Address, "ca": string(readFile(c.T, s.CA)), "key": s.key(c.T, "office")})
+	require.NoError(c, err)
+	common := []string{"--json", "--profile", s.secretFile(c.T, "released.json", string(profile))}
+	do := func(args ...string) string {
+		c.Helper()
+		o := run(c.T, exec.Command(program, append(args, common...)...))
+		require.Zero(c, o.code, "the released program's %q: %+v", args, o)
+		return o.stdout
 	}
+	made := decodeOne[sessionJSON](c.T, do(append([]string{"session", "verify", "--document", passport, "--selfie", obama2,
+		"--subject-ref-file", s.secretFile(c.T, "reference", "released\n")}, consentFlags...)...))
+	s.waitForDecision(c.T, "office", made)
+	assert.NotNil(c, decodeOne[sessionJSON](c.T, do("session", "get", made.ID)).Decision, "the decision that the released program reads")
+	do("session", "list")
+	do("session", "result", made.ID, "--purpose", "review")
+	do("session", "evidence", made.ID, "selfie", "--purpose", "review", "--out", filepath.Join(c.TempDir(), "selfie.jpg"))
+	do("gallery", "search", obama2, "--purpose", "review")
+	do("subject", "get", made.Subject, "--purpose", "review")
+	do("subject", "erase", made.Subject, "--reason", "subject_request", "--yes")
 }
 
 // runAdminCommands performs and undoes administrative actions on a node.

@@ -29,7 +29,7 @@ import (
 func TestMixedReleases(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := buildEarlierRelease(t, earlier.Version2)
+	old := earlier.Program(t, earlier.Version2)
 	c := startCluster(t, old)
 	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
 	c.assertServing("all old", third)

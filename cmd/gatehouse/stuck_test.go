@@ -88,7 +88,7 @@ func TestStuckDirectory(t *testing.T) {
 func TestStuckCluster(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	c := startCluster(t, buildEarlierRelease(t, earlier.Version4))
+	c := startCluster(t, earlier.Program(t, earlier.Version4))
 	first := c.nodes[0]
 	first.createClient(t, "staff", "operator", "reviewer", "compliance")
 	first.createClient(t, "auditor", "auditor")

@@ -22,16 +22,6 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// buildEarlierRelease builds an earlier release from the repository's history.
-func buildEarlierRelease(t *testing.T, commit string) string {
-	t.Helper()
-	dir := tempDirOnDisk(t)
-	earlier.ExtractSource(t, commit, dir)
-	program, err := earlier.Build(t.Context(), dir, assets)
-	require.NoError(t, err)
-	return program
-}
-
 // raftFiles lists a node's Raft files, without its snapshots.
 func raftFiles(t *testing.T, data string) (names []string) {
 	t.Helper()
@@ -50,7 +40,7 @@ func raftFiles(t *testing.T, data string) (names []string) {
 func TestUpgradeFromVersion1(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := buildEarlierRelease(t, earlier.Version1)
+	old := earlier.Program(t, earlier.Version1)
 	s := &testNode{dir: t.TempDir()}
 	s.Program = process.Program{Binary: old, Data: filepath.Join(s.dir, "data"), Log: &s.log}
 	s.killOnCleanup(t)

@@ -3,13 +3,13 @@ package earlier
 
 import (
 	"bytes"
-	"context"
-	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 // The last commit of each command version.
@@ -41,18 +41,30 @@ func ExtractSource(t testing.TB, commit, dir string, paths ...string) {
 	require.NoError(t, err, "%s", out)
 }
 
-// Build compiles the sources in dir with their own models. The other assets are the current ones from the
-// folder assets, because the inference library pinned by the old release sends telemetry to its vendor.
-func Build(ctx context.Context, dir, assets string) (program string, err error) {
-	if assets, err = filepath.Abs(assets); err != nil {
-		return "", err
+// Program returns the program of a commit, which it builds once and keeps in build/earlier. It has its own models. The other
+// assets are the current ones, because the inference library pinned by 0.2.0 sends telemetry to its vendor.
+func Program(t testing.TB, commit string) string {
+	t.Helper()
+	dir, err := filepath.Abs("../../build/earlier/" + commit)
+	require.NoError(t, err)
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+	lock, err := os.Open(dir)
+	require.NoError(t, err)
+	defer lock.Close()
+	require.NoError(t, unix.Flock(int(lock.Fd()), unix.LOCK_EX), "waiting for another test that builds it")
+	program := filepath.Join(dir, "gatehouse")
+	if _, err := os.Stat(program); err == nil {
+		return program
 	}
-	const script = `go run ./cmd/assets --out build/own && cp -al "$1" build/assets && mv build/own/default.pack build/assets/ &&
-		go build -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse`
-	build := exec.CommandContext(ctx, "sh", "-c", script, "sh", assets)
-	build.Dir = dir
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building an earlier release: %w: %s", err, out)
-	}
-	return filepath.Join(dir, "gatehouse"), nil
+	sources, err := os.MkdirTemp(dir, "sources-")
+	require.NoError(t, err)
+	defer os.RemoveAll(sources)
+	ExtractSource(t, commit, sources)
+	const script = `go run ./cmd/assets --out build/own && cp -al ../../../assets build/assets && mv build/own/default.pack build/assets/ &&
+		go build -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse && mv gatehouse ..`
+	build := exec.CommandContext(t.Context(), "sh", "-c", script)
+	build.Dir = sources
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "building %s: %s", commit, out)
+	return program
 }
