@@ -21,7 +21,7 @@ func TestPolicyCommands(t *testing.T) {
 	n := newFakeNode(t, map[string]reply{
 		"GET /v1/rules": counts, "POST /v1/rules": counts, "POST /v1/rules/undo": counts, "POST /v1/rules/approval": counts, "POST /v1/rules/trial": tried,
 		"GET /v1/settings": counts, "POST /v1/settings/trial": tried,
-		"GET /v1/usage":               {200, map[string]any{"verifications_last_minute": 3, "bytes": 5000, "quota": map[string]any{"bytes": 9000}}},
+		"GET /v1/usage":               {200, map[string]any{"verifications_last_minute": 3, "bytes": 5e6, "quota": map[string]any{"bytes": 9e9}}},
 		"PUT /v1/tenants/ten_1/quota": {200, map[string]any{"verifications_last_minute": 0, "bytes": 0, "quota": map[string]any{"reserved_percent": 40}}},
 	})
 	n.save(t, "bank.yaml", "format: 1\n")
@@ -43,7 +43,7 @@ func TestPolicyCommands(t *testing.T) {
 			[]string{sessionID, "review → approved (people decided: rejected)  match.doubtful", "2 sessions decided again: 1 would differ"}},
 		{"settings diff" + file, "POST /v1/settings/trial", "", []string{"thresholds.match_fmr"}},
 		{"settings show", "GET /v1/settings", "", nil},
-		{"tenant usage", "GET /v1/usage", "", []string{"3, no limit verifications", "5000 of 9000 bytes", "unknown"}},
+		{"tenant usage", "GET /v1/usage", "", []string{"3 verifications, no limit", "5.0 MB of 9.0 GB", "unknown"}},
 		{"tenant quota ten_1 --reserved-percent 40", "PUT /v1/tenants/ten_1/quota", `{"reserved_percent":40}`, []string{"40 % of the workers"}},
 	} {
 		o := n.run(t, words(c.args)...)

@@ -82,4 +82,6 @@ func TestOneCauseIsOneProblem(t *testing.T) {
 	o.Quorum, o.Members[1].Up, o.Members[1].Rejected = false, false, true
 	o.Members[2].Report.Alarms = []alarm.Kind{alarm.BackupLate}
 	assert.NotContains(t, only(o, nil, membership.NoMajority).Fix, "start", "fix for two nodes that run")
+	o.Members[0].Rejected, o.Members[1].Rejected = false, false
+	assert.Regexp(t, `^Check the network to a and b, [^.]+\. If a majority`, only(o, nil, membership.NoMajority).Fix, "one fix for two silent nodes")
 }

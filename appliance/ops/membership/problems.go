@@ -56,6 +56,7 @@ func (o *Overview) Problems(commitErr error) []Problem {
 	if isOutage {
 		all = append(all, o.outageProblem(commitErr))
 	}
+	var silent, rejected []string // the voters that cause an outage
 	for i := range o.Members {
 		m := &o.Members[i]
 		switch {
@@ -64,10 +65,20 @@ func (o *Overview) Problems(commitErr error) []Problem {
 			p := o.absenceProblem(m, false)
 			all[0].Nodes = append(all[0].Nodes, m.Label())
 			all[0].Cause += " " + p.Cause
-			all[0].Fix = p.Fix + " " + all[0].Fix
+			if m.Rejected {
+				rejected = append(rejected, m.Label())
+			} else {
+				silent = append(silent, m.Label())
+			}
 		default:
 			all = append(all, o.absenceProblem(m, !isOutage))
 		}
+	}
+	if rejected != nil {
+		all[0].Fix = rejectedProblem(rejected...).Fix + " " + all[0].Fix
+	}
+	if silent != nil {
+		all[0].Fix = restartAdvice(silent...) + " " + all[0].Fix
 	}
 	if sealed := o.names(func(m *MemberStatus) bool { return m.Up && m.Report.Sealed }); sealed != nil {
 		all = append(all, NewProblem(NodeSealed, "docs/runbook.md#a-node-is-sealed", "NODE cannot read any data while sealed.",
@@ -115,18 +126,22 @@ func (o *Overview) absenceProblem(m *MemberStatus, canWrite bool) Problem {
 	if o.Rotation != nil && slices.ContainsFunc(o.Rotation.Waits, func(w RotationBlocker) bool { return w.Node == m.Node }) {
 		cause += " The rotation of the cluster's authority waits for it."
 	}
-	fix := "Check the network to NODE, or run 'systemctl restart gatehouse' there."
+	fix := restartAdvice(m.Label())
 	if canWrite {
 		fix += " If it will not come back, run " + giveUp
 	}
 	return NewProblem(NodeDown, "docs/runbook.md#one-node-is-down", cause, fix, m.Label())
 }
 
-func rejectedProblem(node string) Problem {
+func restartAdvice(nodes ...string) string {
+	return "Check the network to " + strings.Join(nodes, " and ") + ", or run 'systemctl restart gatehouse' there."
+}
+
+func rejectedProblem(nodes ...string) Problem {
 	return NewProblem(NodeRejected, "docs/runbook.md#a-certificate-has-expired",
 		"NODE is running, but its peer certificate or this node's is rejected.",
-		"An expired one is renewed within seconds. If this lasts, compare the clocks ('chronyc tracking'); if they are right, NODE has missed "+
-			"a rotation of the CA: run 'gatehouse cluster replace NODE'.", node)
+		"An expired one is renewed within seconds. If this lasts, compare the clocks ('chronyc tracking'); if they are right, the node has missed "+
+			"a rotation of the CA: run 'gatehouse cluster replace NODE'.", nodes...)
 }
 
 // setupProblems returns what is wrong with the members' certificates, seals and releases.

@@ -230,7 +230,7 @@ func (o *sealOptions) runUnseal(ctx context.Context, c *cli.Call, _ []string) er
 // unless --server names some.
 func (o *sealOptions) serversForShare(ctx context.Context, c *cli.Call, named []cli.Server, share string) (_ []cli.Server, err error) {
 	all := named
-	if c.Node.KeyFile != "-" { // stdin can be read only once
+	if c.Node.KeyFile != "-" { // as released, a key from stdin goes only to the named servers
 		if all, err = c.Node.AllServers(); err != nil || len(all) == 1 {
 			return named, err
 		}

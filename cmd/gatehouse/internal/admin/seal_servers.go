@@ -179,9 +179,6 @@ func findSlotServers(ctx context.Context, servers []cli.Server, slot string) (fo
 
 // otherNodesHint returns a note that the result covers only one node, if the profile lists more.
 func otherNodesHint(n *cli.NodeFlags, asked cli.Server) string {
-	if n.KeyFile == "-" { // stdin can be read only once
-		return ""
-	}
 	p, err := n.LoadProfile()
 	if err != nil || len(p.Nodes) < 2 {
 		return ""

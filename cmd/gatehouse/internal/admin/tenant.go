@@ -111,21 +111,33 @@ func (o *tenantOptions) runQuota(ctx context.Context, c *cli.Call, args []string
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Usage, error) { return n.SetQuota(ctx, args[0], q) }, describeUsage)
 }
 
+// formatSize uses decimal units, so that a round number given to --bytes stays round.
+func formatSize(bytes int64) string {
+	switch {
+	case bytes >= 1e9:
+		return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
+	case bytes >= 1e6:
+		return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+	}
+	return cli.Plural(int(bytes), "byte")
+}
+
 func describeUsage(u *api.Usage) string {
 	var w cli.Text
-	most := func(n *int64) string {
+	count := func(n int64) string { return fmt.Sprint(n) }
+	most := func(n *int64, format func(int64) string) string {
 		if n == nil {
 			return ", no limit"
 		}
-		return fmt.Sprintf(" of %d", *n)
+		return " of " + format(*n)
 	}
 	faces := "unknown while the gallery is loading"
 	if u.Faces != nil {
 		faces = fmt.Sprint(*u.Faces)
 	}
-	w.Fieldf("last minute", "%d%s verifications", u.VerificationsLastMinute, most(u.Quota.VerificationsPerMinute))
-	w.Fieldf("evidence", "%d%s bytes", u.Bytes, most(u.Quota.Bytes))
-	w.Field("faces", faces+most(u.Quota.Faces))
+	w.Field("last minute", cli.Plural(int(u.VerificationsLastMinute), "verification")+most(u.Quota.VerificationsPerMinute, count))
+	w.Field("evidence", formatSize(u.Bytes)+most(u.Quota.Bytes, formatSize))
+	w.Field("faces", faces+most(u.Quota.Faces, count))
 	if u.Quota.ReservedPercent != nil {
 		w.Fieldf("reserved", "%d %% of the workers", *u.Quota.ReservedPercent)
 	}

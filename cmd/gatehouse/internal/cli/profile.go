@@ -32,7 +32,8 @@ type NodeFlags struct {
 	Profile, Server, CA, KeyFile, apiVersion string
 	Version1, Version3                       bool // set by chooseVersion
 
-	clients []*client.Client // created by Client, Each and All
+	clients []*client.Client  // created by Client, Each and All
+	piped   map[string][]byte // what readOnce has read
 }
 
 func (n *NodeFlags) define(fs *flag.FlagSet) {
@@ -83,7 +84,7 @@ func (n *NodeFlags) LoadProfile() (p Profile, err error) {
 	if n.Profile != "" || !alone || n.KeyFile == "" {
 		path, named, err := n.Path()
 		if err == nil {
-			p, err = readProfile(path)
+			p, err = n.readProfile(path)
 		}
 		absent := !named && (path == "" || errors.Is(err, fs.ErrNotExist))
 		switch {
@@ -99,14 +100,14 @@ func (n *NodeFlags) LoadProfile() (p Profile, err error) {
 		p = p.withServers(n.Server)
 	}
 	if n.CA != "" {
-		ca, err := ReadSmall(n.CA, MaxProfile)
+		ca, err := n.readOnce(n.CA)
 		if err != nil {
 			return p, err
 		}
 		p.CA, p.Nodes = string(ca), nil
 	}
 	if n.KeyFile != "" {
-		key, err := ReadSmall(n.KeyFile, MaxProfile)
+		key, err := n.readOnce(n.KeyFile)
 		if err != nil {
 			return p, err
 		}
@@ -211,7 +212,7 @@ func (p *Profile) Config() client.Config {
 	return client.Config{Server: all.Server, CA: []byte(all.CA), Key: p.Key}
 }
 
-func readProfile(path string) (p Profile, err error) {
+func (n *NodeFlags) readProfile(path string) (p Profile, err error) {
 	st, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, Refusef(path, "%w; 'gatehouse setup' creates one", fs.ErrNotExist)
@@ -219,7 +220,7 @@ func readProfile(path string) (p Profile, err error) {
 	if err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o077 != 0 {
 		return p, Refusef(path, "the file's mode is %04o, so other users may be able to read its key; run chmod 600 on it", st.Mode().Perm())
 	}
-	b, err := ReadSmall(path, MaxProfile)
+	b, err := n.readOnce(path)
 	if err != nil {
 		return p, err
 	}
@@ -230,6 +231,24 @@ func readProfile(path string) (p Profile, err error) {
 		return p, Refusef(path, "the file is not a profile (JSON with server, ca and key); create one with 'gatehouse setup'")
 	}
 	return p, nil
+}
+
+// readOnce reads a profile, CA or key file. It remembers stdin and pipes, which would be empty for a command's second client.
+func (n *NodeFlags) readOnce(name string) ([]byte, error) {
+	if b, ok := n.piped[name]; ok {
+		return b, nil
+	}
+	b, err := ReadSmall(name, MaxProfile)
+	if err != nil {
+		return nil, err
+	}
+	if st, err := os.Stat(name); name == "-" || err == nil && !st.Mode().IsRegular() {
+		if n.piped == nil {
+			n.piped = map[string][]byte{}
+		}
+		n.piped[name] = b
+	}
+	return b, nil
 }
 
 // ReadSmall reads a file of at most limit bytes; "-" is stdin.

@@ -64,7 +64,7 @@ func (c *Call) changeProfile(change func(*Profile)) (path string, err error) {
 	if path, _, err = c.Node.Path(); err != nil {
 		return "", err
 	}
-	old, err := readProfile(path)
+	old, err := c.Node.readProfile(path)
 	if err != nil {
 		return path, err
 	}

@@ -66,20 +66,28 @@ func runCapacity(ctx context.Context, c *cli.Call, _ []string) error {
 	return nil
 }
 
+// resourceName returns the manual's term for a resource, whose value in JSON must stay as it was released.
+func resourceName(r diagnostics.Resource) string {
+	if r == diagnostics.CPUs {
+		return "CPUs"
+	}
+	return string(r)
+}
+
 func describeCapacity(e *diagnostics.Capacity) string {
 	var w cli.Text
 	w.Printf("%s: %.0f verifications a minute", cli.Plural(e.Nodes, "node"), e.PerMinute)
 	if e.Nodes > 1 {
 		w.Printf(", %.0f with one node down", e.WithoutOne)
 	}
-	w.Printf("\nLimited by: %s\n\n", e.Limit)
+	w.Printf("\nLimited by: %s\n\n", resourceName(e.Limit))
 	t := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)
 	for _, l := range e.Limits {
 		rate := "-"
 		if l.PerMinute > 0 {
 			rate = fmt.Sprintf("%.0f a minute", l.PerMinute)
 		}
-		fmt.Fprintf(t, "  %s\t%s\t%s\n", l.Resource, rate, l.Why)
+		fmt.Fprintf(t, "  %s\t%s\t%s\n", resourceName(l.Resource), rate, l.Why)
 	}
 	_ = t.Flush() // writes to memory, so it cannot fail
 	w.Printf("\n  Busiest minute of the last 24 hours, without tests: %.0f, so %.0f %% was free.\n", e.Peak, 100*e.Headroom)

@@ -60,7 +60,7 @@ func (u *upgradeOptions) runStatus(ctx context.Context, c *cli.Call, _ []string)
 func (r *upgradeStatus) describe() string {
 	var w cli.Text
 	w.Field("current", r.Current)
-	w.Field("previous", r.Previous)
+	w.NonEmpty("previous", r.Previous)
 	w.Field("on this server", strings.Join(r.Staged, ", "))
 	fmt.Fprintln(&w)
 	t := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)

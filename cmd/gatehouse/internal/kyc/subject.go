@@ -121,12 +121,22 @@ type subjectOptions struct {
 }
 
 func runSubjectGet(ctx context.Context, c *cli.Call, args []string) error {
-	return cli.MethodForPurpose((*client.Client).Subject, func(s *api.Subject) string {
+	node, err := c.Node.Client()
+	if err != nil {
+		return err
+	}
+	subject, err := node.Subject(ctx, args[0], c.Purpose)
+	return cli.Finish(c, subject, err, func(s *api.Subject) string {
 		if s.Monitoring == nil {
 			return describeSubject(s)
 		}
-		return describeSubject(s) + describeImportedFacts(cli.ValueOr(recordOf(ctx, c, s.Id, c.Purpose).Imports, nil))
-	})(ctx, c, args)
+		record, err := node.Customer(ctx, s.Id, c.Purpose)
+		if err != nil {
+			c.Warn("cannot show what was imported for this customer: " + cli.ErrorText(err))
+			return describeSubject(s)
+		}
+		return describeSubject(s) + describeImportedFacts(cli.ValueOr(record.Imports, nil))
+	})
 }
 
 func describeImportedFacts(all []api.ImportedFacts) string {
