@@ -68,20 +68,9 @@ func URL(ref string) string {
 	return Path + SiteFile(source) + "#" + anchor
 }
 
-const seePrefix, seeSuffix = " See 'gatehouse manual ", "'."
-
 // Cite returns advice, followed by a sentence with the command that prints the section ref.
 func Cite(advice, ref string) string {
-	return strings.TrimSuffix(advice, ".") + "." + seePrefix + ref + seeSuffix
-}
-
-// CutCitation undoes Cite, for a page that shows a link instead of the command. ref is empty if text cites nothing.
-func CutCitation(text string) (advice, ref string) {
-	i := strings.LastIndex(text, seePrefix)
-	if i < 0 || !strings.HasSuffix(text, seeSuffix) {
-		return text, ""
-	}
-	return text[:i], strings.TrimSuffix(text[i+len(seePrefix):], seeSuffix)
+	return strings.TrimSuffix(advice, ".") + ". See 'gatehouse manual " + ref + "'."
 }
 
 // APIFile is the API's reference in the built manual, as a page that needs no other file.

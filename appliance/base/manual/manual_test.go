@@ -26,10 +26,4 @@ func TestCitation(t *testing.T) {
 	const ref = "docs/runbook.md#no-majority"
 	text := Cite("start the node", ref)
 	assert.Equal(t, "start the node. See 'gatehouse manual docs/runbook.md#no-majority'.", text, "text")
-	advice, got := CutCitation(text)
-	assert.Equal(t, "start the node.", advice, "advice")
-	assert.Equal(t, ref, got, "CutCitation")
-	advice, got = CutCitation("run 'gatehouse unseal'.")
-	assert.Equal(t, "run 'gatehouse unseal'.", advice, "advice")
-	assert.Empty(t, got, "CutCitation")
 }

@@ -19,9 +19,6 @@ const (
 	Hours      Profile = "hours"
 )
 
-// Profiles returns all profiles.
-func Profiles() []Profile { return []Profile{Steady, Ramp, Spike, Saturation, Hours} }
-
 // ErrSchedule reports an invalid profile, rate or length.
 var ErrSchedule = errors.New("invalid schedule")
 

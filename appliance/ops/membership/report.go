@@ -128,16 +128,6 @@ type PeerReport struct {
 	Behind time.Duration // how far its clock is behind this node's
 }
 
-// MaxClockSkew returns the largest difference between a member's clock and this node's.
-func (s *Service) MaxClockSkew() (most time.Duration) {
-	for _, node := range s.Directory.Others(s.Node) {
-		if t, ok := s.LastReport(node); ok {
-			most = max(most, t.Behind.Abs())
-		}
-	}
-	return most
-}
-
 // CountFastDisks counts the nodes that are up and report neither a slow nor a stalled disk.
 func (s *Service) CountFastDisks(nodes []string) (count int) {
 	for _, node := range nodes {
