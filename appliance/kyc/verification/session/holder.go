@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -94,7 +95,7 @@ func ask[T any](ctx context.Context, peers peer.Sender, node, path string, a arr
 func (s *Service) ServeArrival(w http.ResponseWriter, r *http.Request) {
 	var a arrival
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxArrivalMessage)).Decode(&a)
-	if err != nil || a.Picture.GetSize() <= 0 || a.OtherSide.GetSize() < 0 {
+	if err != nil || a.Picture.GetSize() <= 0 || a.OtherSide.GetSize() < 0 || max(a.Picture.Size, a.OtherSide.GetSize()) > records.MaxEvidence() {
 		http.Error(w, "the request names no picture", http.StatusBadRequest)
 		return
 	}

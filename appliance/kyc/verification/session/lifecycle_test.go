@@ -1,6 +1,10 @@
 package session_test
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -85,4 +89,21 @@ func result(t *testing.T, b *banktest.Bank, by access.Caller, s *session.Session
 	text, err := b.Sessions.Result(t.Context(), by, s.Id)
 	require.NoError(t, err, "reading the result")
 	return string(text)
+}
+
+func FuzzArrival(f *testing.F) {
+	b := banktest.New(f)
+	s := b.Create(state.KindIdentity, "")
+	f.Add(`"picture":{"slot":"selfie","size":9}`)
+	f.Add(`"picture":{"slot":"document_back","size":9},"other_side":{"slot":"document_front","size":9223372036854775807}`)
+	f.Fuzz(func(t *testing.T, members string) {
+		body := fmt.Sprintf(`{"tenant":%q,"session":%q,%s}`, kyctest.Bank, s.Id, members)
+		for path, want := range map[string]string{session.HolderPath: "false", session.CheckPath: "null"} {
+			w := httptest.NewRecorder()
+			b.Sessions.ServeArrival(w, httptest.NewRequest(http.MethodPost, path, strings.NewReader(body)))
+			if w.Code == http.StatusOK {
+				assert.JSONEq(t, want, w.Body.String(), "the answer of %s about a picture that was never stored", path)
+			}
+		}
+	})
 }
