@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -55,4 +57,25 @@ func TestRepairKeepsThePromises(t *testing.T) {
 		_, got := damaged.state.Applied()
 		assert.Equal(t, want, got, "the state hash")
 	}
+}
+
+func FuzzRepairResponse(f *testing.F) {
+	type response struct{ header, body string }
+	var next atomic.Pointer[response]
+	c := three(f)
+	c.nodes[0].port.Serve(peer.Blob, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		r := next.Load()
+		w.Header().Set("Gatehouse-Snapshot", r.header)
+		_, _ = w.Write([]byte(r.body)) // the receiver may have given up
+	}))
+	f.Add(`{"Index":1,"Term":1,"Size":64}`, strings.Repeat("GHSTATE1", 8))
+	f.Add(`{"Size":-1}`, strings.Repeat("GHSTATE1", 8))
+	f.Fuzz(func(t *testing.T, header, body string) {
+		next.Store(&response{header, body})
+		config := cluster.Config{Cluster: "clu_a", Dir: t.TempDir(), Port: c.nodes[1].port, Log: slog.New(slog.DiscardHandler)}
+		require.Error(t, cluster.Repair(t.Context(), config, filepath.Join(config.Dir, "state.db"), c.nodes[0].id), "a repair without a state")
+		left, err := os.ReadDir(config.Dir)
+		must(t, err)
+		assert.Empty(t, left, "files after a failed repair")
+	})
 }

@@ -214,3 +214,32 @@ func (a answers) compare(t *testing.T, s *state.State, seed int) error {
 		return nil
 	})
 }
+
+func FuzzDamagedFile(f *testing.F) {
+	w := foundedAt(f, 7)
+	for i := range 45 { // enough for a branch page
+		w.ok(w.create(fmt.Sprint("ses_", i), fmt.Sprint("sub_", i), ""))
+	}
+	must(f, w.s.Commit())
+	path, _ := copied(f, w.s)
+	good, err := os.ReadFile(path)
+	must(f, err)
+	right, pageSize := answersOf(w), os.Getpagesize()
+	for page := range uint8(8) {
+		f.Add(page, 32+uint16(page/2)*160, []byte{1})
+	}
+	f.Fuzz(func(t *testing.T, page uint8, offset uint16, damage []byte) {
+		file := bytes.Clone(good)
+		copy(file[(int(page)*pageSize+int(offset))%len(file):], damage)
+		must(t, os.WriteFile(path, file, 0o600))
+		if state.Verify(path) != nil {
+			return
+		}
+		s, err := state.Open(path, false)
+		if err != nil {
+			return
+		}
+		defer s.Close()
+		assert.NoError(t, right.compare(t, s, 0), "reading a verified file")
+	})
+}

@@ -45,3 +45,21 @@ func TestReadFindsPicturesOnlyInsideTheFolder(t *testing.T) {
 		assert.ErrorContains(t, err, want, name)
 	}
 }
+
+func FuzzPath(f *testing.F) {
+	dir := filepath.Join(f.TempDir(), "pictures")
+	require.NoError(f, os.MkdirAll(dir+"/Sub", 0o700))
+	require.NoError(f, os.WriteFile(dir+"/Sub/a", []byte("inside"), 0o600))
+	require.NoError(f, os.WriteFile(dir+"/../a", []byte("outside"), 0o600))
+	require.NoError(f, os.Symlink("..", dir+"/up"))
+	f.Add("Pictures/sub/A")
+	f.Add("sub/../UP/a")
+	f.Fuzz(func(t *testing.T, name string) {
+		pictures, err := folder.Open(dir)
+		require.NoError(t, err)
+		defer pictures.Close()
+		if content, err := pictures.Read(name); err == nil {
+			assert.Equal(t, "inside", string(content), "the file at %q", name)
+		}
+	})
+}

@@ -2,8 +2,11 @@ package pilot
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/csv"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -279,4 +282,43 @@ func TestAFolderHasOneRowPerSubfolder(t *testing.T) {
 	_, err = Run(t.Context(), c)
 	assert.ErrorContains(t, err, "no row can be judged; row 1")
 	assert.Equal(t, []string{undecodable, unclearFiles}, []string{in.rows[0].skipped, in.rows[1].skipped})
+}
+
+func FuzzJournal(f *testing.F) {
+	f.Add([]byte(`{"Verdict":{},"Identity":[{}],"Selfie":"AACAPw=="}`), []byte("\x20\x00\x00\x00torn"))
+	f.Fuzz(func(t *testing.T, body, tail []byte) {
+		setup := sha256.Sum256(nil)
+		var file []byte
+		for _, frame := range [][]byte{setup[:], append(make([]byte, sha256.Size), body...)} {
+			file = binary.LittleEndian.AppendUint32(file, uint32(len(frame)))
+			file = binary.LittleEndian.AppendUint32(file, crc32.ChecksumIEEE(frame))
+			file = append(file, frame...)
+		}
+		path := filepath.Join(t.TempDir(), "journal")
+		require.NoError(t, os.WriteFile(path, append(file, tail...), 0o600))
+		j, err := openJournal(t.Context(), path, nil)
+		require.NoError(t, err, "damage must not keep a pilot from continuing")
+		defer j.close()
+		if len(body) <= maxFrame-sha256.Size {
+			assert.Contains(t, j.earlier, digest{}, "the whole frame before the damage")
+		}
+		for _, at := range j.earlier {
+			_, err := j.read(at)
+			assert.NotErrorIs(t, err, errTorn, "a frame that was kept")
+		}
+	})
+}
+
+func FuzzReadRules(f *testing.F) {
+	calibration := &enginetest.Shared(f).Pack().Calibration
+	const seed = `{format: 1, name: bank, version: "1", extends: default,
+  rules: [{id: bank.own, when: 'failed("connector.core")', outcome: review, reason: bank.own, text: refused}]}`
+	_, err := ReadRules(f.Context(), []byte(seed), calibration)
+	require.NoError(f, err, "the seed")
+	f.Add(seed)
+	f.Fuzz(func(t *testing.T, text string) {
+		if r, err := ReadRules(t.Context(), []byte(text), calibration); err == nil {
+			assert.NotEmpty(t, r.version, "version of an accepted set")
+		}
+	})
 }

@@ -150,3 +150,12 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// FuzzPortrait covers what FuzzParse cannot reach without a valid signature.
+func FuzzPortrait(f *testing.F) {
+	f.Add([]byte("1234\xff\xff\x4f\xff\x51picture\xff\xd9email"))
+	f.Fuzz(func(t *testing.T, rest []byte) {
+		portrait := findPortrait(rest)
+		assert.Equal(t, portrait, findPortrait(portrait), "a portrait must be whole, with nothing around it")
+	})
+}

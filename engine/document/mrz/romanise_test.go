@@ -32,3 +32,13 @@ func TestRomanisationCompletesATruncatedName(t *testing.T) {
 func TestTransliterateKeepsVietnameseVowels(t *testing.T) {
 	assert.Equal(t, "NGUYEN THI PHUONG", mrz.Transliterate("Nguyễn Thị Phượng"), "transliteration")
 }
+
+func FuzzRomanisation(f *testing.F) {
+	f.Add("KAZ", "ҚАСЫМ", "KASSYM", false)
+	f.Add("RUS", "АЛЕКСЕЙ", "ALEX", true)
+	f.Fuzz(func(t *testing.T, state, word, inMRZ string, cut bool) {
+		if spelling, ok := mrz.RomanisationOf(state).Match(word, inMRZ, cut); ok {
+			assert.True(t, spelling == inMRZ || cut && strings.HasPrefix(spelling, inMRZ), "%q must agree with the MRZ's %q", spelling, inMRZ)
+		}
+	})
+}

@@ -39,6 +39,7 @@ func FuzzAnswer(f *testing.F) {
 	for _, s := range []string{`{"result":"pass","score":1.5,"text":"a\nb"}`, `{"result":"fail","result":"pass"}`, `{"result":"unknown"}`, `[`} {
 		f.Add([]byte(s))
 	}
+	f.Add([]byte(`{"result":"pass","data":"pass","face":"fail"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := parseAnswer(b)
 		var members map[string]json.RawMessage
