@@ -646,6 +646,7 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: cluster.time.reset
+      x-four-eyes: always
       x-client: ResetTime
       x-handler: [own-body]
       tags: [administration]
@@ -4708,7 +4709,7 @@ paths:
       x-roles: [reviewer, compliance]
       x-while: {suspended: false, locked: false}
       x-client: DecideCase
-      x-four-eyes: if a reason of the case demands it, such as a face on the blocklist, and to approve a true match
+      x-four-eyes: if a reason of the case demands it, such as a face on the blocklist, and to approve in spite of a true match, a confirmed finding, or another face or identity
       x-audit: review.decide
       tags: [cases]
       summary: Decide a case that you have claimed

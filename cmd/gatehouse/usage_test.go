@@ -47,7 +47,7 @@ var recordFlags = flag.Bool("released", false, "write down this release's comman
 
 // listFlags returns the flags of all commands, from their manual pages.
 func listFlags(t *testing.T) (all []string) {
-	for _, c := range regexp.MustCompile(`(?m)^  ([a-z][a-z -]*)  `).FindAllStringSubmatch(mustRun(t, "help", "--all"), -1) {
+	for _, c := range regexp.MustCompile(`(?m)^  ([a-z][a-z0-9 -]*)  `).FindAllStringSubmatch(mustRun(t, "help", "--all"), -1) {
 		command := strings.TrimSpace(c[1])
 		all = append(all, command)
 		for _, f := range regexp.MustCompile(`(?m)^  (--\S+)( [A-Z])?`).FindAllStringSubmatch(mustRun(t, append([]string{"help"}, words(command)...)...), -1) {

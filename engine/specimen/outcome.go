@@ -71,7 +71,7 @@ func Outcomes() []Outcome {
 		{"subject.name_mismatch", Document, "in review: not the expected name", 38},
 		{"document.no_mrz", Document, "in review: a licence, read from its print", 70},
 		{"document.unknown_layout", Document, "in review: its fields were not found", 71},
-		{"document.unsupported_script", Document, "in review: it is not in Latin script", 72},
+		{"document.unsupported_script", Document, "in review: its script cannot be read", 72},
 
 		{"selfie.no_face", Selfie, "retake: no face", 40},
 		{"selfie.several_faces", Selfie, "retake: several faces", 41},

@@ -28,7 +28,7 @@ func writeReasons(p *page) error {
 	english := texts.English()
 	p.text(`# Reason codes
 
-A decision that is not an approval has one or more reasons. Programs can rely on the codes; the texts may change. The class of a
+A decision that is not an approval has one or more reasons. Cases and retakes name these codes, which never change; texts may. The class of a
 reason says what happens next, and gives the customer's text if the reason has none of its own. No text tells a customer of a suspicion.
 Branch staff see one reason, ‹withheld›, in place of all that come from [hidden signals](signals.md).`)
 	p.table("class", "what happens", "text for the customer")
