@@ -72,8 +72,12 @@ func buildPrevious(dir string) error {
 	if err := errors.Join(err, recreate(dir), recreate(sources)); err != nil {
 		return err
 	}
+	env, err := earlier.Environment(".")
+	if err != nil {
+		return err
+	}
 	const script = `git archive "$1" | tar -x -C "$2" && make -C "$2" release KEYS="$3" && mv "$2"/build/release/*.deb "$4"`
-	if err := call([]string{"ORT_DISABLE_TELEMETRY=1"}, "bash", "-o", "pipefail", "-c", script, "bash", earlier.Previous, sources, keys, dir); err != nil {
+	if err := call(env, "bash", "-o", "pipefail", "-c", script, "bash", earlier.Previous, sources, keys, dir); err != nil {
 		return err
 	}
 	return errors.Join(os.WriteFile(stamp, []byte(inputs), 0o644), os.RemoveAll(sources))

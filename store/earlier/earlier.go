@@ -3,6 +3,7 @@ package earlier
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,6 +42,17 @@ func ExtractSource(t testing.TB, commit, dir string, paths ...string) {
 	require.NoError(t, err, "%s", out)
 }
 
+// Environment returns the variables for building an earlier release. The default folder of models is relative to the repository's
+// root, so a build elsewhere would take other models than the release had.
+func Environment(root string) ([]string, error) {
+	models := cmp.Or(os.Getenv("MODELS"), "../shared/data/models")
+	if !filepath.IsAbs(models) {
+		models = filepath.Join(root, models)
+	}
+	models, err := filepath.Abs(models)
+	return []string{"MODELS=" + models, "ORT_DISABLE_TELEMETRY=1"}, err
+}
+
 // Program returns the program of a commit, which it builds once and keeps in build/earlier. It has its own models. The other
 // assets are the current ones, because the inference library pinned by 0.2.0 sends telemetry to its vendor.
 func Program(t testing.TB, commit string) string {
@@ -61,9 +73,12 @@ func Program(t testing.TB, commit string) string {
 	defer os.RemoveAll(sources)
 	ExtractSource(t, commit, sources)
 	const script = `go run ./cmd/assets --out build/own && cp -al ../../../assets build/assets && mv build/own/default.pack build/assets/ &&
+		mkdir -p cmd/internal/assets/built && cp -al build/assets/* assets.lock cmd/internal/assets/built &&
 		go build -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse && mv gatehouse ..`
 	build := exec.CommandContext(t.Context(), "sh", "-c", script)
-	build.Dir = sources
+	env, err := Environment("../..")
+	require.NoError(t, err)
+	build.Dir, build.Env = sources, append(os.Environ(), env...)
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "building %s: %s", commit, out)
 	return program
