@@ -145,11 +145,7 @@ func TestDirectoryOfVersion6(t *testing.T) {
 	s, in := unpackRelease(t, "testdata/directory.0.5.0.tar.gz")
 	s.start(t)
 	session := runJSON[api.Sessions](t, s, "staff", "session", "list").Sessions[0]
-	was := decodeOne[map[string]any](t, string(readFile(t, in("result.json"))))
-	now := runJSON[map[string]any](t, s, "staff", "session", "result", session.Id, "--purpose", "audit")
-	for member, value := range was { // later releases may add members
-		assert.Equal(t, value, now[member], "the result's %s is %v, it was %v", member, now[member], value)
-	}
+	assertResultKept(t, s, session.Id, in("result.json"))
 	staff, err := client.New(client.Config{Server: s.Address, CA: readFile(t, in("ca.pem")), Key: s.key(t, "staff")})
 	require.NoError(t, err)
 	c, err := staff.Customer(t.Context(), session.Subject, "audit")
@@ -166,5 +162,41 @@ func TestDirectoryOfVersion6(t *testing.T) {
 	if !runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}
+	s.stop(t)
+}
+
+// assertResultKept compares a session's result with the one that a release has printed into a file.
+func assertResultKept(t *testing.T, s *testNode, session, file string) {
+	t.Helper()
+	was := decodeOne[map[string]any](t, string(readFile(t, file)))
+	now := runJSON[map[string]any](t, s, "staff", "session", "result", session, "--purpose", "audit")
+	for member, value := range was { // later releases may add members
+		assert.Equal(t, value, now[member], "the result's %s is %v, it was %v", member, now[member], value)
+	}
+}
+
+// Release 0.6.0 has written this directory, with checksums. It has a rejection for forgery under the reference "forger", and an
+// import of two customers: one has a face, the other an open alert.
+func TestDirectoryOfVersion7(t *testing.T) {
+	t.Parallel()
+	s, in := unpackRelease(t, "testdata/directory.0.6.0.tar.gz")
+	s.start(t)
+	forger := decodeOne[sessionJSON](t, string(readFile(t, in("forger.json"))))
+	assertResultKept(t, s, forger.ID, in("result.json"))
+	s.runAs(t, "staff", "session", "evidence", forger.ID, "selfie", "--purpose", "audit", "--out", in("selfie.jpg")).requireSuccess(t)
+	assert.True(t, runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent,
+		"want a log that extends that of the release")
+
+	assert.Len(t, runJSON[struct{ Imports []any }](t, s, "staff", "customers", "imports").Imports, 1, "imports")
+	found := runJSON[struct{ Subjects api.FaceMatches }](t, s, "staff", "gallery", "search", biden, "--purpose", "audit")
+	assert.Len(t, found.Subjects.Candidates, 1, "customers with the imported face")
+	open := runJSON[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases
+	require.Len(t, open, 1, "open cases")
+	assert.Contains(t, open[0].Reasons, "screening.hit", "the reasons of the imported customer's case")
+
+	again := s.verify(t, "staff", "--subject-ref-file", s.secretFile(t, "reference", "another\n"))
+	require.Equal(t, "review", again.State, "the forger under another reference")
+	c := runJSON[api.Case](t, s, "staff", "case", "show", "cas_"+strings.TrimPrefix(again.ID, "ses_"), "--purpose", "review")
+	assert.Contains(t, c.Reasons, "finding.shared", "the reasons of the forger's new case")
 	s.stop(t)
 }

@@ -74,7 +74,7 @@ func Program(t testing.TB, commit string) string {
 	ExtractSource(t, commit, sources)
 	const script = `go run ./cmd/assets --out build/own && cp -al ../../../assets build/assets && mv build/own/default.pack build/assets/ &&
 		mkdir -p cmd/internal/assets/built && cp -al build/assets/* assets.lock cmd/internal/assets/built &&
-		go build -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse && mv gatehouse ..`
+		go build -tags embed -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse && mv gatehouse ..`
 	build := exec.CommandContext(t.Context(), "sh", "-c", script)
 	env, err := Environment("../..")
 	require.NoError(t, err)
