@@ -20131,12 +20131,13 @@ func (x *Judgement) GetSecond() bool {
 type Marks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Documents     [][]byte               `protobuf:"bytes,1,rep,name=documents,proto3" json:"documents,omitempty"`                               // blind indexes of issuer, type and number; new pictures add to them
-	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                        // the selfie has passed as live
+	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                        // the selfie has passed as live, or is neither a copy nor the document's holder
 	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                // it looks like a copy, a screen or a mask
 	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`             // it is not the reference's face on file
 	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"` // the document names somebody else than the reference
 	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`       // the document is on file with another face
 	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                  // a new selfie shows somebody else than the one that a finding is attached to
+	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                // the selfie has a usable face, which has neither passed as live nor looks like a copy
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20216,6 +20217,13 @@ func (x *Marks) GetOtherHolder() bool {
 func (x *Marks) GetSwapped() bool {
 	if x != nil {
 		return x.Swapped
+	}
+	return false
+}
+
+func (x *Marks) GetUnproven() bool {
+	if x != nil {
+		return x.Unproven
 	}
 	return false
 }
@@ -22502,7 +22510,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xd8\x01\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xf4\x01\n" +
 	"\x05Marks\x12\x1c\n" +
 	"\tdocuments\x18\x01 \x03(\fR\tdocuments\x12\x12\n" +
 	"\x04live\x18\x02 \x01(\bR\x04live\x12\x1a\n" +
@@ -22511,7 +22519,8 @@ const file_command_proto_rawDesc = "" +
 	"other_face\x18\x04 \x01(\bR\totherFace\x12%\n" +
 	"\x0eother_identity\x18\x05 \x01(\bR\rotherIdentity\x12!\n" +
 	"\fother_holder\x18\x06 \x01(\bR\votherHolder\x12\x18\n" +
-	"\aswapped\x18\a \x01(\bR\aswapped\"\x88\x01\n" +
+	"\aswapped\x18\a \x01(\bR\aswapped\x12\x1a\n" +
+	"\bunproven\x18\b \x01(\bR\bunproven\"\x88\x01\n" +
 	"\x04Past\x12\x1a\n" +
 	"\bapproved\x18\x01 \x01(\bR\bapproved\x12\x14\n" +
 	"\x05steps\x18\x02 \x01(\rR\x05steps\x12\x18\n" +

@@ -61,10 +61,15 @@ func IsStranger(s *command.Session) bool {
 	return (m.GetOtherFace() || m.GetReplayed() && m.OtherIdentity) && !IsOnFile(s)
 }
 
-// ShowsPresenter reports whether a session's selfie is the face of whoever came, so that a finding may be attached to it.
-// f is the session's own finding, or nil.
+// ShowsPresenter reports whether a session's selfie counts as the face of whoever came, so that a finding may be attached to it.
+// An unproven one does, or dim light or a tight crop would shake off every finding. f is the session's own finding, or nil.
 func ShowsPresenter(s *command.Session, f *command.Finding) bool {
-	return (s.Marks.GetLive() || s.Past.GetApproved() && VerifiesPerson(s) || HasImportedFace(s)) && !(Stands(f) && f.Replayed)
+	return (ProvesPresenter(s) || s.Marks.GetUnproven()) && !(Stands(f) && f.Replayed)
+}
+
+// ProvesPresenter reports whether the checks or people have established that a session's selfie is no replay.
+func ProvesPresenter(s *command.Session) bool {
+	return s.Marks.GetLive() || s.Past.GetApproved() && VerifiesPerson(s) || HasImportedFace(s)
 }
 
 // Ruling is a session's past with its finding. Its methods are the whole life of a finding, so that FILE_SESSIONS can be
@@ -116,7 +121,7 @@ func (r *Ruling) Reject(s *command.Session, votes []*command.Step, isMatch bool)
 		} else if agreeing < 2 { // one person cannot take the face out of a confirmed finding
 			return
 		}
-		r.Finding.Replayed = last.Reason == ReasonNotLive || last.Reason == ReasonOtherPerson && !ShowsPresenter(s, nil)
+		r.Finding.Replayed = last.Reason == ReasonNotLive || last.Reason == ReasonOtherPerson && !ProvesPresenter(s)
 	case last.Reason == ReasonNotValid && (IsDoubt(r.Finding) || r.Finding.GetState() == FindingConfirmed && agreeing > 1):
 		r.end()
 	}

@@ -6,7 +6,9 @@ import (
 )
 
 func (g *generator) someMarks() *command.Marks {
-	return &command.Marks{Documents: [][]byte{hash(oneOf(g, "passport 1", "passport 2"))}, Live: !g.oneIn(4), OtherFace: g.oneIn(4)}
+	m := &command.Marks{Documents: [][]byte{hash(oneOf(g, "passport 1", "passport 2"))}, Live: !g.oneIn(4), OtherFace: g.oneIn(4)}
+	m.Unproven = !m.Live && !m.OtherFace
+	return m
 }
 
 func (g *generator) templateOf(session string) *command.Template {

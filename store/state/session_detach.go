@@ -191,7 +191,10 @@ func (a *applier) passOnFinding(s, successor *command.Session, p *command.Detach
 	if f != nil {
 		f.Sealed = p.Finding
 	}
-	marks := &command.Marks{Documents: s.Marks.Documents, Live: ShowsPresenter(s, f), Replayed: s.Marks.Replayed, OtherHolder: s.Marks.OtherHolder}
+	marks := &command.Marks{Documents: s.Marks.Documents, Replayed: s.Marks.Replayed, OtherHolder: s.Marks.OtherHolder}
+	if ShowsPresenter(s, f) {
+		marks.Live, marks.Unproven = ProvesPresenter(s), !ProvesPresenter(s)
+	}
 	return a.inherit(successor, marks, f, p.Template)
 }
 

@@ -42,6 +42,7 @@ var faults = map[string]string{
 	"misprinted": "document.print",
 	"ghost":      measurement.OtherGhost,
 	"doubtful":   specimen.Review,
+	"dim":        "liveness.doubtful",
 	"replayed":   measurement.Replayed,
 }
 
@@ -65,7 +66,7 @@ var habits = map[string]struct{ passports, selfies, references string }{
 		"forger forger forger forger/doubtful",
 		"K-forger K-forger K-forger K-emeka K-new nothing",
 	},
-	"listed": {"listed listed listed-renewed listed-alias", "listed", "K-listed K-listed K-listed K-listed K-new K-emeka nothing"},
+	"listed": {"listed listed listed-renewed listed-alias", "listed listed listed/dim", "K-listed K-listed K-listed K-listed K-new K-emeka nothing"},
 }
 
 // identity is what a document, a file or a list says about somebody. Only the name is always known.

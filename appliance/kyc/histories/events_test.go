@@ -15,7 +15,7 @@ func (w *world) submitted(v *visit) {
 	name, documentFault, _ := strings.Cut(v.passport, "/")
 	who, selfieFault, _ := strings.Cut(v.selfie, "/")
 	v.face, v.portrait, v.live = passports[who].Face, passports[name].Face, selfieFault != "replayed"
-	v.document, v.day = "", w.days
+	v.document, v.day, v.unproven = "", w.days, selfieFault == "dim"
 	if name != "" && documentFault != "blurred" {
 		v.read, v.document = identityOf(name), passports[name].Number
 		w.named(v, v.read)
@@ -245,6 +245,7 @@ func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
 	v.faceless = w.isFaded(v) || w.old && w.days-v.day >= applicantDays
 	v.live, v.notLive, v.revoked = v.live || v.kind == state.KindIdentity, false, false
+	v.unproven = v.unproven && v.kind != state.KindIdentity
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names
 		v.owns = true
@@ -259,7 +260,7 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 			v.revoked = v.kind == imported
 		}
 		v.disputed = v.disputed || v.notLive
-		if by.reason == "not_live" || by.reason == "other_person" && v.face == "" {
+		if by.reason == "not_live" || by.reason == "other_person" && (v.face == "" || v.unproven) {
 			w.foundReplayed(v)
 		}
 		switch {

@@ -67,6 +67,7 @@ type visit struct {
 	passport, selfie         string     // as the story names them
 	face, portrait, document string     // what they show
 	live                     bool       // the selfie was live, or was approved
+	unproven                 bool       // the checks could not tell that, and nobody has approved it
 	notLive                  bool       // so staff say
 	disputed                 bool       // its findings may or may not have the face
 	read, typed              identity   // the latest

@@ -31,7 +31,7 @@ func (w *world) apply(s step) error {
 		Kind:      v.kind,
 		Reference: v.reference,
 		Consent:   &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: w.bank.Cluster.Now().UnixNano()},
-		Retakes:   !strings.HasSuffix(s.words["SELFIE"], "/replayed"), // or a replay would only be asked for another selfie
+		Retakes:   !strings.HasSuffix(s.words["SELFIE"], "/replayed") && !strings.HasSuffix(s.words["SELFIE"], "/dim"), // or they would only cause a retake
 	}, nil)
 	if err != nil {
 		w.checkRefusal(v, err)

@@ -187,6 +187,10 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	if len(o.keys) > 0 && sameFace == "" {
 		o.Victim, err = s.isVictim(ctx, r, f, isOwn, hasDocument)
 	}
+	// Until people have looked at an unproven selfie, it may be a replay of this customer.
+	if sameFace != "" && !isOwn && f.Kind == Fraud && !f.Confirmed && !slices.ContainsFunc(f.faces, state.ProvesPresenter) {
+		o.Victim = state.IsReauthentication(r.applicant.Session)
+	}
 	switch o.Text = describe(f, o.Ways); {
 	case f.Kind == Alert && isOwn: // the state knows what its judgements demand
 		o.Reason, o.Text, o.Second = screening.HitReason, ownAlertText, false

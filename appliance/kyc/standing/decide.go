@@ -113,7 +113,8 @@ func (s *Service) keepMarkedFace(ctx context.Context, r *Assessment, cmd *comman
 		return nil
 	}
 	k, err := s.compare(ctx, r.applicant, x, false)
-	cmd.Marks.Live, cmd.Marks.Replayed = true, false
+	isProven := state.ProvesPresenter(x) || cmd.Marks.Live && k != nil && k.Comparison.Match
+	cmd.Marks.Live, cmd.Marks.Unproven, cmd.Marks.Replayed = isProven, !isProven, false
 	if cmd.Marks.Swapped = k != nil && !k.Comparison.Match && !k.Comparison.Review; cmd.Marks.Swapped || k == nil {
 		cmd.Marks.OtherFace = x.Marks.GetOtherFace()
 	}

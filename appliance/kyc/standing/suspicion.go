@@ -64,6 +64,11 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	m := &command.Marks{Documents: documents, OtherIdentity: c.failed(ruleset.SameIdentity), OtherHolder: c.otherHolder}
 	m.Replayed = slices.ContainsFunc([]string{ruleset.NoAttack, ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
+	hasUsableFace := c.passed(ruleset.NoAttack) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
+	if !m.Live && !m.Replayed && hasUsableFace && state.VerifiesPerson(c.session) {
+		m.Live = c.failed(ruleset.PossibleFace) // a replay would show the document's holder
+		m.Unproven = !m.Live
+	}
 	m.OtherFace = c.failed(ruleset.SameFace) && c.signal(ruleset.SameFace).FMR != nil || state.IsReauthentication(c.session) && c.failed(ruleset.Match)
 	// Without a face on file, whoever is not the holder of the customer's document is not the customer either.
 	isStolen := c.passed(ruleset.SameIdentity) && c.failed(ruleset.PossibleFace) && !c.passed(ruleset.SameFace)
