@@ -162,13 +162,14 @@ func newAsset(name, kind string, b []byte) Asset {
 // DayLayout is the console's only format of a day.
 const DayLayout = "2 Jan 2006"
 
-// Day spells out an ISO date, or several that semicolons separate. It leaves a partial one as it is.
-func Day(iso string) string {
-	all := strings.Split(iso, "; ")
-	for i := range all {
-		if day, err := time.Parse(time.DateOnly, all[i]); err == nil {
-			all[i] = day.Format(DayLayout)
+// Day spells out the ISO dates in a text. It leaves a partial one as it is.
+func Day(text string) string {
+	words := strings.Split(text, " ")
+	for i, word := range words {
+		iso := strings.TrimRight(word, ".;")
+		if day, err := time.Parse(time.DateOnly, iso); err == nil {
+			words[i] = day.Format(DayLayout) + word[len(iso):]
 		}
 	}
-	return strings.Join(all, "; ")
+	return strings.Join(words, " ")
 }

@@ -51,7 +51,7 @@ func (r *Result) DescribeMonitoring(status string, since time.Time) string {
 	hits := slices.DeleteFunc(slices.Clone(r.Hits), func(h Hit) bool { return h.MonitoredAt.IsZero() && !h.IsOpenAlert() })
 	slices.SortStableFunc(hits, func(a, b Hit) int { return urgencyOf(&b).compare(urgencyOf(&a)) })
 	for _, h := range hits {
-		text := fmt.Sprintf("Possible %s match on list %s, found by ongoing monitoring on %s.", h.Category.Label(), h.List, h.MonitoredAt.Format("2 Jan 2006"))
+		text := fmt.Sprintf("Possible %s match on list %s, found by ongoing monitoring on %s.", h.Category.Label(), h.List, h.MonitoredAt.Format(time.DateOnly))
 		if !h.MonitoredAt.IsZero() && !slices.Contains(all, text) {
 			all = append(all, text)
 		}
@@ -62,7 +62,7 @@ func (r *Result) DescribeMonitoring(status string, since time.Time) string {
 	if h := hits[0]; h.MonitoredAt.IsZero() {
 		all = slices.Insert(all, 0, fmt.Sprintf("Possible %s match on list %s.", h.Category.Label(), h.List))
 	}
-	return strings.Join(all, " ") + " " + status + " since " + since.UTC().Format("2 Jan 2006") + "."
+	return strings.Join(all, " ") + " " + status + " since " + since.UTC().Format(time.DateOnly) + "."
 }
 
 // KeepsHistory reports whether the cluster's active version keeps screening histories.

@@ -167,7 +167,7 @@ func TestOriginNamesMostSeriousAlert(t *testing.T) {
 		{List: "peps", Alert: true, Score: 40, MonitoredAt: at, EntrySummary: screening.EntrySummary{Category: screening.PEP}},
 		{List: "un", Alert: true, Score: 30, EntrySummary: screening.EntrySummary{Category: screening.Sanctions}}}}
 	got := r.DescribeMonitoring("Customer", at)
-	assert.Regexp(t, `^Possible sanctions match on list un\. Possible PEP match on list peps, found by`, got)
+	assert.Regexp(t, `^Possible sanctions match on list un\. Possible PEP match on list peps, found by .* on 2026-12-01\.`, got)
 }
 
 func TestEveryJudgementFollowsAnAlert(t *testing.T) {

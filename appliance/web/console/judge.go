@@ -18,6 +18,7 @@ func (v *requestContext) addScreening(p *ui.Case, c *review.Case) (r *screening.
 	if r, p.Origin, err = v.Reviews.Hits(v.ctx(), c); err != nil {
 		return nil, err
 	}
+	p.Origin = ui.Day(p.Origin)
 	if p.Origin != "" && p.Decision != nil {
 		p.Decision.Nearest = "" // it is about the verification, which is not why the case is open
 	}
