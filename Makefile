@@ -24,7 +24,7 @@ VERSION  :=
 CHAOS_TESTS  := $(addprefix chaos-,generator backup sweeps journeys races releases)
 # 'go run ./cmd/eval help' says what each of these runs. EARLIER names an earlier release's program to compare CPU time
 # with. DURATION=10m or ROWS=N shortens a run, which then leaves the page of measurements alone.
-MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
+MEASUREMENTS := eval $(addprefix eval-,zones screening clients schema) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
 
 .PHONY: gatehouse run install cluster deps assets manual generate references screenshots lint-quick lint quick test test-full test-times fuzz $(MEASUREMENTS) \
 	chaos $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby release-check release reproduce cuda-pack \

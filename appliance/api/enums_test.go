@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -106,6 +107,19 @@ func TestResponseEnumsDoNotGrow(t *testing.T) {
 					t.Errorf("%s has gained %v, which breaks clients of version %d: give it a later version with x-since", at, value, version)
 				}
 			}
+		}
+	}
+}
+
+// Java's and Python's generators read YAML 1.1, in which these words are booleans unless they are quoted.
+func TestDescriptionHasNoBooleanOfOldYAML(t *testing.T) {
+	text, err := os.ReadFile("openapi.yaml")
+	require.NoError(t, err)
+	var root yaml.Node
+	require.NoError(t, yaml.Unmarshal(text, &root))
+	for left := root.Content; len(left) > 0; left = append(left[1:], left[0].Content...) {
+		if n := left[0]; n.Style == 0 && slices.Contains([]string{"on", "off", "yes", "no"}, strings.ToLower(n.Value)) {
+			t.Errorf("line %d: want %s in quotes", n.Line, n.Value)
 		}
 	}
 }

@@ -7247,7 +7247,7 @@ components:
         waiting: {type: integer, description: Events that were not received yet}
         undelivered: {type: integer, description: Events that were abandoned after a day and can be sent again}
         dropped: {type: integer, description: Events that were deleted because more than 10000 were waiting or undelivered}
-        off: {type: boolean, description: "True if it receives nothing because the tenant's settings name other webhooks. Changing it switches it on"}
+        "off": {type: boolean, description: "True if it receives nothing because the tenant's settings name other webhooks. Changing it switches it on"}
         additional_events: {$ref: "#/components/schemas/AdditionalEvents"}
         with_subject_ref: {type: boolean, description: "Each event has your reference for the customer"}
     Webhooks:

@@ -22,8 +22,8 @@ import (
 
 // checkedTargets returns the targets of make that a release must pass. Those that find a fault soonest come first.
 func checkedTargets() []string {
-	return []string{"test", "gpu-check", "field-release", "field-install", "field-peers", "chaos-releases", "chaos-histories",
-		"chaos-faults", "test-full", "reproduce"}
+	return []string{"test", "gpu-check", "eval-clients", "field-release", "field-install", "field-peers", "chaos-releases",
+		"chaos-histories", "chaos-faults", "test-full", "reproduce"}
 }
 
 // faultReport is the tracked file that chaos-faults rewrites. Its changes do not count as changes of the sources.

@@ -126,11 +126,11 @@ func (m *clientsRun) verify(ctx context.Context, l language) error {
 	run.Env = append(run.Environ(), m.environment()...)
 	out, err := run.CombinedOutput()
 	fmt.Fprintf(m.Out, "%s\n\n", strings.TrimSpace(string(out)))
-	var ended *exec.ExitError
-	if err != nil && !errors.As(err, &ended) {
-		return err
+	approved := strings.Count(string(out), ": approved")
+	m.Measure(l.approved(), float64(approved))
+	if err != nil || approved < l.verifications {
+		return errors.Join(fmt.Errorf("the %s client got %d of %d approvals", l.name, approved, l.verifications), err)
 	}
-	m.Measure(l.approved(), float64(strings.Count(string(out), ": approved")))
 	return nil
 }
 

@@ -24,24 +24,24 @@ public class Verify {
         .subjectRef("customer 4711")
         .consent(new Consent().textVersion("2026-03").givenAt(OffsetDateTime.now()).channel(ConsentChannel.BRANCH));
 
-    report("one call", sessions.verify(request, document, selfie, VERSION, null, WAIT, null, null));
+    report("one call", sessions.verify(request, VERSION, null, WAIT, null, null, document, null, selfie, null));
 
     String id = sessions.createSession(request, VERSION, null, null).getId();
     sessions.putEvidence(id, Slot.DOCUMENT_FRONT, document, VERSION, null, null);
     sessions.putEvidence(id, Slot.SELFIE, selfie, VERSION, null, null);
-    report("step by step", sessions.submitSession(id, VERSION, null, WAIT, null));
+    report("step by step", sessions.submitSession(id, VERSION, null, WAIT, null, null));
 
-    Session again = decided(sessions.verify(request, document, new File(System.getenv("CUT_OFF")), VERSION, null, WAIT, null, null));
+    Session again = decided(sessions.verify(request, VERSION, null, WAIT, null, null, document, null, new File(System.getenv("CUT_OFF")), null));
     for (Retake retake : again.getRetakes()) {
       System.out.printf("java, %s again, %s: %s%n", retake.getSlot(), retake.getCode(), retake.getText());
       sessions.putEvidence(again.getId(), retake.getSlot(), selfie, VERSION, null, null);
     }
-    report("after a retake", sessions.submitSession(again.getId(), VERSION, null, WAIT, null));
+    report("after a retake", sessions.submitSession(again.getId(), VERSION, null, WAIT, null, null));
   }
 
   private static Session decided(Session answer) throws ApiException {
     while (answer.getState() == SessionState.SUBMITTED || answer.getState() == SessionState.PROCESSING) {
-      answer = sessions.getSession(answer.getId(), VERSION, null, WAIT, null);
+      answer = sessions.getSession(answer.getId(), VERSION, null, WAIT, null, null);
     }
     return answer;
   }
