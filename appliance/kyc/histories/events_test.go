@@ -108,6 +108,7 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	f := w.raise(v, alert, isCertain && evidence > most)
 	f.entry, f.key = party, party
 	f.hidden = w.old && most > 0
+	f.elsewhere = v.before.state == state.Rejected && v.state == state.Rejected
 	for _, o := range earlier {
 		f.since = min(f.since, o.since)
 	}
@@ -349,7 +350,8 @@ func (w *world) separated(v *visit) {
 		}
 	}
 	for _, f := range w.findings {
-		if w.old && v.detached && f.kind != blocked && f.source == cmp.Or(v.successor, v.id) { // the old version keeps no face or document
+		// The old version keeps no face or document, and an alert stays with the case that has it.
+		if (w.old || f.elsewhere) && v.detached && f.kind != blocked && f.source == cmp.Or(v.successor, v.id) {
 			f.certain = false
 		}
 	}

@@ -50,6 +50,10 @@ func (m *model) conflicts(v *visit) (c conflicts) {
 func (w *world) checkRules(v *visit) {
 	held := v.state != state.Approved
 	for _, f := range w.against(v) {
+		isOpenSuspicion := !f.confirmed && f.kind != alert && f.kind != blocked
+		if v.kind == state.KindReauthentication && isOpenSuspicion && !w.isOwn(v, f) && w.visit(f.source).unproven {
+			continue // that selfie may be a replay of this customer, whom F protects
+		}
 		w.expect("A: the rules approve nobody who shares a finding", held, "%s shares %s", v, w.name(f))
 	}
 	if c := w.conflicts(v); c != (conflicts{}) {

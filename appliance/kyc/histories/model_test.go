@@ -160,6 +160,7 @@ type finding struct {
 	face, document     string
 	certain, confirmed bool
 	hidden             bool   // by a false positive on weaker facts, in the old version
+	elsewhere          bool   // a listing has raised it in the case of another session, because its source is rejected
 	since              int    // the step in which it was raised or confirmed
 	key                string // equal for findings that one approval overrules together
 }
