@@ -76,18 +76,6 @@ func (r *Record) importedRisk() string {
 	return highest
 }
 
-// beforeImportedRisk returns the record as it was before an import last raised its risk, or nil if none has raised that of a customer.
-func (r *Record) beforeImportedRisk() *Record {
-	highest := r.importedRisk()
-	i := slices.IndexFunc(r.Imports, func(f records.ImportedFacts) bool { return f.Risk == highest })
-	if highest == ruleset.LowRisk || i == 0 && r.onboarded.IsZero() && !r.wasMonitored() {
-		return nil
-	}
-	before := *r
-	before.Imports = r.Imports[:i]
-	return &before
-}
-
 // wasMonitored reports whether a file has put the customer under monitoring before any import.
 func (r *Record) wasMonitored() bool {
 	return slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool { return state.IsMonitoring(x) && !x.Imported.GetNewRecord() })

@@ -133,11 +133,22 @@ func (r *Record) lastReview(rating string) time.Time {
 	return last
 }
 
-// dueUnder returns when the next review is due under one version of the rules. Customers who would all be due at once
-// are spread by their ID: those from the bank's file over a whole period, and those whom the version finds overdue over
-// a quarter of one.
+// dueUnder returns when the next review is due under one version of the rules. A higher risk never postpones it, although it may
+// make the review overdue, and so spread it to a later day.
 func (r *Record) dueUnder(p policy.RiskPeriod) time.Time {
 	rating, _ := r.rate(p.Risk)
+	var dates []time.Time
+	for _, lower := range ruleset.Ratings() {
+		if ruleset.CompareRatings(lower, rating) <= 0 && p.Months(lower) >= p.Months(rating) {
+			dates = append(dates, r.dueAt(p, lower))
+		}
+	}
+	return slices.MinFunc(dates, time.Time.Compare)
+}
+
+// dueAt returns when the next review is due at a rating. Customers who would all be due at once are spread by their ID: those
+// from the bank's file over a whole period, and those whom the version finds overdue over a quarter of one.
+func (r *Record) dueAt(p policy.RiskPeriod, rating string) time.Time {
 	share := float64(crc32.ChecksumIEEE([]byte(r.Subject))) / (1 << 32)
 	spread := func(from time.Time, part float64) time.Time {
 		period := from.AddDate(0, p.Months(rating), 0).Sub(from)
@@ -149,9 +160,6 @@ func (r *Record) dueUnder(p policy.RiskPeriod) time.Time {
 	}
 	if due.Before(p.Since) {
 		due = spread(p.Since, overdueSpread)
-	}
-	if before := r.beforeImportedRisk(); before != nil { // a higher risk may make it overdue, and so spread it to a later day
-		return slices.MinFunc([]time.Time{due, before.dueUnder(p)}, time.Time.Compare)
 	}
 	return due
 }
