@@ -144,6 +144,12 @@ func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acce
 	case held.OpenIn != "":
 		return acceptance{}, refuse(OpenAlert)
 	}
+	// The applicant's judgement has not seen the customer's facts, so the link must not settle the customer's alert.
+	if p.SameAs != "" && a.isVersionActive(sinceFindings) {
+		if theirs, err := loadClearance(a, a.Tenant, p.SameAs, "", p.Delisted); err != nil || theirs.OpenIn != "" {
+			return acceptance{}, cmp.Or(err, refuse(OpenAlert))
+		}
+	}
 	out := acceptance{matches: held.Unaccepted, earlier: len(held.Earlier)+len(held.Unconfirmed) > 0, doubted: slices.Concat(held.doubted, held.Unconfirmed)}
 	if len(out.matches) == 0 {
 		return out, nil
