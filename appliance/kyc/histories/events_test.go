@@ -82,7 +82,8 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	switch {
 	case v.has("blocklist.face", "duplicate.attempts"), v.has("duplicate.face") && !isKnown:
 		w.raise(v, similar, certain)
-	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2, w.old:
+	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2, w.old,
+		some(alike, func(o *visit) bool { return some(o.names, v.read.isStrangerTo) }): // the bank's files disagree on who that is
 		w.raise(v, similar, possible)
 	}
 }
@@ -117,7 +118,8 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	}
 	if most > 0 && f.certain {
 		w.observe()
-		w.expect("C: stronger evidence alerts again", w.hasCase(v), "%s has no case", v)
+		standsAlready := len(earlier) > 0 && v.state == state.Rejected // staff have rejected it without judging that alert
+		w.expect("C: stronger evidence alerts again", w.hasCase(v) || standsAlready, "%s has no case", v)
 	}
 	return f.certain && len(earlier) == 0
 }
@@ -223,7 +225,7 @@ func (w *world) overrule(v *visit, reason string) {
 	against := w.against(v)
 	for _, f := range w.findings {
 		v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
-		if w.mayShare(v, f) && (v.wasRetaken || f.kind == alert) {
+		if w.mayShare(v, f) && (v.wasRetaken || w.visit(f.source).wasRetaken || f.kind == alert) {
 			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
 		}
 		if f.kind == alert && w.isOwn(v, f) && reason == state.ReasonMatchAccepted {

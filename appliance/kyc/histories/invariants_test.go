@@ -199,6 +199,9 @@ func (w *world) checkChange(v *visit) {
 	if v.hasAlertCase {
 		for _, hit := range w.alerts(v) {
 			party := partyOf(hit)
+			if v.before.hasAlertCase && hit.Entry != fmt.Sprint(party, "-", w.entryIDs[party]) {
+				continue // it was waiting under the entry's former id, so it has not come again
+			}
 			if least, _ := w.covered(v, party); least > 0 && only(w.visitsOf(v), func(o *visit) bool { return o.evidence(party) <= least }) {
 				w.expect("C: the same facts do not alert again", hit.Judged != "", "%s has an alert on %s", v, hit.Entry)
 			}

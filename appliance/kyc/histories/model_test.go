@@ -301,7 +301,7 @@ func (m *model) isVictim(v *visit, f *finding) bool {
 	if source := m.visit(f.source); f.kind == alert && source.face == v.face && source.read.evidence(f.entry) == 0 {
 		return false // staff have typed the listed name beside the customer's own face
 	}
-	return m.hasAbused(m.visit(f.source), v) && v.face != f.face && (f.kind != alert || v.evidence(f.entry) == 0)
+	return m.hasAbused(m.visit(f.source), v) && v.face != f.face && (f.kind != alert || v.evidence(f.entry) == 0 && !same(v.document, f.document))
 }
 
 // mayBeVictim reports whether anything suggests that a finding is about somebody else than v.

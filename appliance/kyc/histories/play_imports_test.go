@@ -145,11 +145,11 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	}
 	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
-	w.expect("H: an import postpones no review", before.NextReview.IsZero() || isCorrection && !some(w.visitsOf(v), (*visit).isVerified) ||
-		!r.NextReview.After(before.NextReview),
+	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.state == state.Approved })
+	w.expect("H: an import postpones no review", before.NextReview.IsZero() || isCorrection && !isApproved || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
 	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
-	if some(w.visitsOf(v), (*visit).isVerified) && before.Source != v.id {
+	if some(w.visitsOf(v), (*visit).isVerified) && before.Source != v.id && before.Name != "" {
 		w.expect("H: an import replaces no verified identity", r.Identity == before.Identity, "%s is now %s", before.Name, r.Name)
 	}
 }
@@ -189,7 +189,8 @@ func (w *world) undo(s step) error {
 		return errImpossible
 	}
 	v := first(w.visits, func(v *visit) bool { return slices.Contains(v.files, f) && v.state != state.Erased })
-	mustStay := v != nil && (f.created == 0 || len(w.visitsOf(v)) > 1 || len(v.files) > 1 || v.withdrawn || v.state == state.Rejected)
+	wasCreated := some(w.files, func(o *importFile) bool { return o.created != 0 && (o == f || o.undone && o.reference == f.reference) })
+	mustStay := v != nil && (!wasCreated || len(w.visitsOf(v)) > 1 || len(v.files) > 1 || v.withdrawn || v.state == state.Rejected)
 	w.bank.UndoImport(f.id)
 	f.undone = true
 	w.observe()
