@@ -51,10 +51,10 @@ var mayImport = map[string][]string{
 	"cmd/internal":  {},
 	"cmd/lint":      {},
 	"cmd/tests":     {},
-	"cmd/assets":    {"engine"},                                            // writes the packs that the engine reads
-	"cmd/release":   {"cmd/internal", "installer", "store/earlier"},        // builds the release bundles
-	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},     // the audit verifier as WebAssembly
-	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier"}, // generates code and pages from the specifications
+	"cmd/assets":    {"engine"},                                                   // writes the packs that the engine reads
+	"cmd/release":   {"cmd/internal", "installer", "store/disk", "store/earlier"}, // builds the release bundles
+	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},            // the audit verifier as WebAssembly
+	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier"},        // generates code and pages from the specifications
 	"cmd/eval": {"cmd/internal", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "engine/specimen/namecard",
 		"cluster", "store", "ui/browser"},
 	"cmd/chaos": {"appliance", "installer", "cmd/eval/past", "cmd/internal/process",

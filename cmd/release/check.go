@@ -17,6 +17,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"gatehouse/store/disk"
 	"gatehouse/store/earlier"
 )
 
@@ -118,6 +119,11 @@ func (c check) lastResult(target string) (r result, err error) {
 
 // runTarget runs a target, and records how it has ended. It records nothing if it is interrupted, or if the sources change meanwhile.
 func (c check) runTarget(ctx context.Context, target, commit string) error {
+	lock, err := disk.Lock(filepath.Join(c.results, target+".lock"))
+	if err != nil {
+		return fmt.Errorf("%w; if another check still runs, wait for it", err)
+	}
+	defer lock.Close()
 	log, err := os.Create(c.logFile(target))
 	if err != nil {
 		return err

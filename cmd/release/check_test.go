@@ -79,6 +79,7 @@ func TestCheckContinuesAfterAnInterruption(t *testing.T) {
 		_, err := os.Stat(filepath.Join(r.results, "waits"))
 		return err == nil
 	})
+	assert.ErrorContains(t, r.runTarget(t.Context(), "second", ""), "another check", "the same target twice at once")
 	interrupt()
 	assert.ErrorContains(t, <-ended, "interrupted", "the interrupted check")
 	assert.Regexp(t, `second .* NOT RUN`, r.printed.String(), "the table")

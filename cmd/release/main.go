@@ -1,4 +1,4 @@
-// Command release builds a release and its bundle, and makes the keys that sign it: 'make
+// Command release checks and builds a release and its bundle, and makes the keys that sign it: 'make
 // release'. It must never sign what it has not verified, nor print a secret key.
 package main
 
