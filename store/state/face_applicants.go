@@ -48,6 +48,9 @@ func enrolmentTable(number uint64) table {
 // instead.
 func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, until int64, n int) error {
 	if a.corrected {
+		for a.isApplicantNumberUsed(tenant, a.applicants) {
+			a.applicants++
+		}
 		if n = a.applicants; n >= applicantsPerEntry {
 			return fmt.Errorf("cannot enrol more than %d applicants in one log entry", applicantsPerEntry)
 		}
@@ -59,6 +62,14 @@ func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, un
 	}
 	a.put(deadlines, faceDeadlineKey(tenant, t), nil)
 	return a.store(applicants, key(tenant, uint64Key(t.Enrolled)), newEnrolment(FaceListApplicants, subject, t))
+}
+
+// isApplicantNumberUsed reports whether this entry has, or has removed, an n-th applicant. Only a restore meets a number that its
+// counter has not reached, because it makes many changes under one index.
+func (a *applier) isApplicantNumberUsed(tenant string, n int) bool {
+	serial := a.serial(tenant)
+	number := uint64Key(applicantNumber(serial, n))
+	return a.get(applicants, key(tenant, number)) != nil || a.get(removals, key(tenant, uint64Key(serial)+number)) != nil
 }
 
 func faceDeadlineKey(tenant string, t *command.Template) []byte {
