@@ -143,7 +143,9 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 		w.expect("H: a new customer has the file's risk", ruleset.CompareRatings(r.Risk, f.risk) >= 0 || len(w.lowered) > 0, "that of %s is %s", v, r.Risk)
 		return
 	}
-	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
+	// The imported face may show that a finding under the reference is a stranger's.
+	exposes := v.faceFrom == f && some(w.findings, func(o *finding) bool { return w.isOwn(v, o) && w.mayBeVictim(v, o) })
+	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0 || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
 	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.state == state.Approved })
 	w.expect("H: an import postpones no review", before.NextReview.IsZero() || isCorrection && !isApproved || !r.NextReview.After(before.NextReview),

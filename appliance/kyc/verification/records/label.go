@@ -137,7 +137,7 @@ func (s *Store) sessionsByTrust(tenant, subject string) (ids []string, err error
 func ByTrust(all []*command.Session) []*command.Session {
 	rank := func(x *command.Session) int {
 		approved, onFile := x.State == state.Approved, state.IsOnFile(x)
-		yields := x.Imported.GetNewRecord() // an import must not rename a customer whose verification is under review
+		yields := x.Imported.GetNewRecord() || state.IsImported(x) // an import must not rename a customer whose verification is under review
 		return slices.Index([]bool{approved && state.VerifiesPerson(x), approved || state.IsMonitoring(x) && !yields, onFile && !yields, onFile, true}, true)
 	}
 	named := slices.DeleteFunc(slices.Clone(all), state.IsReauthentication)
