@@ -250,6 +250,10 @@ func refetchPicture(in *incident) {
 	in.stopNodes(m)
 	require.Contains(in.t, in.do("data check --data DIR", "|| echo exit code $?"), "exit code 12")
 	in.startNodes(m)
+	// Reading a picture repairs it. The final check reads only the selfie.
+	testwait.For(in.t, "the node serves the document", func() bool {
+		return faulttest.ComparePicture(in.t.Context(), in.clientOf(m, in.key), in.session, api.SlotDocumentFront, readFile(in.t, passport)) == nil
+	})
 }
 
 func recoverFromOneDisk(in *incident) {
