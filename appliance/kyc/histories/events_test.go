@@ -189,7 +189,9 @@ func (w *world) importedRow(v *visit, row identity) {
 	if isStranger {
 		w.expect("B: a file replaces no identity", w.record(v).Name != row.name || v.read.name == row.name, "%s is now %s", v.reference, row.name)
 	}
-	if w.old || !v.customer || !row.isStrangerTo(v.read) {
+	// Ending the monitoring does not free a record for another identity while it has an imported face.
+	keepsName := v.faceFrom != nil && row.isStrangerTo(v.read) && strings.EqualFold(w.record(v).Name, v.read.name)
+	if w.old || !v.customer && !keepsName || !row.isStrangerTo(v.read) {
 		v.read, v.approved, v.owns = row, []identity{row}, true
 	}
 	v.customer = true

@@ -259,7 +259,9 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { return o.mayOwn() && w.mayBeVictim(o, f) })
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { // a revoked record has no face that could show otherwise
+			return o.mayOwn() && (w.mayBeVictim(o, f) || o.revoked && w.visit(f.source).differs)
+		})
 		_, overruled := w.overruled(v, f)
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {
 			continue

@@ -148,7 +148,8 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0 || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
 	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.state == state.Approved })
-	w.expect("H: an import postpones no review", before.NextReview.IsZero() || isCorrection && !isApproved || !r.NextReview.After(before.NextReview),
+	mayMove := before.NextReview.IsZero() || isCorrection && !isApproved || exposes && ruleset.CompareRatings(r.Risk, before.Risk) < 0
+	w.expect("H: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
 	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
 	if some(w.visitsOf(v), (*visit).isVerified) && before.Source != v.id && before.Name != "" {
