@@ -1,18 +1,28 @@
 package document_test
 
 import (
+	"bytes"
 	"context"
+	"image"
+	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/image/font"
+	"golang.org/x/image/font/gofont/goregular"
+	"golang.org/x/image/font/opentype"
+	"golang.org/x/image/math/fixed"
 
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
+	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // Wherever the work runs out, the document is either not relied on, or read as with any larger budget.
@@ -35,6 +45,28 @@ func TestExhaustedBudgetPassesNothing(t *testing.T) {
 		assert.False(t, d.Print != nil && d.Print.Sufficient, "sufficient print with a budget of %v", budget)
 		assert.Empty(t, d.Conflicts, "conflicts with a budget of %v", budget)
 	}
+}
+
+// Customers photograph letters by mistake. The general recogniser would spend most of a budget on a few of their lines.
+func TestSentencesOfALetterAreNotReadAgain(t *testing.T) {
+	testtier.Full(t)
+	parsed, err := opentype.Parse(goregular.TTF)
+	require.NoError(t, err)
+	face, err := opentype.NewFace(parsed, &opentype.FaceOptions{Size: 24, DPI: 72})
+	require.NoError(t, err)
+	words := strings.Fields("the account holder agrees that payments are due within thirty days of each statement and fees may change with notice")
+	page, random := image.NewGray(image.Rect(0, 0, 1240, 1754)), rand.New(rand.NewPCG(1, 1))
+	page.Pix = bytes.Repeat([]byte{255}, len(page.Pix))
+	for y := 150; y < 1650; y += 38 {
+		pen := font.Drawer{Dst: page, Src: image.Black, Face: face, Dot: fixed.P(100, y)}
+		for pen.Dot.X.Ceil() < 1040 {
+			pen.DrawString(words[random.IntN(len(words))] + " ")
+		}
+	}
+	letter := specimen.Lay(specimen.Table(1500, 2000, 1), specimen.Item{Picture: picture.FromGrey(1240, 1754, page.Pix), X: 750, Y: 1000, Size: 1240, Degrees: 2})
+	d, err := enginetest.Cached(t).Documents.WithBudget(1000).Read(t.Context(), letter, document.Options{Today: today, Text: document.TextCompared})
+	require.NoError(t, err)
+	assert.False(t, d.Unfinished, "want a letter read within half the usual budget")
 }
 
 func TestScanIsReadAsIfItWereNew(t *testing.T) {

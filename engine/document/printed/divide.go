@@ -37,7 +37,9 @@ func (s *Sheet) DivideByType(ctx context.Context) {
 	var lines []*Line
 	for _, l := range s.Lines {
 		parts := []*Line{l}
-		if l.rough && l.Short >= small && l.IsAlong(s.Right) && !numberedField.MatchString(l.first.Text) && !looksLikeMRZ(l.first.Text) {
+		// Trying to divide a few lines of a letter would cost more than a whole passport.
+		isRunningText := l.isProse() && !l.hasNumber() && l.Ratio() >= 2*longRatio
+		if l.rough && l.Short >= small && l.IsAlong(s.Right) && !isRunningText && !numberedField.MatchString(l.first.Text) && !looksLikeMRZ(l.first.Text) {
 			parts = s.divide(ctx, l)
 		}
 		lines = append(lines, parts...)
