@@ -92,10 +92,7 @@ func TestGPUNeedsThePackOfTheCurrentRelease(t *testing.T) {
 }
 
 func TestSystemdAcceptsTheGPUUnits(t *testing.T) {
-	analyze, err := exec.LookPath("systemd-analyze")
-	if err != nil {
-		t.Skip("systemd-analyze is not installed")
-	}
+	analyze := systemdAnalyze(t)
 	i := image(t)
 	addGPU(t, i)
 	// The program exists only in the image.

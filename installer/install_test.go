@@ -212,11 +212,21 @@ func TestDataElsewhere(t *testing.T) {
 	}
 }
 
-func TestExposureOfTheUnit(t *testing.T) {
+// systemdAnalyze returns the program, or skips the test where it cannot run.
+func systemdAnalyze(t *testing.T) string {
+	t.Helper()
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("systemd-analyze is not installed")
 	}
+	if _, err := os.Stat("/run/systemd"); err != nil && os.Geteuid() != 0 {
+		t.Skip("systemd has not booted this system, and systemd-analyze then needs root")
+	}
+	return analyze
+}
+
+func TestExposureOfTheUnit(t *testing.T) {
+	analyze := systemdAnalyze(t)
 	// The threshold is 1.5; it counts in tenths.
 	out, err := exec.Command(analyze, "security", "--offline=true", "--threshold=15", "--no-pager", "gatehouse.service").CombinedOutput()
 	assert.NoError(t, err, "%s", out)
