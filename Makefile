@@ -91,6 +91,7 @@ test test-full test-times fuzz $(CHAOS_TESTS): assets manual
 	@bash cmd/tests/run.sh $@
 
 $(MEASUREMENTS): gatehouse
+	@[ $@ != eval-clients ] || sh cmd/deps.sh clients
 	go run -tags embed ./cmd/eval $@ $(EARLIER:%=--release %) $(DURATION:%=--duration %) $(ROWS:%=--rows %)
 
 # Takes several hours on two cores; chaos-generator and chaos-standby are the longest parts.

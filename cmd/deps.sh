@@ -1,5 +1,5 @@
 #!/bin/sh
-# Finds what the build needs that is not there, with 'test', 'test full', 'network' or 'field' also what these need,
+# Finds what the build needs that is not there, with 'test', 'test full', 'network', 'field' or 'clients' also what these need,
 # installs it from Debian where this user may, and otherwise prints the line to run.
 set -eu
 missing=""
@@ -30,6 +30,11 @@ if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
 	command -v systemd-nspawn >/dev/null || need systemd-container
 	command -v mvn >/dev/null || need maven # fetches Keycloak
+fi
+if [ "${1:-}" = clients ]; then
+	command -v mvn >/dev/null || need maven
+	command -v javac >/dev/null || need default-jdk-headless
+	python3 -m ensurepip --version >/dev/null 2>&1 || need python3-venv
 fi
 [ -n "$missing" ] || exit 0
 

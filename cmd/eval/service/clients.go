@@ -86,9 +86,8 @@ type language struct {
 	name string
 	// verifications is the number that its program runs. Each should be approved.
 	verifications int
-	// make generates the client in dir, adds the program, and returns the command that runs it. why names
-	// what is missing, in one word.
-	make func(ctx context.Context, m *clientsRun, dir string) (run *exec.Cmd, why string, err error)
+	// make generates the client in dir, adds the program, and returns the command that runs it.
+	make func(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, error)
 }
 
 func languages() []language {
@@ -105,23 +104,16 @@ func (l *language) figure() figure.Figure {
 // small files through a slow proxy take minutes.
 const installTime = 15 * time.Minute
 
-// verify runs the language's program, and counts the approved verifications.
+// verify runs the language's program, and counts the approved verifications. A missing tool is an error, because a release
+// must not pass on a client that never ran.
 func (m *clientsRun) verify(ctx context.Context, l language) error {
 	dir := filepath.Join(m.dir, l.name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	run, why, err := l.make(ctx, m, dir)
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
+	run, err := l.make(ctx, m, dir)
 	if err != nil {
-		if why == "" {
-			return err
-		}
-		fmt.Fprintf(m.Out, "%s is skipped: %s: %s\n\n", l.name, why, lastLines(err.Error()))
-		m.SkipFigure(l.approved(), why)
-		return nil
+		return fmt.Errorf("building the %s client: %w", l.name, err)
 	}
 	run.Env = append(run.Environ(), m.environment()...)
 	out, err := run.CombinedOutput()
@@ -150,18 +142,9 @@ func step(ctx context.Context, dir, program string, args ...string) error {
 	return err
 }
 
-// noPackage is the reason for skipping a step whose registry is reachable but lacks a package.
-const noPackage = "no-package"
-
-// install runs a step that uses a registry. why gives the reason for a failure, in one word.
-func install(ctx context.Context, dir, program string, args ...string) (why string, err error) {
+// install runs a step that uses a registry, which may hang.
+func install(ctx context.Context, dir, program string, args ...string) error {
 	soon, cancel := context.WithTimeout(ctx, installTime)
 	defer cancel()
-	switch err = step(soon, dir, program, args...); {
-	case errors.Is(err, context.DeadlineExceeded):
-		return "registry-hangs", err
-	case err != nil:
-		return noPackage, err
-	}
-	return "", nil
+	return step(soon, dir, program, args...)
 }

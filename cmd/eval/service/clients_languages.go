@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 
 	"gatehouse/appliance/api/released"
 	"gatehouse/cmd/eval/figure"
@@ -23,24 +22,24 @@ func tools() *rig.Python {
 	return &rig.Python{Name: "clients", Packages: []string{"openapi-python-client==0.29.1", "schemathesis==4.32.5"}}
 }
 
-func pythonClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, string, error) {
-	interpreter, why, err := tools().Install(ctx, m.Progress)
+func pythonClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, error) {
+	interpreter, _, err := tools().Install(ctx, m.Progress)
 	if err != nil {
-		return nil, why, err
+		return nil, err
 	}
 	if interpreter, err = filepath.Abs(interpreter); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	if err := os.WriteFile(filepath.Join(dir, "verify.py"), pythonProgram, 0o644); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	if err := step(ctx, dir, interpreter, "-m", "openapi_python_client", "generate", "--path", "../openapi.yaml", "--meta",
 		"none", "--output-path", "gatehouse", "--overwrite"); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	run := exec.CommandContext(ctx, interpreter, "verify.py")
 	run.Dir = dir
-	return run, "", nil
+	return run, nil
 }
 
 var (
@@ -51,15 +50,10 @@ var (
 )
 
 // typescriptClient type-checks the program with its client before it runs.
-func typescriptClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, string, error) {
-	for _, needed := range []string{"node", "npm"} {
-		if _, err := exec.LookPath(needed); err != nil {
-			return nil, "no-" + needed, err
-		}
-	}
-	modules, why, err := installModules(ctx)
+func typescriptClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, error) {
+	modules, err := installModules(ctx)
 	if err != nil {
-		return nil, why, err
+		return nil, err
 	}
 	err = errors.Join(os.WriteFile(filepath.Join(dir, "verify.ts"), typescriptProgram, 0o644), os.Symlink(modules, filepath.Join(dir, "node_modules")))
 	if err == nil {
@@ -69,33 +63,33 @@ func typescriptClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd
 		err = step(ctx, dir, filepath.Join(modules, ".bin", "tsc"), "--strict", "--target", "es2022", "--module", "commonjs", "--skipLibCheck", "verify.ts")
 	}
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	run := exec.CommandContext(ctx, "node", "verify.js")
 	run.Dir = dir
 	run.Env = append(os.Environ(), "NODE_EXTRA_CA_CERTS="+filepath.Join(m.dir, "ca.pem"))
-	return run, "", nil
+	return run, nil
 }
 
 // installModules installs the modules of package.json once, without running their scripts.
-func installModules(ctx context.Context) (modules, why string, err error) {
+func installModules(ctx context.Context) (modules string, err error) {
 	dir, err := filepath.Abs(filepath.Join(figure.BuildDir, "peers", "typescript"))
 	if err != nil {
-		return "", "", err
+		return "", err
 	}
 	modules, list := filepath.Join(dir, "node_modules"), filepath.Join(dir, "package.json")
 	if was, err := os.ReadFile(list); err == nil && string(was) == string(typescriptPackages) {
-		return modules, "", nil
+		return modules, nil
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", "", err
+		return "", err
 	}
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755), os.WriteFile(list, typescriptPackages, 0o644)); err != nil {
-		return "", "", err
+		return "", err
 	}
-	if why, err = install(ctx, dir, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund"); err != nil {
-		return "", why, errors.Join(err, os.RemoveAll(dir))
+	if err := install(ctx, dir, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund"); err != nil {
+		return "", errors.Join(err, os.RemoveAll(dir))
 	}
-	return modules, "", nil
+	return modules, nil
 }
 
 var (
@@ -107,48 +101,37 @@ var (
 	releasedProgram []byte
 )
 
-func javaClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, string, error) {
+func javaClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, error) {
 	description, err := os.ReadFile(filepath.Join(m.dir, "openapi.yaml"))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	return maven(ctx, dir, "Verify", javaProgram, description)
 }
 
 // releasedClient builds the client that a bank would have generated from the first release of the API.
 // Generated Java clients are the strictest.
-func releasedClient(ctx context.Context, _ *clientsRun, dir string) (*exec.Cmd, string, error) {
+func releasedClient(ctx context.Context, _ *clientsRun, dir string) (*exec.Cmd, error) {
 	return maven(ctx, dir, "Released", releasedProgram, released.Description)
 }
 
-// unresolved matches Maven's message for a dependency that it cannot fetch.
-var unresolved = regexp.MustCompile(`(?i)could not (be resolved|resolve|transfer)`)
-
 // maven builds a program with the client generated from a description.
-func maven(ctx context.Context, dir, name string, program, description []byte) (*exec.Cmd, string, error) {
-	for _, needed := range []string{"javac", "mvn"} {
-		if _, err := exec.LookPath(needed); err != nil {
-			return nil, "no-" + needed, err
-		}
-	}
+func maven(ctx context.Context, dir, name string, program, description []byte) (*exec.Cmd, error) {
 	kept, err := filepath.Abs(filepath.Join(figure.BuildDir, "peers", "maven"))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	source := filepath.Join(dir, "src", "main", "java")
 	err = errors.Join(os.MkdirAll(source, 0o755), os.WriteFile(filepath.Join(source, name+".java"), program, 0o644),
 		os.WriteFile(filepath.Join(dir, "pom.xml"), javaProject, 0o644), os.WriteFile(filepath.Join(dir, "openapi.yaml"), description, 0o644))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	args := []string{"--batch-mode", "--quiet", "-Dmaven.repo.local=" + kept, "-Dexec.mainClass=" + name}
-	if why, err := install(ctx, dir, "mvn", append(args, "compile", "exec:help")...); err != nil {
-		if why == noPackage && !unresolved.MatchString(err.Error()) {
-			why = "" // nothing is missing, so the description or the program is at fault
-		}
-		return nil, why, err
+	if err := install(ctx, dir, "mvn", append(args, "compile", "exec:help")...); err != nil {
+		return nil, err
 	}
 	run := exec.CommandContext(ctx, "mvn", append(args, "exec:java")...)
 	run.Dir = dir
-	return run, "", nil
+	return run, nil
 }

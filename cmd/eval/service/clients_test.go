@@ -11,23 +11,16 @@ import (
 	"gatehouse/appliance/base/access"
 )
 
-// A registry that hangs or lacks a package is named in the error, and blocks nothing.
-func TestWhyNothingWasInstalled(t *testing.T) {
+func TestMissingToolFailsTheRun(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	m := &clientsRun{dir: t.TempDir()}
+	assert.ErrorContains(t, m.verify(t.Context(), language{"released", 2, releasedClient}), `"mvn": executable file not found`)
+}
+
+func TestInstallEndsWithItsChildren(t *testing.T) {
 	soon, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	for _, c := range []struct {
-		ctx  context.Context
-		args []string
-		why  string
-	}{
-		{soon, []string{"-c", "sleep 600 & wait"}, "registry-hangs"},
-		{t.Context(), []string{"-c", "echo 404; exit 1"}, noPackage},
-		{t.Context(), []string{"-c", "true"}, ""},
-	} {
-		why, err := install(c.ctx, t.TempDir(), "sh", c.args...)
-		assert.Equal(t, c.why, why, "%q: why", c.args)
-		assert.Equal(t, c.why == "", err == nil, "%q: whether install succeeds: %v", c.args, err)
-	}
+	assert.ErrorIs(t, install(soon, t.TempDir(), "sh", "-c", "sleep 600 & wait"), context.DeadlineExceeded)
 }
 
 // Each role tries every operation, once, but those that would end the run.
