@@ -92,6 +92,8 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time, hsmArgs st
 	say("The cluster %s was restored up to %s (entry %d). Whatever came later is lost.", r.Cluster, cli.FormatTime(r.Until), r.Index)
 	if asked.After(r.Erased.Add(time.Second)) && r.Loss == nil {
 		say("The backup ends before the time in --until, so this is its newest state.")
+	} else if !asked.IsZero() {
+		say("Later rejections and findings are undone too. Have compliance repeat them, or those people may be approved.")
 	}
 	describeLosses(say, r)
 	if len(r.NotUndone) > 0 {
