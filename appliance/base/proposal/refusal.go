@@ -114,7 +114,7 @@ func Refusal(r state.Refusal) error {
 	case state.SamePerson:
 		return problem.New(problem.SecondPerson, "you have already voted on this case")
 	case state.OpenAlert:
-		return problem.New(problem.CaseClosed, "the customer has a screening alert that is not judged yet").
+		return problem.New(problem.CaseClosed, "the customer has a screening alert that is not judged yet").WithCause(RefusalError{r}).
 			WithAdvice("compliance must judge each alert as a false positive or a true match, also in the customer's other cases")
 	case state.Sanctioned:
 		return problem.New(problem.CaseClosed, "the customer is a true match of a sanctions entry, and cannot be approved").

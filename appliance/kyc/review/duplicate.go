@@ -2,6 +2,7 @@ package review
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
@@ -13,7 +14,7 @@ import (
 
 // FindDuplicate returns the customer on file whose face matched the face of a case. It returns "" if there is
 // none, and also if there are several, because a wrong link would erase a stranger.
-func (s *Service) FindDuplicate(c *command.Case) (subject string, err error) {
+func (s *Service) FindDuplicate(ctx context.Context, c *command.Case) (subject string, err error) {
 	u, _, err := s.store.Subject(c.Tenant, c.Subject)
 	if err != nil {
 		return "", err
@@ -31,10 +32,20 @@ func (s *Service) FindDuplicate(c *command.Case) (subject string, err error) {
 	if err := records.OpenJSON(u, records.Place("results", "detail", c.Session), result.Detail, &kept); err != nil {
 		return "", records.DamagedError(err, "the result of session "+c.Session)
 	}
-	var people []string
+	var subjects, people []string
+	for _, one := range kept.Likeness.Subjects.Candidates {
+		subjects = append(subjects, one.Subject)
+	}
+	if len(subjects) == 0 { // The rules have not seen a customer who was in review then, or has come since.
+		verdict, err := s.Verdict(ctx, &Case{Case: c, ID: state.CaseID(c.Session)})
+		if err != nil {
+			return "", err
+		}
+		subjects = verdict.Joinable
+	}
 	err = s.store.State.View(func(v *state.View) error {
-		for _, one := range kept.Likeness.Subjects.Candidates {
-			row, err := v.Subject(c.Tenant, one.Subject)
+		for _, one := range subjects {
+			row, err := v.Subject(c.Tenant, one)
 			if errors.Is(err, state.ErrNotFound) || row.GetErasedNs() != 0 {
 				continue
 			}

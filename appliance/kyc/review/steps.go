@@ -115,7 +115,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 			}
 		}
 		if d.Reason == state.ReasonSameOnFile {
-			if p.SameAs, err = s.FindDuplicate(row); err != nil {
+			if p.SameAs, err = s.FindDuplicate(ctx, row); err != nil {
 				return nil, err
 			}
 		}

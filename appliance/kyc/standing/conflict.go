@@ -310,21 +310,30 @@ const reasonDuplicate = "duplicate.face"
 // is about a duplicate anyway. The rules cannot have seen a customer who was approved while the case waited.
 func (s *Service) checkLateDuplicates(r *Assessment) error {
 	x := r.applicant.Session
-	if r.isTest || !state.VerifiesPerson(x) || state.IsOnFile(x) || slices.Contains(x.Reasons, reasonDuplicate) {
+	if state.IsOnFile(x) || slices.Contains(x.Reasons, reasonDuplicate) {
 		return nil
 	}
-	for _, p := range r.others {
-		i := slices.IndexFunc(p.OnFile, r.hasFaceOf)
-		if i < 0 || r.isWeighed(state.LookAlikeKey(p.OnFile[i].Subject)) {
-			continue
-		}
-		d, isNamed, err := s.difference(r.applicant, p.OnFile[i])
+	for _, other := range r.duplicates() {
+		d, isNamed, err := s.difference(r.applicant, other)
 		if err != nil && !records.IsUnreadable(err) {
 			return err
 		}
 		if !isNamed || d != measurement.SameIdentity {
-			r.conflict(Objection{Reason: reasonDuplicate, Session: p.OnFile[i].Id, Text: "this face is now on file as another customer"})
+			r.conflict(Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"})
 		}
 	}
 	return nil
+}
+
+// duplicates returns a session of each other person who is on file with the applicant's face, unless people have told them apart.
+func (r *Assessment) duplicates() (found []*command.Session) {
+	if r.isTest || !state.VerifiesPerson(r.applicant.Session) {
+		return nil
+	}
+	for _, p := range r.others {
+		if i := slices.IndexFunc(p.OnFile, r.hasFaceOf); i >= 0 && !r.isWeighed(state.LookAlikeKey(p.OnFile[i].Subject)) {
+			found = append(found, p.OnFile[i])
+		}
+	}
+	return found
 }

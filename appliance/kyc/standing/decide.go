@@ -129,6 +129,8 @@ type Verdict struct {
 	// Objections leaves out what the case shows anyway: the person's own alerts, and the open findings of its own sessions.
 	Objections         []Objection
 	Second, Compliance bool
+	// Joinable holds the subjects that are on file with the applicant's face now. It is empty if the applicant has links already.
+	Joinable []string
 
 	bases               []*command.Basis
 	weighed, lookAlikes []string
@@ -203,6 +205,11 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 			v.Objections = append(v.Objections, o)
 		}
 	}
+	if len(r.own[0].Subjects) == 1 {
+		for _, other := range r.duplicates() {
+			v.Joinable = append(v.Joinable, other.Subject)
+		}
+	}
 	if found := r.applicant.Found; found != nil && state.VerifiesPerson(x) {
 		v.verifications = append(v.verifications, x)
 		for _, c := range found.Subjects.Candidates {
@@ -225,9 +232,8 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	case p.Reason == state.ReasonOtherOnFile:
 		v.weighed = append(v.weighed, v.lookAlikes...)
 	}
-	// The voter may have read the case before the other customer was approved. Only these reasons show that they have compared the two.
-	isCompared := p.Reason == state.ReasonOtherOnFile || p.Reason == state.ReasonSameOnFile
-	if !isCompared && slices.ContainsFunc(v.Objections, func(o Objection) bool { return o.Reason == reasonDuplicate }) {
+	// The voter may have read the case before the other customer was approved. A customer whom the vote joins gives no such objection.
+	if p.Reason != state.ReasonOtherOnFile && slices.ContainsFunc(v.Objections, func(o Objection) bool { return o.Reason == reasonDuplicate }) {
 		v.Second = true
 	}
 	for _, x := range v.verifications { // a template may have expired before an appeal, and no finding would reach that customer's face

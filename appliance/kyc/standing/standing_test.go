@@ -238,3 +238,53 @@ func TestOneVoteDoesNotOverlookACustomerWhoWasApprovedMeanwhile(t *testing.T) {
 		}
 	}
 }
+
+func linksOf(t *testing.T, b *banktest.Bank, s *session.Session) []string {
+	t.Helper()
+	links, err := state.Read(b.Standing.Store.State, func(v *state.View) ([]string, error) { return v.LinkedSubjects(s.Tenant, s.Subject), nil })
+	require.NoError(t, err)
+	return links
+}
+
+func TestSameOnFileJoinsACustomerWhoWasApprovedMeanwhile(t *testing.T) {
+	b := banktest.New(t)
+	first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
+	b.Approve(b.Officer, first, "same_person")
+	approveByTwo(t, b, second, state.ReasonSameOnFile)
+	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")
+}
+
+func TestSameOnFileWaitsForTheAlertOfACustomerInReview(t *testing.T) {
+	b := banktest.New(t)
+	first := b.Onboard("K-1", emeka)
+	b.ActivateList(banktest.Entry("s-1", emeka, "sanctions"))
+	require.Equal(t, state.InReview, b.State(first), "state after the alert")
+	second := b.Onboard("K-2", ingrid.WithFaceOf(emeka))
+	require.ErrorContains(t, b.Vote(b.Officer, second, state.Approved, state.ReasonSameOnFile), "open screening alert")
+	b.Judge(b.Officer, first, "s-1", "false_positive")
+	b.Approve(b.Officer, first, "not_listed")
+	approveByTwo(t, b, second, state.ReasonSameOnFile)
+	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")
+}
+
+func TestSameOnFileTakesTwoIfItCanJoinNobody(t *testing.T) {
+	b := banktest.New(t)
+	first, twin, third := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka)), b.OpenCase("K-3", rafael.WithFaceOf(emeka))
+	b.Approve(b.Officer, first, "same_person")
+	b.Approve(b.Officer, twin, state.ReasonOtherOnFile)
+	approveByTwo(t, b, third, state.ReasonSameOnFile)
+	assert.Empty(t, linksOf(t, b, third), "links of a face that matches two people")
+}
+
+func TestReopeningJoinsCustomersWhomTheLastReleaseLeftApart(t *testing.T) {
+	b := banktest.NewAt(t, 6)
+	first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
+	b.Approve(b.Officer, first, "same_person")
+	b.Approve(b.Officer, second, state.ReasonSameOnFile)
+	require.Empty(t, linksOf(t, b, second), "links at version 6")
+	b.Cluster.Finalise()
+	require.NoError(t, b.Standing.Work(t.Context()))
+	b.Reopen(second)
+	approveByTwo(t, b, second, state.ReasonSameOnFile)
+	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")
+}

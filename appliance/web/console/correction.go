@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -113,7 +114,7 @@ func (v *requestContext) checkLinkConfirmed(of string) error {
 	if err != nil {
 		return err
 	}
-	other, err := v.Reviews.FindDuplicate(c.Case)
+	other, err := v.Reviews.FindDuplicate(v.ctx(), c.Case)
 	if err != nil || other == "" || v.r.PostForm.Get("link") == other {
 		return err
 	}
@@ -133,7 +134,10 @@ func (v *requestContext) addCustomerToCase(p *ui.Case, c *review.Case) error {
 	if p.Attachments, err = v.attachments(r, c.Session, c.ID); err != nil || c.Monitoring || c.Holder.GetId() != v.who.Client {
 		return err
 	}
-	other, err := v.Reviews.FindDuplicate(c.Case)
+	if !topicsOf(p, c)[question.Duplicate] {
+		return nil
+	}
+	other, err := v.Reviews.FindDuplicate(v.ctx(), c.Case)
 	if err != nil || other == "" {
 		return err
 	}
