@@ -63,7 +63,8 @@ func TestSentencesOfALetterAreNotReadAgain(t *testing.T) {
 			pen.DrawString(words[random.IntN(len(words))] + " ")
 		}
 	}
-	letter := specimen.Lay(specimen.Table(1500, 2000, 1), specimen.Item{Picture: picture.FromGrey(1240, 1754, page.Pix), X: 750, Y: 1000, Size: 1240, Degrees: 2})
+	sheet := specimen.Item{Picture: picture.FromGrey(1240, 1754, page.Pix), X: 750, Y: 1000, Size: 1240, Degrees: 2}
+	letter := specimen.Lay(specimen.Table(1500, 2000, 1), sheet)
 	d, err := enginetest.Cached(t).Documents.WithBudget(1000).Read(t.Context(), letter, document.Options{Today: today, Text: document.TextCompared})
 	require.NoError(t, err)
 	assert.False(t, d.Unfinished, "want a letter read within half the usual budget")
