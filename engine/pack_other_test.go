@@ -301,6 +301,7 @@ func TestPackThatSaysTheWrongThing(t *testing.T) {
 
 // A pack that the pipeline cannot run is refused up front.
 func TestPackThatDoesNotFit(t *testing.T) {
+	testtier.Full(t)
 	manifest := func(change func(*pack.Manifest)) func(map[string][]byte) {
 		return func(files map[string][]byte) {
 			var m pack.Manifest

@@ -13,12 +13,14 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // The leader is killed while it receives a step of the challenge. The customer goes on through the other nodes.
 // No acknowledged write is lost, and the killed node catches up when it is back.
 func TestCaptureSurvivesAKilledNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := startCluster(t, binary)
 	first, roots := c.nodes[0], x509.NewCertPool()

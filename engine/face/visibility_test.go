@@ -13,6 +13,7 @@ import (
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func defectOf(t *testing.T, a *face.Analyser, p *picture.Picture) face.Defect {
@@ -43,6 +44,7 @@ func earlierOwnPack(t *testing.T) *pack.Pack {
 }
 
 func TestVisibilityWithEveryPack(t *testing.T) {
+	testtier.Full(t)
 	p := sample(t, "obama2")
 	var at specimen.Landmarks
 	for i, point := range largest(t, enginetest.Shared(t).Faces, p).Landmarks {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/cluster/pki"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -126,6 +127,7 @@ func TestReplaceGoesOn(t *testing.T) {
 // A node was down while a replacement joined and became leader. It learns of the new leader from the peers
 // that it knows, instead of rejecting it.
 func TestAwayWhileAnotherCameToLead(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := three(t)
 	leader, others := h.lead(t), h.others(t)

@@ -14,10 +14,12 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 // Every console action works without scripts, and is audited as the console's route table specifies.
 func TestWithoutScript(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // Compliance manages the lists and judges hits, without scripts.
@@ -106,6 +107,7 @@ func formOf(t testing.TB, pairs ...string) *appliancetest.Body {
 
 // Compliance maps a spreadsheet's columns, corrects its rows, and then maintains single entries.
 func TestListAsABankHasIt(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)

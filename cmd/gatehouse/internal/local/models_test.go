@@ -22,6 +22,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/onnxwriter"
 	"gatehouse/engine/pack"
+	"gatehouse/store/testtier"
 )
 
 func runCommand(t *testing.T, command cli.Command, args string) ([]byte, error) {
@@ -74,6 +75,7 @@ func writePeople(t *testing.T, dir string, people int) {
 }
 
 func TestFromAHubToACalibratedPack(t *testing.T) {
+	testtier.Full(t)
 	t.Chdir(t.TempDir())
 	serveRecogniser(t)
 	writePeople(t, "many", 340)
