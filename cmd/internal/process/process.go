@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -281,10 +282,14 @@ func MemoryOf(pid int) (m Memory, err error) {
 	return m, nil
 }
 
-// FreeAddresses returns n unused loopback addresses with different ports.
+// FreeAddresses returns n unused loopback addresses with different ports. They lie above the ephemeral range (up to 60999 on
+// Linux), so that no outgoing connection takes one before its server starts.
 func FreeAddresses(n int) (all []string, err error) {
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+	for tries := 0; len(all) < n; tries++ {
+		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 61000+rand.IntN(4500)))
+		if errors.Is(err, syscall.EADDRINUSE) && tries < n+100 {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
