@@ -37,7 +37,7 @@ func (s *Service) FindDuplicate(ctx context.Context, c *command.Case) (subject s
 		subjects = append(subjects, one.Subject)
 	}
 	if len(subjects) == 0 { // The rules have not seen a customer who was in review then, or has come since.
-		verdict, err := s.Verdict(ctx, &Case{Case: c, ID: state.CaseID(c.Session)})
+		verdict, err := s.standing.AssessCase(ctx, c.Tenant, []string{c.Session}, "")
 		if err != nil {
 			return "", err
 		}
@@ -62,4 +62,26 @@ func (s *Service) FindDuplicate(ctx context.Context, c *command.Case) (subject s
 		return "", err
 	}
 	return people[0], nil
+}
+
+// whyNotJoined explains an approval that has joined nobody although a vote asked for it. It returns "" for any other case.
+// Such a vote is not refused, because released programs send it. sameAs is the customer whom the last vote was to join.
+func (s *Service) whyNotJoined(c *Case, sameAs string) (string, error) {
+	votes := state.Votes(c.Case)
+	asksToJoin := func(vote *command.Step) bool { return vote.Reason == state.ReasonSameOnFile }
+	if c.State != state.CaseDecided || !slices.ContainsFunc(votes, asksToJoin) || votes[len(votes)-1].Outcome != state.Approved {
+		return "", nil
+	}
+	links, err := state.Read(s.store.State, func(v *state.View) ([]string, error) { return v.LinkedSubjects(c.Tenant, c.Subject), nil })
+	if err != nil || sameAs == c.Subject || slices.Contains(links, sameAs) {
+		return "", err
+	}
+	why := "the face matches several customers, or none"
+	switch {
+	case len(links) > 0:
+		why = "the applicant has linked records already"
+	case slices.ContainsFunc(votes, func(vote *command.Step) bool { return vote.Outcome == state.Approved && !asksToJoin(vote) }):
+		why = "the votes give different reasons"
+	}
+	return why + "; a hold or an erasure must name each separate customer", nil
 }

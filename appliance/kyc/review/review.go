@@ -64,6 +64,8 @@ type Case struct {
 	Followers []string
 	// Diligence holds the enhanced due diligence of each step. Only Get sets it.
 	Diligence []string
+	// NotJoined says why an approval as the same person on file has joined nobody. Only Decide sets it.
+	NotJoined string
 	// Monitoring means that the session is a monitoring record. Only Get sets its Customer and Reference.
 	Monitoring bool
 	AlertsOf   string // the detached session whose alerts the record keeps, if any

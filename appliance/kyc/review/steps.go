@@ -139,6 +139,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		}
 		if err == nil {
 			s.standing.FollowUp(ctx, c.Tenant, row.Subject)
+			out.NotJoined, err = s.whyNotJoined(out, p.SameAs)
 		}
 		if !records.IsListsChanged(err) && !standing.IsStale(err) {
 			return out, err

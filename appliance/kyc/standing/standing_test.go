@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
@@ -25,12 +26,19 @@ func revoke(b *banktest.Bank, s *session.Session, reason string) {
 }
 
 // approveByTwo checks that one approval is not enough.
-func approveByTwo(t *testing.T, b *banktest.Bank, s *session.Session, reason string) {
+func approveByTwo(t *testing.T, b *banktest.Bank, s *session.Session, reason string) *review.Case {
 	t.Helper()
 	b.Approve(b.Officer, s, reason)
 	require.Equal(t, state.InReview, b.State(s), "state after one approval")
-	b.Approve(b.SecondOfficer, s, reason)
+	return approveAsSecond(t, b, s, reason)
+}
+
+func approveAsSecond(t *testing.T, b *banktest.Bank, s *session.Session, reason string) *review.Case {
+	t.Helper()
+	c, err := b.Reviews.Decide(t.Context(), b.SecondOfficer, b.Claim(b.SecondOfficer, s), review.Decision{Outcome: state.Approved, Reason: reason}, nil)
+	require.NoError(t, err, "approving as %s", reason)
 	require.Equal(t, state.Approved, b.State(s), "state after two approvals")
+	return c
 }
 
 func record(t *testing.T, b *banktest.Bank, s *session.Session) *customers.Record {
@@ -250,7 +258,7 @@ func TestSameOnFileJoinsACustomerWhoWasApprovedMeanwhile(t *testing.T) {
 	b := banktest.New(t)
 	first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
 	b.Approve(b.Officer, first, "same_person")
-	approveByTwo(t, b, second, state.ReasonSameOnFile)
+	assert.Empty(t, approveByTwo(t, b, second, state.ReasonSameOnFile).NotJoined, "warning")
 	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")
 }
 
@@ -272,8 +280,17 @@ func TestSameOnFileTakesTwoIfItCanJoinNobody(t *testing.T) {
 	first, twin, third := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka)), b.OpenCase("K-3", rafael.WithFaceOf(emeka))
 	b.Approve(b.Officer, first, "same_person")
 	b.Approve(b.Officer, twin, state.ReasonOtherOnFile)
-	approveByTwo(t, b, third, state.ReasonSameOnFile)
+	assert.Contains(t, approveByTwo(t, b, third, state.ReasonSameOnFile).NotJoined, "several customers", "warning")
 	assert.Empty(t, linksOf(t, b, third), "links of a face that matches two people")
+}
+
+func TestVotesWithDifferentReasonsSayThatTheyJoinNobody(t *testing.T) {
+	b := banktest.New(t)
+	b.Onboard("K-1", emeka)
+	applicant := b.Onboard("K-2", ingrid.WithFaceOf(emeka))
+	b.Approve(b.Officer, applicant, state.ReasonSameOnFile)
+	assert.Contains(t, approveAsSecond(t, b, applicant, "confirmed").NotJoined, "different reasons", "warning")
+	assert.Empty(t, linksOf(t, b, applicant), "links")
 }
 
 func TestReopeningJoinsCustomersWhomTheLastReleaseLeftApart(t *testing.T) {

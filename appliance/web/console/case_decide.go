@@ -39,6 +39,9 @@ func (v *requestContext) decideCase() error {
 	if c.State == state.CaseOpen && (done == approve || done == reject) {
 		done = "voted"
 	}
+	if c.NotJoined != "" {
+		done = "apart"
+	}
 	if done == reject && in.Has("blocklist") {
 		// The note stays with the case: it may name the person, and the entry outlives their erasure.
 		if err := v.addToBlocklist(c, wording.Step(state.StepDecide, state.Rejected, reason)); err != nil {
@@ -198,6 +201,7 @@ func caseFlash(done, of string) string {
 	text := map[string]string{approve: "was approved.", reject: "was rejected.", escalate: "was escalated to compliance.",
 		"blocked": "was rejected, and the face is on the blocklist.", "assigned": "was assigned.",
 		askAgain: "waits for new pictures, and comes back with them.",
+		"apart":  "was approved, but no records were joined. A hold or an erasure must name each separate customer.",
 		"voted":  "has your decision, but is still open. Another person must decide, too."}[done]
 	if text == "" || id.Check(id.Case, of) != nil {
 		return ""

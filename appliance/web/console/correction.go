@@ -139,7 +139,7 @@ func (v *requestContext) addCustomerToCase(p *ui.Case, c *review.Case) error {
 	}
 	other, err := v.Reviews.FindDuplicate(v.ctx(), c.Case)
 	if err != nil || other == "" {
-		return err
+		return v.ctx().Err() // A failed search refuses the approval, but the case must stay readable for a rejection.
 	}
 	labels, err := v.Subjects.RefreshLabels(v.ctx(), v.who, "duplicate", other)
 	p.OnFile = &ui.CustomerRow{ID: other, Name: labels[other].Name, Reference: labels[other].Reference}

@@ -159,7 +159,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 		Priority: int(c.Triage.Priority), People: 1, Voted: opt.Of(c.Voted), Reasons: []string{}, OpenedAt: timeFromNs(c.OpenedNs),
 		DueAt: timeFromNs(c.DueNs), Overdue: c.Late, Monitored: opt.Of(c.Monitoring),
 		Steps: []api.CaseStep{}, ClaimedUntil: opt.Time(c.LeaseNs), ClaimedBy: opt.Of(c.Holder.GetId()), Test: opt.Of(by.Test != "")}
-	out.AssignedTo = opt.Of(c.Assignee)
+	out.AssignedTo, out.NotJoined = opt.Of(c.Assignee), opt.Of(c.NotJoined)
 	var notes []api.CaseComment
 	for _, one := range c.Remarks {
 		notes = append(notes, api.CaseComment{Note: one.Text, By: one.By, At: timeFromNs(one.At.UnixNano())})

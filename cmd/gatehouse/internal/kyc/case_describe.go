@@ -52,6 +52,7 @@ func describeCase(c *api.Case) string {
 	if c.Follows != nil {
 		w.Field("follows", *c.Follows+", the same customer's case")
 	}
+	w.Optional("NOT JOINED", c.NotJoined)
 	w.Field("reasons", strings.Join(c.Reasons, ", "))
 	w.Optional("proof", c.Proof)
 	w.Optional("origin", c.Origin)
