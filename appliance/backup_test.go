@@ -353,6 +353,7 @@ func TestBackupInVersionedBuckets(t *testing.T) {
 
 // The two folders can be snapshots of different times. A single node's state does not name its key-ring.
 func TestKeysOlderThanTheData(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)

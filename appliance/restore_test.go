@@ -252,6 +252,7 @@ func (s *backedUpNode) assertPointInTimeRestore(t *testing.T, then time.Time, li
 
 // An impossible restore is refused and leaves nothing behind.
 func TestRestoreRefuses(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)

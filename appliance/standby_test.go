@@ -229,6 +229,7 @@ func losePicture(t *testing.T, n *backedUpNode, s *testStandby) string {
 // The old site is cut off but keeps working, the standby takes over, and the old site stops when it is
 // reconnected. Then the same procedure leads back.
 func TestStandbyTakesOverAndHandsBack(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	a := &backedUpNode{source: newSource(t)}

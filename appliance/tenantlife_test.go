@@ -19,11 +19,13 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // A tenant is suspended, resumed and deleted, and the other tenant loses nothing by it.
 func TestTenantLife(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(func(c *appliance.Config) {
 		c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond, Pause: 1} // a deletion does not wait for After

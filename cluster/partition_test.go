@@ -14,6 +14,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -292,6 +293,7 @@ func TestALostAnswer(t *testing.T) {
 // A deposed leader that still believes that it leads serves no read older than its successor's acknowledged
 // writes.
 func TestNoStaleRead(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c, said := networked(t), &told{}
 	stale, led := 0, 0

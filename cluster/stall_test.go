@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -200,6 +201,7 @@ func TestSnapshotsThatCannotBeListed(t *testing.T) {
 
 // A snapshot that cannot be taken stays due until it can.
 func TestASnapshotThatIsDue(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	begun := time.Now().Add(-time.Second) // the log keeps the wall clock's time
 	n, err := enter(t, t.TempDir(), true)

@@ -277,6 +277,7 @@ func TestPackOfTwoRecognisers(t *testing.T) {
 
 // The error names a model that does not match its pack's description.
 func TestPackThatSaysTheWrongThing(t *testing.T) {
+	testtier.Full(t)
 	p := scaled(sample(t, "obama"), 300)
 	for _, c := range []struct {
 		name string

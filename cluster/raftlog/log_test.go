@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/raftlog"
+	"gatehouse/store/testtier"
 )
 
 func open1(t testing.TB, c raftlog.Config) *raftlog.Log {
@@ -253,6 +254,7 @@ func TestCut(t *testing.T) {
 
 // Readers see every entry that was stored, whole, while others come and go.
 func TestAtOnce(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	l := open1(t, raftlog.Config{Dir: t.TempDir(), Segment: 4 << 10})
 	content := func(i uint64) string { return strings.Repeat(string(rune('a'+i%26)), int(i%300)) }

@@ -147,6 +147,7 @@ func (c *cutter) lasts(d *memory) bool {
 // After a power failure at any byte, all stored entries are present, and no deleted entry reappears in place
 // of a later one.
 func TestPowerCutAtEveryByte(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	c := &cutter{t: t, disk: newMemory(), rand: rand.New(rand.NewPCG(3, 4))}

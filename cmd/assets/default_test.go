@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
+	"gatehouse/store/testtier"
 )
 
 func builtPacks(t *testing.T) []*pack.Pack {
@@ -71,6 +72,7 @@ func TestEarlierPackKeepsItsThresholds(t *testing.T) {
 // TestDefaultPack opens the pack as the engine does and runs every model on
 // the input that its contract promises.
 func TestDefaultPack(t *testing.T) {
+	testtier.Full(t)
 	p := builtPacks(t)[0]
 	id, models, live := "gatehouse-default", 10, 0.7
 	if p.IsStarter() {

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // Replacing the PReLUs leaves a model's output bit-identical, so stored templates stay comparable.
 func TestBend(t *testing.T) {
+	testtier.Full(t)
 	rt := openRuntime(t)
 	before := cachedFile(t, "package/model/fr_feature.onnx")
 	after, err := rewritePReLUs(before)
@@ -39,6 +41,7 @@ func TestBend(t *testing.T) {
 }
 
 func TestBendDamaged(t *testing.T) {
+	testtier.Full(t)
 	b := cachedFile(t, "package/model/fr_feature.onnx")
 	for _, n := range []int{1, 100, len(b) / 2, len(b) - 1} {
 		if _, err := rewritePReLUs(b[:n]); !errors.Is(err, errONNX) {

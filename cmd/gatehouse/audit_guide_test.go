@@ -13,11 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
+	"gatehouse/store/testtier"
 )
 
 // The commands of the auditor's guide work as written, and each hash that they print is in the events of the
 // decision and in the report.
 func TestAuditorsGuide(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, dir := startNode(t), t.TempDir()
 	s.createClient(t, "branch", "operator")

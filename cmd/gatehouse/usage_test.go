@@ -83,6 +83,7 @@ func TestFlagsOfTheReleases(t *testing.T) {
 }
 
 func TestWrongUsage(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, c := range []struct{ args, says string }{
 		{"frobnicate", "'frobnicate'"},

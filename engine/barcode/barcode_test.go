@@ -75,6 +75,7 @@ func photograph(symbol image.Image, o pose) *picture.Picture {
 }
 
 func TestScanReadsPhotographs(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	licence := Symbol{PDF417, randomText("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789\n", 260)}
 	dense := Symbol{QR, randomText("0123456789", 3200)} // as a Secure QR code of Aadhaar

@@ -3,6 +3,8 @@ package challenge
 import (
 	"math/rand/v2"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // lit returns the tints that colours cause at the given times.
@@ -52,6 +54,7 @@ func TestResponse(t *testing.T) {
 }
 
 func TestOtherSequencesAreRarelyConfirmed(t *testing.T) {
+	testtier.Full(t)
 	const tries = 1000
 	random := rand.New(rand.NewPCG(4, 4))
 	for _, times := range [][]int64{everyMS(colourIntervalMS), everyMS(500), everyMS(700)} {

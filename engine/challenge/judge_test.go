@@ -115,6 +115,7 @@ func edit(frames []challenge.Frame, change func(i int, data []byte) []byte) []ch
 }
 
 func TestJudge(t *testing.T) {
+	testtier.Full(t)
 	s := studio{t, enginetest.Shared(t)}
 	person, stranger := s.head("obama.jpg"), s.head("biden.jpg")
 	customer, left, closer := seat(person), challenge.Movement(challenge.TurnLeft), challenge.Movement(challenge.ComeCloser)
@@ -230,6 +231,7 @@ func TestLongPathPassesWithoutColours(t *testing.T) {
 
 // The pictures are warped here, so that this test does not depend on the simulator's idea of a photograph.
 func TestPictureShowsNoDepth(t *testing.T) {
+	testtier.Full(t)
 	s := studio{t, enginetest.Shared(t)}
 	photo := s.decode(enginetest.Asset(t, "samples/obama.jpg")).FitWithin(900)
 	f, _, err := s.engine.Faces.DetectInFrame(t.Context(), photo)

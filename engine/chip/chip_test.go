@@ -105,6 +105,7 @@ func TestTheTestCSCANeverChanges(t *testing.T) {
 
 // The one exception is the name of the signer's issuer outside the certificate, on which nothing depends.
 func TestNoChangedByteIsAuthentic(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	for _, a := range []testissuer.Algorithm{testissuer.P256, testissuer.RSA, testissuer.PSS} {
 		i := issuer(testissuer.Options{Algorithm: a})

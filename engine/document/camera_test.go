@@ -89,6 +89,7 @@ func TestOutline(t *testing.T) {
 
 // Fillers that are printed lower than OCR-B has them are neither hidden nor a reason to distort the letters beside them.
 func TestFlatFillers(t *testing.T) {
+	testtier.Full(t)
 	s := draw(t, mrz.TD3, 1, false)
 	p := s.Image.Resize(s.Image.Width, s.Image.Height)
 	for i, strip := range s.LineBoxes {

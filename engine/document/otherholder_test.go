@@ -9,9 +9,11 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func TestFrontOfAnotherPersonIsRead(t *testing.T) {
+	testtier.Full(t)
 	sides := []*picture.Picture{drawCardFront(t, specimen.EULicence).Image, holder(t, mrz.TD1, "550823", func(f *mrz.Fields) { *f = mrz.Fields{} })}
 	read, best, err := enginetest.Shared(t).Documents.ReadSides(t.Context(), sides, document.Options{Today: today, Text: document.TextCompared})
 	if err != nil {

@@ -27,6 +27,7 @@ import (
 
 // Wherever the work runs out, the document is either not relied on, or read as with any larger budget.
 func TestExhaustedBudgetPassesNothing(t *testing.T) {
+	testtier.Full(t)
 	p, reader := draw(t, mrz.TD3, 3, true).Image, enginetest.Cached(t).Documents
 	o := document.Options{Today: today, Text: document.TextCompared}
 	whole, err := reader.Read(t.Context(), p, o)
@@ -71,6 +72,7 @@ func TestSentencesOfALetterAreNotReadAgain(t *testing.T) {
 }
 
 func TestScanIsReadAsIfItWereNew(t *testing.T) {
+	testtier.Full(t)
 	reader, ctx := enginetest.Cached(t).Documents, t.Context()
 	p, o := draw(t, mrz.TD3, 3, true).Image, document.Options{Today: today, Text: document.TextCompared}
 	fresh, err := reader.Read(ctx, p, o)
@@ -89,6 +91,7 @@ func TestScanIsReadAsIfItWereNew(t *testing.T) {
 }
 
 func TestPackWithoutAnMRZModel(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	lacking := *e.Pack()
 	lacking.Models = slices.DeleteFunc(slices.Clone(lacking.Models), func(m pack.Model) bool { return m.Task == pack.MRZRecognise })

@@ -113,6 +113,7 @@ func TestSamples(t *testing.T) {
 
 // The similarities of gatehouse-default-1 are those of the reference program.
 func TestSimilaritiesOfEachPack(t *testing.T) {
+	testtier.Full(t)
 	pairs := [][2]string{{"obama", "obama2"}, {"obama", "obama3"}, {"obama2", "obama3"}, {"obama", "biden"}, {"obama2", "biden"}, {"obama3", "biden"}}
 	similarities := map[string][]float64{
 		"gatehouse-default-1": {.7577, .7809, .7531, -.1004, .0242, .0691},
@@ -157,6 +158,7 @@ func dot(x, y []float32) float64 {
 
 // A face is the same face however the camera was held.
 func TestTurned(t *testing.T) {
+	testtier.Full(t)
 	a := enginetest.Shared(t).Faces
 	p := sample(t, "obama")
 	upright := largest(t, a, p)

@@ -80,6 +80,7 @@ func withOwnVisibility(t *testing.T) *pack.Pack {
 }
 
 func TestScreenInViewFailsWithEveryPack(t *testing.T) {
+	testtier.Full(t)
 	person := sample(t, "obama2")
 	w, h := float64(person.Width), float64(person.Height) // the layer often misses a monitor that a busy picture fills
 	screen := specimen.OnMonitor(person.Extract(800, 560, picture.Crop(w/2-h, -0.2*h, 2*h, 1.4*h, 800, 560), picture.Replicate))

@@ -231,6 +231,7 @@ func TestPlacementsHoldTheMeasurements(t *testing.T) {
 }
 
 func TestGPUThatIsWrongAtTheStartGetsNoWork(t *testing.T) {
+	testtier.Full(t)
 	wrong := millis(1, 1)
 	wrong.scale = 0.1
 	rt, n, g := warmLandmarks(t, wrong, millis(1, 1), nil)

@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine/recapture"
 	"gatehouse/engine/specimen"
 	"gatehouse/engine/specimen/forgery"
+	"gatehouse/store/testtier"
 )
 
 // passport draws a passport with a grey portrait, so that only its printed page has colour.
@@ -73,6 +74,7 @@ func onTable(page *picture.Picture, f face.Box) (*picture.Picture, *document.Doc
 }
 
 func TestExamine(t *testing.T) {
+	testtier.Full(t)
 	s, d, portrait := passport(t)
 	grey := forgery.Photocopy(s.Image, forgery.Grey, 1)
 	lamp := func(x, y, channel float64) float64 { return 1 - channel*(0.08+x/20000) } // warm, and warmer to the right
@@ -117,6 +119,7 @@ func TestPoorLightDoesNotMakeACopy(t *testing.T) {
 }
 
 func TestColourThatIsNotPrintedDoesNotHideACopy(t *testing.T) {
+	testtier.Full(t)
 	s, byMRZ, portrait := passport(t)
 	grey := forgery.Photocopy(s.Image, forgery.Grey, 1)
 	for seed := range uint64(2) {
@@ -132,6 +135,7 @@ func TestColourThatIsNotPrintedDoesNotHideACopy(t *testing.T) {
 }
 
 func TestAFaintPatternCountsOnlyIfItCrossesTheEdge(t *testing.T) {
+	testtier.Full(t)
 	s, _, portrait := passport(t)
 	scene, d, portrait := onTable(s.Image, portrait)
 	scene = specimen.AddNoise(scene, 2)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/installer/bundle"
+	"gatehouse/store/testtier"
 )
 
 // key is a release signing key.
@@ -127,6 +128,7 @@ func TestAKnownBundle(t *testing.T) {
 
 // A bundle with any changed byte is refused.
 func TestEveryByteCounts(t *testing.T) {
+	testtier.Full(t)
 	anna, ben := newKey(t, "anna.example"), newKey(t, "ben.example")
 	b, k := made(t, anna, ben), keys(t, 1, anna, ben)
 	for i := range b {

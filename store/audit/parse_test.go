@@ -8,11 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 )
 
 // The fast path reads every leaf that Encode writes. It accepts a mutated leaf only if the slow path reads it
 // identically.
 func TestFastAndPatientReadAlike(t *testing.T) {
+	testtier.Full(t)
 	leaves := [][]byte{encode(t, small()), encode(t, full())}
 	for _, b := range leaves {
 		fast, ok := audit.ParseLeaf(b)

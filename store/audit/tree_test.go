@@ -13,6 +13,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 )
 
 // The reference: RFC 6962, section 2.1, word for word.
@@ -104,6 +105,7 @@ func places(n int64) []int64 {
 }
 
 func TestTreeIsRFC6962(t *testing.T) {
+	testtier.Full(t)
 	const most = 4097
 	m := grown(t, most)
 	d := make([][]byte, most)

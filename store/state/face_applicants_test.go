@@ -135,6 +135,7 @@ func TestTheSecondApplicantMustSearchAgain(t *testing.T) {
 // Faces from an earlier release are sorted into lists once the version is active, some with each entry, while
 // erasures, decisions and enrolments continue.
 func TestFacesOfEarlierReleasesAreSorted(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	w := founded(t)
 	outcomes := []string{state.Approved, state.Rejected, state.InReview}

@@ -133,6 +133,7 @@ func summary(report []state.RestoreNote) (all []string) {
 
 // With few changes between the two states, one item cannot cover for another that is missing.
 func TestInheritReportsEveryChangedTable(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	story, _ := tellAt(t, 7, command.Version, 600)
 	for back := 20; back < 600; back += 29 {

@@ -89,6 +89,7 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 // The histories have retakes, retries, replays, four eyes, reopened cases, rescreening and erasure, and end
 // with everybody erased.
 func TestStatisticsEqualARecount(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	milestones := []state.Counter{state.CountStarted, state.CountExpired, state.CountFailed, state.CountRetaken, state.CountApproved,
 		state.CountReview, state.CountRejected, state.CountReviewApproved, state.CountReviewRejected}

@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/testtier"
 )
 
 // eventsFrom returns the action, reason and object of the tenant's events from an index on.
@@ -83,6 +84,7 @@ func TestCodeGuessesWait(t *testing.T) {
 
 // One address cannot try a password on a thousand names, and locks none of them by trying.
 func TestPasswordSpray(t *testing.T) {
+	testtier.Full(t)
 	w := found(t)
 	c := w.join("name999", access.TenantAdmin)
 	from, before, tried := w.visitor(), len(w.leaves(0)), 0

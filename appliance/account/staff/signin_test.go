@@ -16,6 +16,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // From the invitation to the sign-in of the next day.
@@ -210,6 +211,7 @@ func TestRecoveryCodesWorkOnce(t *testing.T) {
 // Failed attempts cause a growing backoff on every node. The account's owner is not delayed in a known
 // browser, and no lockout is permanent.
 func TestGuessersWait(t *testing.T) {
+	testtier.Full(t)
 	for _, name := range []string{"anna", "nobody"} {
 		t.Run(name, func(t *testing.T) {
 			w := found(t)
@@ -263,6 +265,7 @@ func TestGuessersWait(t *testing.T) {
 
 // One address that tries many names waits too.
 func TestOneAddressManyNames(t *testing.T) {
+	testtier.Full(t)
 	w := found(t)
 	for i := 0; ; i++ {
 		_, err := w.SignIn(t.Context(), w.visitor(), staff.SignInForm{Login: fmt.Sprint("name", i), Password: "spring 2026, always"})

@@ -19,6 +19,7 @@ import (
 
 // A partly loaded gallery is never searched.
 func TestNothingBeforeAllIsLoaded(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 4000)
 	k := w.newManager()

@@ -33,6 +33,7 @@ func numberFromEnv(t *testing.T, name string, otherwise uint64) uint64 {
 }
 
 func TestRandomHistories(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	const perStage = 250 // bounds the pictures that a stage accumulates
 	from, n := numberFromEnv(t, "SEED", 1), uint64(testtier.Sweep(30, 20_000))

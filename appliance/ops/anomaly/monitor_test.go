@@ -29,6 +29,7 @@ const tuesday = 5*week + day + 14*time.Hour + 30*time.Minute
 
 // The first five weeks of an installation hold quiet nights, Monday mornings, and a change to summer time.
 func TestFalseAlarms(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	const weeks = 5
 	for name, shape := range map[string]func(time.Time) float64{"branches": branches, "online": online} {

@@ -13,6 +13,7 @@ import (
 
 // A node does not start with a part of an audit log missing.
 func TestDeletedSegmentPreventsTheStart(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	w := shared.world(t)
 	must(t, w.service(t).Seal(t.Context()))

@@ -24,6 +24,7 @@ import (
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -183,6 +184,7 @@ func (b *bank) final(t testing.TB, n *node, who string) bool {
 // After an erasure, no remaining key decrypts the person's data in any file or earlier copy. Other subjects
 // stay readable, and a node that was down catches up.
 func TestErasedIsBeyondReach(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := three(t)
 	b := c.bank(t, 40)

@@ -20,10 +20,12 @@ import (
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 )
 
 // Each refused join gets its reason. The invitation stays usable unless it was the cause.
 func TestWhoIsNotLetIn(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := founded(t)
 	a := h.nodes[0]
@@ -59,6 +61,7 @@ func TestWhoIsNotLetIn(t *testing.T) {
 }
 
 func TestInvitation(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h, other := founded(t), founded(t)
 	a := h.nodes[0]

@@ -121,6 +121,7 @@ func (n *node) steps(t testing.TB) (all []string) {
 // With all nodes up, a CA rotation started on any node takes a few polls and fails no proposal. Afterwards,
 // the old CA's certificates are rejected.
 func TestAuthorityIsRotated(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := three(t)
 	first := h.nodes[0].authority(t)

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // newOfKind returns a link of the same branch for another kind of session.
@@ -61,6 +62,7 @@ func TestDocumentOnly(t *testing.T) {
 }
 
 func TestReauthentication(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	first := newLink(t, appliancetest.NodeOf(t))
 	enrolled := first.newOfKind(t, state.KindIdentity)

@@ -147,6 +147,7 @@ func setOffline(b *tab, off bool) {
 
 // Under four-eyes approval, the second reviewer does not see the first one's decision.
 func TestSecondLook(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)

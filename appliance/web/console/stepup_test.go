@@ -13,12 +13,14 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 func (a *response) asksForCode() bool { return strings.Contains(a.page, `name="confirm.code"`) }
 
 // Of all routes that ask an idle user for a code, only those that read spare an active one.
 func TestActivitySparesOnlyReading(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	active, idle := newUser(t, n, n.Home, "Anna", access.Roles()...), newUser(t, n, n.Home, "Ben", access.Roles()...)

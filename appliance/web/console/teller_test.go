@@ -24,6 +24,7 @@ func configure(t *testing.T, home *appliancetest.Tenant, settings string) {
 
 // A teller sees the reference and the document's name, but neither the name on file nor what only experts need.
 func TestTellerSeesWhomTheyVerified(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)

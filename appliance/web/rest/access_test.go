@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -231,6 +232,7 @@ func TestSealed(t *testing.T) {
 
 // Every route with an action in the table audits it, with the caller, route and request.
 func TestEveryActIsInTheLog(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port())
 	all := n.Home.NewKey(t, access.Roles()...)

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/audit/bundle"
+	"gatehouse/store/testtier"
 )
 
 func newSecret(t *testing.T) *bundle.Secret {
@@ -25,6 +26,7 @@ func newSecret(t *testing.T) *bundle.Secret {
 // Only the recipient can decrypt disclosed document data, and nothing is disclosed after an erasure. The
 // bundles still verify.
 func TestDisclosures(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home, people := tenantWithEvents(t)
 	staff, c := home.Key(t, access.Compliance), home.Key(t, access.Auditor)

@@ -194,6 +194,7 @@ func TestAuditSearchRefuses(t *testing.T) {
 
 // A subject's events are found by reference until erasure, and by id afterwards too.
 func TestAuditSearchAfterErasure(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home, people := tenantWithEvents(t)
 	c, person := home.Key(t, access.Auditor), people["customer 1"]

@@ -240,6 +240,7 @@ func TestRiskAndReview(t *testing.T) {
 }
 
 func TestAttachmentsAndConsent(t *testing.T) {
+	testtier.Full(t)
 	b := newBank(t)
 	s := b.verify("K-1", "obama", 7, "obama2", "approved")
 	path := "/v1/sessions/" + s.Id

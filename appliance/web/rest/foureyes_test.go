@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 func approvalBody(t *testing.T, proposed *appliancetest.Response) *appliancetest.Body {
@@ -57,6 +58,7 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 }
 
 func TestLoadTenantHasNoRetention(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	admin := appliancetest.NodeOf(t).TestTenant(t, "load").Admin
 	a := admin.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)).Refused(t, "forbidden")

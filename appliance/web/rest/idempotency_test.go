@@ -34,6 +34,7 @@ func withoutHead(t *testing.T, b []byte) string {
 // For every POST with an idempotency key, the same request gets the same response, also after a restart, and
 // a different request is refused. Keys are scoped to the credential.
 func TestSameKeySameAnswer(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home := newTenant(t)
 	op := home.Key(t, access.Operator)

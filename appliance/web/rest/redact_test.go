@@ -30,6 +30,7 @@ func sessionAs(t *testing.T, c *appliancetest.Client, id string) (s redactedSess
 
 // An operator sees one withheld reason and no score, also after a reviewer has approved.
 func TestOperatorCannotInferTheSuspicion(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, reviewer := home.Key(t, access.Operator), home.Key(t, access.Reviewer)

@@ -54,6 +54,7 @@ func TestReauthentication(t *testing.T) {
 }
 
 func TestKindsInATestTenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	op, staff, good := home.Key(t, access.Operator), home.Key(t, access.Compliance), appliancetest.Outcome(t, "approved")

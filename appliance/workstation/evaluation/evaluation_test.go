@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine/calibrate"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
+	"gatehouse/store/testtier"
 )
 
 // syntheticPictures returns two similar unit vectors of each person, in two groups.
@@ -63,6 +64,7 @@ func draftEngine(t *testing.T, dimension int) *engine.Engine {
 }
 
 func TestCalibrationHoldsOnOtherPeople(t *testing.T) {
+	testtier.Full(t)
 	const people, dimension = 900, 96
 	pictures := syntheticPictures(people, dimension)
 	pictures[10].vectors = pictures[20].vectors // a picture of person 10 is filed under person 5

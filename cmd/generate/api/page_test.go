@@ -54,6 +54,7 @@ func TestThePageIsTheOneThatIsCheckedIn(t *testing.T) {
 }
 
 func TestEverythingIsOnThePage(t *testing.T) {
+	testtier.Full(t)
 	page := rendered(t, description(t))
 	api, err := openapi3.NewLoader().LoadFromData(description(t))
 	if err != nil {
@@ -115,6 +116,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 }
 
 func TestTextIsEscaped(t *testing.T) {
+	testtier.Full(t)
 	const evil = `<script>a(1)</script>`
 	b := string(description(t))
 	for _, place := range []string{"Liveness check", "{description: Alive", "Which part of the request", "Until it is unsealed",

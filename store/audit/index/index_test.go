@@ -94,6 +94,7 @@ func has(l *audit.Leaf, terms []index.Term) bool {
 }
 
 func TestFind(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const first, count = 1 << 16, 3000
 	r := rand.New(rand.NewPCG(1, 2))

@@ -176,6 +176,7 @@ func replaced(t *testing.T, whole []byte, frame int, packed []byte, plain int) [
 // A forged file that is consistent except for its root is detected, and the reader allocates no more than for
 // the largest bundle. The test is not parallel, because it measures allocations.
 func TestForged(t *testing.T) {
+	testtier.Full(t)
 	whole, id := small()
 	dec := decoder(t)
 	pack := func(b []byte) []byte {
@@ -257,6 +258,7 @@ func TestForged(t *testing.T) {
 }
 
 func TestManyReaders(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := OpenStore(t.TempDir())
 	s.maxOpen, s.pages.max = 1, 300<<10

@@ -15,6 +15,7 @@ import (
 // A segment that another node has made is kept once it is verified, and nothing
 // else is.
 func TestImport(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	g, s := world(), store(t)
 	whole, err := os.ReadFile(put(t, s, 0))

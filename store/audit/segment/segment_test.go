@@ -14,9 +14,11 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
+	"gatehouse/store/testtier"
 )
 
 func TestLeavesAndHashes(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	g, s := world(), store(t)
 	for n := range int64(2) {
@@ -121,6 +123,7 @@ func TestWhatCannotBe(t *testing.T) {
 func second[T any](_ T, err error) error { return err }
 
 func TestWriteKeepsAndReplaces(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	g, s := world(), store(t)
 	path := put(t, s, 0)

@@ -163,6 +163,7 @@ func TestFaultyUploadsAreRefused(t *testing.T) {
 }
 
 func TestUpgradedClusterKeepsItsPack(t *testing.T) {
+	testtier.Full(t)
 	c, config := configure(t)
 	r, _ := start(t, config)
 	earlier := config.Builtin[len(config.Builtin)-1]

@@ -13,9 +13,11 @@ import (
 	"gatehouse/engine/document"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: decoded(t, photo(t, "obama")), Today: today,
 		Font: enginetest.Asset(t, "OCRB.otf")})

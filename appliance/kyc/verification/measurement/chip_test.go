@@ -14,6 +14,7 @@ import (
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 func newIssuer(t *testing.T, o testissuer.Options) *testissuer.Issuer {
@@ -48,6 +49,7 @@ func chipPortrait(t *testing.T, name string) []byte {
 
 // The cases repeat one verification with other chips, which also shows that a pack on trial sees the same anchors.
 func TestChipsThatProveNothing(t *testing.T) {
+	testtier.Full(t)
 	own, foreign := newIssuer(t, testissuer.Options{Seed: "own"}), newIssuer(t, testissuer.Options{Seed: "foreign", Country: "DE"})
 	revoked := newIssuer(t, testissuer.Options{Seed: "revoked"})
 	der, err := revoked.CRL(today, today.AddDate(0, 3, 0), revoked.Signer)
@@ -128,6 +130,7 @@ func TestChipsThatProveNothing(t *testing.T) {
 }
 
 func TestChipAndPicture(t *testing.T) {
+	testtier.Full(t)
 	issuer, page, holder := newIssuer(t, testissuer.Options{}), passport(t), chipPortrait(t, "obama")
 	strict := measurement.New(enginetest.Cached(t), rules(t), clock(today))
 	v := strict.WithSpecimenWaiver()

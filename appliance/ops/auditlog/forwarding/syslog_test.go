@@ -177,6 +177,7 @@ func blocked(r *receiver, c net.Conn) {
 }
 
 func TestBlockedReceiverBlocksNobody(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r, l := newReceiver(t), newLogs()
 	r.buffer = small

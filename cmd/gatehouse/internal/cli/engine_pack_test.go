@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"gatehouse/engine/pack"
+	"gatehouse/store/testtier"
 )
 
 func TestModelsFlagSelectsABuiltinPack(t *testing.T) {
+	testtier.Full(t)
 	t.Chdir(t.TempDir())
 	open := func(models string) (*pack.Pack, error) {
 		return (&Call{CommonFlags: CommonFlags{Models: models}}).OpenPack()
