@@ -17,7 +17,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"gatehouse/store/disk"
 	"gatehouse/store/earlier"
 )
 
@@ -81,10 +80,10 @@ func (c check) run(ctx context.Context, only []string) error {
 			continue
 		}
 		if err := c.runTarget(ctx, target, commit); err != nil {
-			return errors.Join(fmt.Errorf("%s: %w", target, err), c.printTable(commit))
+			return errors.Join(fmt.Errorf("%s: %w", target, err), c.printTable(commit, len(only) > 0))
 		}
 	}
-	return c.printTable(commit)
+	return c.printTable(commit, len(only) > 0)
 }
 
 // cleanCommit returns the current commit. It refuses a tree with changes, whose results would belong to no commit.
@@ -119,20 +118,24 @@ func (c check) lastResult(target string) (r result, err error) {
 
 // runTarget runs a target, and records how it has ended. It records nothing if it is interrupted, or if the sources change meanwhile.
 func (c check) runTarget(ctx context.Context, target, commit string) error {
-	lock, err := disk.Lock(filepath.Join(c.results, target+".lock"))
-	if err != nil {
-		return fmt.Errorf("%w; if another check still runs, wait for it", err)
-	}
-	defer lock.Close()
-	log, err := os.Create(c.logFile(target))
+	log, err := os.OpenFile(c.logFile(target), os.O_WRONLY|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
+	// The target inherits the log, and so keeps the lock if the check is killed.
+	if err := syscall.Flock(int(log.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return fmt.Errorf("another check has started this target; wait until it ends: %w", err)
+	}
+	defer syscall.Flock(int(log.Fd()), syscall.LOCK_UN)
+	if err := errors.Join(log.Truncate(0), os.RemoveAll(c.resultFile(target))); err != nil {
+		return err
+	}
 	began := time.Now()
 	fmt.Fprintf(c.out, "%s  make %s >%s\n", began.Format("15:04"), target, log.Name())
 	cmd := exec.CommandContext(ctx, "make", target)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = c.root, log, log
+	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=") // With -i or -n, every target would pass.
 	// The signal must reach the trials below make, which then stop their servers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
@@ -153,8 +156,9 @@ func (c check) runTarget(ctx context.Context, target, commit string) error {
 	return replace(c.resultFile(target), func(f *os.File) error { return json.NewEncoder(f).Encode(r) })
 }
 
-// printTable prints the last result of every target. It returns an error unless all have passed.
-func (c check) printTable(commit string) error {
+// printTable prints the last result of every target. It returns an error unless all have passed on this commit or, after a
+// late fix, on one that it contains.
+func (c check) printTable(commit string, isLateFix bool) error {
 	w := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "\nTARGET\tCOMMIT\tMINUTES\tRESULT")
 	var total time.Duration
@@ -170,11 +174,13 @@ func (c check) printTable(commit string) error {
 			verdict = "NOT RUN"
 		case !r.Passed:
 			verdict = "FAILED, see " + c.logFile(target)
-		case r.Commit != commit:
-			verdict = "passed, not repeated"
-		}
-		if r.Passed {
+		case r.Commit == commit:
 			passed++
+		case isLateFix && exec.Command("git", "-C", c.root, "merge-base", "--is-ancestor", r.Commit, commit).Run() == nil:
+			verdict = "passed, not repeated"
+			passed++
+		default:
+			verdict = "NOT RUN on this commit"
 		}
 		total += r.Took
 		fmt.Fprintf(w, "%s\t%s\t%.1f\t%s\n", target, r.Commit, r.Took.Minutes(), verdict)

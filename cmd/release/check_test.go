@@ -97,3 +97,23 @@ func TestCheckCreditsOnlyTheCommitThatRan(t *testing.T) {
 	assert.ErrorContains(t, r.requireRun(ctx, "first second"), "changed meanwhile", "a commit during a target")
 	assert.Regexp(t, `second .* NOT RUN`, r.printed.String(), "the table")
 }
+
+func TestCheckTakesNoOtherResultForAPass(t *testing.T) {
+	r, ctx := newCheckedRepository(t), t.Context()
+	require.NoError(t, r.requireRun(ctx, "first second third"))
+	r.commit()
+	r.write("build/second", commitScript)
+	require.Error(t, r.requireRun(ctx, "first second"), "a commit during a target")
+	assert.Contains(t, r.printed.String(), "1 of 3 passed", "the table of an unfinished check")
+	assert.Error(t, r.requireRun(ctx, "first", "first"), "a late fix while a target is unfinished")
+
+	t.Setenv("MAKEFLAGS", "i")
+	r.write("build/second", "exit 1")
+	assert.Error(t, r.requireRun(ctx, "second third"), "a failure that make is told to ignore")
+
+	r.write("build/second", "")
+	require.NoError(t, r.requireRun(ctx, "second"))
+	_, err := output("git", "-C", r.root, "reset", "--hard", "HEAD~")
+	require.NoError(t, err)
+	assert.Error(t, r.requireRun(ctx, "first", "first"), "passes on a discarded commit")
+}
