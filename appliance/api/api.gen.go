@@ -1705,7 +1705,7 @@ type Case struct {
 	// NeedsCompliance Because of an objection, only compliance can approve
 	NeedsCompliance *bool `json:"needs_compliance,omitempty"`
 
-	// NotJoined Why an approval with `same_on_file` has joined nobody. Only in the answer to the deciding vote
+	// NotJoined Why an approval with `same_on_file` has joined nobody. For an applicant who has other links, only in the answer to the deciding vote
 	NotJoined *string `json:"not_joined,omitempty"`
 
 	// Notes Notes without a decision, oldest first. Only from `GET /v1/cases/{case}`

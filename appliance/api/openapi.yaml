@@ -8763,7 +8763,7 @@ components:
         identities: {type: array, items: {$ref: "#/components/schemas/EnteredIdentity"}, description: "Identities that reviewers have typed, oldest first. Only from `GET /v1/cases/{case}`"}
         follows: {type: string, description: "The case of the same customer that decides this one, or has decided it"}
         same_face_as: {type: string, description: "With the reason `screening.same_face`: the session of the true match who has this face"}
-        not_joined: {type: string, description: "Why an approval with `same_on_file` has joined nobody. Only in the answer to the deciding vote"}
+        not_joined: {type: string, description: "Why an approval with `same_on_file` has joined nobody. For an applicant who has other links, only in the answer to the deciding vote"}
         other_sessions: {type: array, items: {type: string}, description: "The customer's other sessions that this case decides. Only from `GET /v1/cases/{case}`"}
         screening: {$ref: "#/components/schemas/Screening"}
         monitored: {type: boolean, description: "`true` if the session is a monitoring record: the customer is from a file, and was not verified by it"}

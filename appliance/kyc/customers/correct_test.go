@@ -151,6 +151,7 @@ func TestLinkIsUndone(t *testing.T) {
 
 	b.Reopen(second)
 	b.Approve(b.Officer, second, "same_on_file")
+	b.Approve(b.Reviewer, second, "same_on_file")
 	placeHold(t, b, first)
 	kyctest.WantProblem(t, b.Subjects.Unlink(t.Context(), b.Officer, first.Subject, nil), problem.BadValue)
 	require.NoError(t, b.Subjects.Unlink(t.Context(), b.Officer, second.Subject, nil))

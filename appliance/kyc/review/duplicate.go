@@ -64,24 +64,25 @@ func (s *Service) FindDuplicate(ctx context.Context, c *command.Case) (subject s
 	return people[0], nil
 }
 
-// whyNotJoined explains an approval that has joined nobody although a vote asked for it. It returns "" for any other case.
-// Such a vote is not refused, because released programs send it. sameAs is the customer whom the last vote was to join.
-func (s *Service) whyNotJoined(c *Case, sameAs string) (string, error) {
+// markNotJoined explains an approval that has joined nobody although a vote asked for it. Such a vote is not refused, because
+// released programs send it. last is the vote that has just been cast, or nil: later, any link counts as the one asked for.
+func (s *Service) markNotJoined(c *Case, last *command.DecideCase) error {
 	votes := state.Votes(c.Case)
 	asksToJoin := func(vote *command.Step) bool { return vote.Reason == state.ReasonSameOnFile }
 	if c.State != state.CaseDecided || !slices.ContainsFunc(votes, asksToJoin) || votes[len(votes)-1].Outcome != state.Approved {
-		return "", nil
+		return nil
 	}
 	links, err := state.Read(s.store.State, func(v *state.View) ([]string, error) { return v.LinkedSubjects(c.Tenant, c.Subject), nil })
-	if err != nil || sameAs == c.Subject || slices.Contains(links, sameAs) {
-		return "", err
+	if err != nil || len(links) > 0 && (last == nil || last.SameAs == c.Subject || slices.Contains(links, last.SameAs)) {
+		return err
 	}
-	why := "the face matches several customers, or none"
+	why := "the face matched several customers or none, or the records were separated later"
 	switch {
 	case len(links) > 0:
 		why = "the applicant has linked records already"
 	case slices.ContainsFunc(votes, func(vote *command.Step) bool { return vote.Outcome == state.Approved && !asksToJoin(vote) }):
-		why = "the votes give different reasons"
+		why = "the votes give different reasons, so reopen the case to join the records"
 	}
-	return why + "; a hold or an erasure must name each separate customer", nil
+	c.NotJoined = why + "; a hold or an erasure must name each separate customer"
+	return nil
 }

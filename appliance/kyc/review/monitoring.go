@@ -19,6 +19,9 @@ func (s *Service) annotate(cases ...*Case) error {
 		c.Monitoring, c.CreatedBy, c.Branch = state.IsMonitoring(row), row.CreatedBy, branchOf(row)
 		c.AlertsOf = row.AlertsOf
 		c.Replaced = state.Pictures(append(records.SetAsideEvidence(row), c.Earlier...))
+		if err := s.markNotJoined(c, nil); err != nil {
+			return err
+		}
 	}
 	return s.markUnscreened(cases...)
 }

@@ -64,7 +64,7 @@ type Case struct {
 	Followers []string
 	// Diligence holds the enhanced due diligence of each step. Only Get sets it.
 	Diligence []string
-	// NotJoined says why an approval as the same person on file has joined nobody. Only Decide sets it.
+	// NotJoined says why an approval as the same person on file has joined nobody.
 	NotJoined string
 	// Monitoring means that the session is a monitoring record. Only Get sets its Customer and Reference.
 	Monitoring bool

@@ -139,7 +139,9 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		}
 		if err == nil {
 			s.standing.FollowUp(ctx, c.Tenant, row.Subject)
-			out.NotJoined, err = s.whyNotJoined(out, p.SameAs)
+			if row.State != state.CaseDecided { // not a replay
+				err = s.markNotJoined(out, p)
+			}
 		}
 		if !records.IsListsChanged(err) && !standing.IsStale(err) {
 			return out, err

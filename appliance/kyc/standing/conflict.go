@@ -33,14 +33,33 @@ func (s *Service) checkFile(ctx context.Context, r *Assessment) error {
 	for _, p := range r.own {
 		onFile = append(onFile, p.OnFile...)
 	}
-	// What came after a session's own approval was compared with it then.
-	onFile = slices.DeleteFunc(append(onFile, r.applicant.with...), func(o *command.Session) bool { return o.Id == x.Id || state.IsOnFile(x) && o.Id > x.Id })
+	// What came after a session's own approval was compared with it then, unless it is another customer's.
+	onFile = slices.DeleteFunc(append(onFile, r.applicant.with...), func(o *command.Session) bool {
+		return o.Id == x.Id || state.IsOnFile(x) && o.Id > x.Id && !r.wouldJoin(o.Id)
+	})
 	return errors.Join(s.checkIdentity(r, onFile), s.checkFace(ctx, r, onFile), s.checkPortrait(ctx, r, onFile), s.checkHolder(ctx, r))
 }
 
-// conflict adds an objection, unless people have weighed its first key. It reports whether it did.
+// wouldJoin reports whether a session is on file for the other customer whom the approval joins to the applicant.
+func (r *Assessment) wouldJoin(session string) bool {
+	return len(r.own) > 1 && slices.ContainsFunc(r.own[1].OnFile, func(x *command.Session) bool { return x.Id == session })
+}
+
+// isSettled reports whether people have weighed the first key of a conflict. What they have weighed for the applicant does not count
+// against another customer's session, because a separation has since overruled it.
+func (r *Assessment) isSettled(o Objection) bool {
+	switch {
+	case len(o.keys) == 0:
+		return false
+	case r.wouldJoin(o.Session):
+		return r.own[1].weighed[o.keys[0]]
+	}
+	return r.isWeighed(o.keys[0])
+}
+
+// conflict adds an objection, unless it is settled. It reports whether it did.
 func (r *Assessment) conflict(o Objection) bool {
-	if len(o.keys) > 0 && r.isWeighed(o.keys[0]) {
+	if r.isSettled(o) {
 		return false
 	}
 	if r.Basis != nil { // before version 7, only the rules act on a conflict
@@ -87,7 +106,7 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 			o.Text, o.Second = "this reference is on file with a wholly different identity", true
 		}
 		// People have replaced an identity with another that is on file, and not with whichever comes next.
-		if d == closest && !state.IsOnFile(r.applicant.Session) && r.isWeighed(o.keys[0]) {
+		if d == closest && !state.IsOnFile(r.applicant.Session) && r.isSettled(o) {
 			o.keys = nil
 		}
 		if d != measurement.SameIdentity && r.conflict(o) {

@@ -291,6 +291,31 @@ func TestVotesWithDifferentReasonsSayThatTheyJoinNobody(t *testing.T) {
 	b.Approve(b.Officer, applicant, state.ReasonSameOnFile)
 	assert.Contains(t, approveAsSecond(t, b, applicant, "confirmed").NotJoined, "different reasons", "warning")
 	assert.Empty(t, linksOf(t, b, applicant), "links")
+	later, err := b.Reviews.Get(t.Context(), b.Officer, state.CaseID(applicant.Id))
+	require.NoError(t, err)
+	assert.Contains(t, later.NotJoined, "different reasons", "warning for a later reader")
+}
+
+func TestJoiningTwoIdentitiesTakesTwoAfterASeparation(t *testing.T) {
+	for _, through := range []string{"the same case", "the older customer's case", "a new session"} {
+		t.Run(through, func(t *testing.T) {
+			b := banktest.New(t)
+			older, s := b.Onboard("K-1", emeka), b.Onboard("K-2", ingrid.WithFaceOf(emeka))
+			approveByTwo(t, b, s, state.ReasonSameOnFile)
+			require.NoError(t, b.Subjects.Unlink(t.Context(), b.Officer, s.Subject, nil))
+			switch through {
+			case "the same case":
+				b.Reopen(s)
+			case "the older customer's case":
+				s = older
+				b.Reopen(s)
+			default:
+				s = b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
+			}
+			approveByTwo(t, b, s, state.ReasonSameOnFile)
+			assert.Len(t, linksOf(t, b, s), 1, "links")
+		})
+	}
 }
 
 func TestReopeningJoinsCustomersWhomTheLastReleaseLeftApart(t *testing.T) {

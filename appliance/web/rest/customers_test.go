@@ -194,6 +194,7 @@ func TestReauthenticationAfterALinkIsUndone(t *testing.T) {
 	b.awaitEvent("type", "subject.unlinked", "subject", second.Subject, "subject_ref", "K-2")
 	b.post(b.officer, casePath(second.Id)+"/reopen", "note", "no twins").Want(t, 200)
 	b.vote(b.officer, second.Id, "approved", "same_on_file").Want(t, 200)
+	b.vote(b.colleague, second.Id, "approved", "same_on_file").Want(t, 200)
 
 	again := b.teller.Decided(t, b.teller.VerifyKind(t, "reauthentication", "K-1", enginetest.Asset(t, "samples/obama.jpg"))).Text(t, "id")
 	namedAfter := func(want string) {
