@@ -149,7 +149,7 @@ func one(f Fault, from, to float64) func(*rand.Rand) []Fault {
 		case Flip:
 			f.Bit = r.IntN(flipBits)
 		case Fill:
-			f.Leave = r.Int64N(1 << 20)
+			f.Leave = r.Int64N(32 << 10) // with half a megabyte, a node outlasts a brief fault
 		}
 		return []Fault{f}
 	}
