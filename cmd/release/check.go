@@ -135,7 +135,7 @@ func (c check) runTarget(ctx context.Context, target, commit string) error {
 	fmt.Fprintf(c.out, "%s  make %s >%s\n", began.Format("15:04"), target, log.Name())
 	cmd := exec.CommandContext(ctx, "make", target)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = c.root, log, log
-	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=") // With -i or -n, every target would pass.
+	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=", "GNUMAKEFLAGS=") // With -i or -n, every target would pass.
 	// The signal must reach the trials below make, which then stop their servers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
