@@ -79,7 +79,7 @@ func (s *Service) markNotJoined(c *Case, last *command.DecideCase) error {
 	why := "the face matched several customers or none, or the records were separated later"
 	switch {
 	case len(links) > 0:
-		why = "the applicant has linked records already"
+		why = "the applicant keeps their links, and no further customer was joined"
 	case slices.ContainsFunc(votes, func(vote *command.Step) bool { return vote.Outcome == state.Approved && !asksToJoin(vote) }):
 		why = "the votes give different reasons, so reopen the case to join the records"
 	}
