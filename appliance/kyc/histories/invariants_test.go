@@ -31,6 +31,18 @@ type conflicts struct{ name, identity, face, documentFace bool }
 // showsOwner reports whether a visit's pictures are on file. An imported face stays so when the monitoring ends.
 func (v *visit) showsOwner() bool { return v.mayOwn() && !v.revoked }
 
+// wasRevoked reports whether a visit's pictures were on file until staff rejected them.
+func (v *visit) wasRevoked() bool { return v.revoked || v.customer && v.kind != imported && !v.owns }
+
+func (v *visit) hasVerifiedFace() bool { return v.owns && v.kind == state.KindIdentity }
+
+// lostAllPictures reports whether revocations have left a customer nothing to compare a visit with.
+func (m *model) lostAllPictures(v *visit) bool {
+	others := filter(m.visitsOf(v), func(o *visit) bool { return o != v && o.state != state.Erased })
+	return (v.kind == state.KindIdentity || v.kind == state.KindDocument) && !v.owns && !some(others, (*visit).showsOwner) &&
+		some(others, func(o *visit) bool { return o.wasRevoked() && o.kind != imported })
+}
+
 func (m *model) conflicts(v *visit) (c conflicts) {
 	owners := m.owners(v)
 	if i := v.identity(); i.name != "" {
@@ -59,6 +71,9 @@ func (w *world) checkRules(v *visit) {
 	if c := w.conflicts(v); c != (conflicts{}) {
 		w.expect("B: the rules approve no other identity or face", held, "%s differs: %+v", v, c)
 	}
+	if w.lostAllPictures(v) {
+		w.expect("B: the rules do not replace a revoked customer", held, "%s is approved", v)
+	}
 	if v.kind == state.KindReauthentication && !held {
 		onFile := some(w.visitsOf(v), func(o *visit) bool { return o.customer && o.state == state.Approved && o.face == v.face })
 		w.expect("B: only an approved face re-authenticates", onFile || some(w.visitsOf(v), func(o *visit) bool { return w.vouchesFor(o) && o.face == v.face }),
@@ -76,6 +91,9 @@ func (w *world) checkApproval(v *visit, by verdict) {
 			w.expect("A: overruling an alert takes an officer", by.officers > 0, "%s shares %s", v, w.name(f))
 		}
 	}
+	if w.lostAllPictures(v) {
+		w.expect("B: replacing a revoked customer takes two people", by.people > 1, "%s is approved", v)
+	}
 	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && v.kind != imported && v.kind != kept {
 		w.expect("B: replacing an identity or a face takes two people", by.people > 1, "%s differs: %+v", v, c)
 	}
@@ -91,7 +109,8 @@ func (w *world) checkCauses(v *visit) {
 		if some(w.erased, func(f *finding) bool { return w.shares(v, f) }) {
 			rule = "G: an erased finding holds nobody"
 		}
-		w.expect(rule, some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
+		isRevoked := v.has("finding.shared") && some(w.recognisedAs(v), (*visit).wasRevoked) && !some(w.visitsOf(v), (*visit).hasVerifiedFace)
+		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
 	}
 	if v.has("duplicate.face") {
 		isNew := func(o *visit) bool {

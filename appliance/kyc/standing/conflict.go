@@ -29,6 +29,7 @@ func (s *Service) checkFile(ctx context.Context, r *Assessment) error {
 	if r.isTest || state.IsReauthentication(x) || state.IsMonitoring(x) { // tests send invented holders under one reference
 		return nil
 	}
+	r.checkRevoked()
 	var onFile []*command.Session
 	for _, p := range r.own {
 		onFile = append(onFile, p.OnFile...)

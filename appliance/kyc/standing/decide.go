@@ -201,7 +201,10 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 			v.weighed = append(v.weighed, o.keys...)
 		}
 		isShown := o.Reason == screening.HitReason || o.Finding != nil && !o.Second && slices.Contains(sessions, o.Finding.Source)
-		if !isShown && !slices.ContainsFunc(v.Objections, func(was Objection) bool { return was.Reason == o.Reason && was.Session == o.Session }) {
+		covers := func(was Objection) bool {
+			return was.Reason == o.Reason && was.Session == o.Session && (was.Second || !o.Second)
+		}
+		if !isShown && !slices.ContainsFunc(v.Objections, covers) {
 			v.Objections = append(v.Objections, o)
 		}
 	}
