@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
@@ -132,13 +131,16 @@ func (s *Service) difference(a *Applicant, x *command.Session) (worst measuremen
 			forms = append(forms, e.Forms()...)
 		}
 	}
-	var otherRows []match.Query
 	if state.IsMonitoring(x) && len(h.Queries) > 0 {
-		forms, otherRows = measurement.IdentitiesOf(h.Queries[0]), h.Queries[1:]
+		forms = measurement.IdentitiesOf(h.Queries[0])
 	}
 	for _, own := range a.Identities {
-		worst = max(worst, measurement.Differ(own, forms))
-		for _, q := range otherRows { // a later file may have corrected a part of them; related parties have no date of birth
+		d := measurement.Differ(own, forms)
+		if worst = max(worst, d); d == measurement.SameIdentity && !state.IsMonitoring(x) {
+			continue
+		}
+		// A change must not add up to another person with an earlier one: typed, retaken or from a file. Related parties have no date of birth.
+		for _, q := range h.Queries {
 			if len(q.Births) > 0 && measurement.Differ(own, measurement.IdentitiesOf(q)) == measurement.OtherIdentity {
 				worst = measurement.OtherIdentity
 			}
@@ -146,34 +148,6 @@ func (s *Service) difference(a *Applicant, x *command.Session) (worst measuremen
 	}
 	retaken, err := s.differenceBeforeRetake(a, x)
 	return max(worst, retaken), len(forms) > 0, err
-}
-
-// differenceBeforeRetake compares the applicant with the earlier documents of a session that has got new pictures since its
-// approval. They stay on file until the new ones are approved.
-func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (worst measurement.Difference, err error) {
-	if !x.Past.GetApproved() || x.State == state.Approved {
-		return worst, nil
-	}
-	c, err := s.caseOf(x)
-	since := c.GetSteps()[min(int(x.Past.Steps), len(c.GetSteps())):]
-	if !slices.ContainsFunc(since, func(step *command.Step) bool { return step.Action == state.StepRetake }) {
-		return worst, err
-	}
-	u, err1 := s.Store.SubjectKey(x.Tenant, x.Subject)
-	earlier, err2 := state.Read(s.Store.State, func(v *state.View) ([]*command.Result, error) { return v.PreviousResults(x.Tenant, x.Id) })
-	if err := errors.Join(err1, err2); err != nil {
-		return worst, err
-	}
-	for _, result := range earlier {
-		d, err := records.OpenDocument(u, result)
-		if err != nil {
-			return worst, err
-		}
-		for _, own := range a.Identities {
-			worst = max(worst, measurement.Differ(own, measurement.IdentityOf(d)))
-		}
-	}
-	return worst, nil
 }
 
 // withPictures returns the sessions on file that show the customer. An imported face comes after every verified one.

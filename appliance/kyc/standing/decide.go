@@ -2,6 +2,8 @@ package standing
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -174,7 +176,7 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 		if err != nil {
 			return nil, err
 		}
-		if err := s.checkLateDuplicates(r); err != nil {
+		if err := errors.Join(s.checkLateDuplicates(r), s.checkRetakenPortrait(ctx, r)); err != nil {
 			return nil, err
 		}
 		out.add(r, sessions)
@@ -188,6 +190,9 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		v.bases = append(v.bases, r.Basis)
 	}
 	v.isSwapped = v.isSwapped || x.Marks.GetSwapped()
+	if n := r.applicant.typed; n > 0 { // A vote does not count for an identity that was typed after it.
+		v.weighed = append(v.weighed, fmt.Sprintf("typed/%s/%d", x.Id, n))
+	}
 	if x.Past.GetRejected() {
 		r.Objections = append(r.Objections, Objection{Reason: state.ReasonAppealed, Second: true,
 			Text: "this session was rejected, and is open only for its alert; reject it again unless that rejection was wrong"})

@@ -14,6 +14,7 @@ func TestRevokingDoesNotLetOnePersonReplaceACustomer(t *testing.T) {
 	b := banktest.New(t)
 	revoke(b, b.Onboard("K-1", emeka), "not_established")
 	stranger := b.Onboard("K-1", rafael)
+	assert.Equal(t, emeka.Birth, record(t, b, stranger).Birth, "date of birth while the stranger waits")
 	approveByTwo(t, b, stranger, "confirmed")
 	assert.Equal(t, state.Approved, b.Onboard("K-1", rafael).State, "state of the next verification")
 	b.Reopen(stranger)

@@ -90,8 +90,8 @@ func standingReasons() []ruleset.Description {
 			Class: ruleset.NeedsReview, Text: text}}
 	}
 	return []ruleset.Description{
-		describe(state.ReasonSharedFinding, "the session has the reference, the face or the document of a finding; "+
-			"if that is confirmed, an approval takes two members of compliance"),
+		describe(state.ReasonSharedFinding, "the session has the reference, the face or the document of a finding, or follows a revocation; "+
+			"if the finding is confirmed, an approval takes two members of compliance"),
 		describe(standing.ReasonOtherHolder, "the document is on file with another face; an approval takes two people"),
 		describe(standing.ReasonSetAside, "the customer first sent a document that is suspicious or has another identity"),
 	}

@@ -95,7 +95,7 @@ func Slot(slot string) string {
 func Step(action, outcome, reason string) string {
 	text := lookup([]Label{{state.StepDecide, State(outcome)}, {state.StepEscalate, "escalated to compliance"}, {state.StepReopen, "reopened the case"},
 		{state.StepRetake, "asked for other pictures"}, {state.StepIdentify, "entered an identity"},
-		{state.StepRevote, "brought up a new finding, which voids earlier votes"}}, action)
+		{state.StepRevote, "brought up a new finding or identity, which voids earlier votes"}}, action)
 	switch reason {
 	case string(state.ListChanged):
 		return text + ": a screening list has changed"

@@ -138,7 +138,14 @@ func ByTrust(all []*command.Session) []*command.Session {
 	rank := func(x *command.Session) int {
 		approved, onFile := x.State == state.Approved, state.IsOnFile(x)
 		yields := x.Imported.GetNewRecord() || state.IsImported(x) // an import must not rename a customer whose verification is under review
-		return slices.Index([]bool{approved && state.VerifiesPerson(x), approved || state.IsMonitoring(x) && !yields, onFile && !yields, onFile, true}, true)
+		return slices.Index([]bool{
+			approved && state.VerifiesPerson(x),
+			approved || state.IsMonitoring(x) && !yields,
+			onFile && !yields,
+			onFile,
+			x.Past.GetApproved(), // and revoked
+			true,
+		}, true)
 	}
 	named := slices.DeleteFunc(slices.Clone(all), state.IsReauthentication)
 	slices.SortStableFunc(named, func(a, b *command.Session) int { return rank(a) - rank(b) })
