@@ -52,7 +52,7 @@ func commands() []command {
 		{"liveness", "count the people and the screens that passive liveness fails by the whole frame", decisions.Liveness},
 		{"accuracy", "measure faces and documents on the evaluation data; skipped where that is absent", accuracy.Run},
 		{"calibrate", "fit the newest built-in pack's calibration anew, and write it into cmd/assets", accuracy.Calibrate},
-		{"zones", "read partly occluded and intact MRZs; half an hour", accuracy.MRZs},
+		{"zones", "read partly occluded and intact MRZs; over an hour", accuracy.MRZs},
 		{"barcodes", "read PDF417 and QR symbols, beside zxing-cpp", accuracy.Barcodes},
 		{"screening", "look for invented persons on sanctions lists, however they are written; twenty minutes", screening.Run},
 		{"speed", "time a verification beside Python, the capture page, the costliest pictures and the program", service.Speed},
