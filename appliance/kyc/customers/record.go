@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/document"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -206,7 +207,7 @@ func (s *Service) readSessions(r *Record) error {
 		if r.Source != "" {
 			continue
 		}
-		h, err := s.store.History(u, x.Tenant, x.Id)
+		h, err := s.store.HistoryOnFile(u, x.Tenant, x.Id)
 		if err != nil {
 			return err
 		}
@@ -240,18 +241,15 @@ func (s *Service) readDocument(r *Record, x *command.Session) error {
 	if x == nil || state.IsMonitoring(x) {
 		return nil
 	}
-	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(x.Tenant, x.Id) })
-	if err != nil {
-		return err
-	}
 	u, err := s.store.SubjectKey(x.Tenant, x.Subject)
 	if err != nil {
 		return err
 	}
-	d, err := records.OpenDocument(u, result)
-	if err != nil || d == nil {
+	h, err := s.store.HistoryOnFile(u, x.Tenant, x.Id)
+	if err != nil {
 		return err
 	}
+	d := cmp.Or(h.Document, &document.Document{})
 	r.facts.Attributes = measurement.Attributes(d, r.Since)
 	if r.facts.Nationality != "" { // a document's code is more exact than its two letters
 		r.facts.Nationalities = nil

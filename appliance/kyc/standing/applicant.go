@@ -33,7 +33,7 @@ type Applicant struct {
 	SetAside []records.SetAside
 
 	with     []*command.Session                // other sessions that the same decision would approve
-	typed    int                               // how many identities were typed into the case
+	typed    int                               // how often typing has changed the identity
 	replaces bool                              // a typed identity replaces the one that the session was approved with
 	compared map[string]*measurement.KnownFace // by session, so that a repeated assessment decodes no picture
 }
@@ -101,7 +101,7 @@ func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Appli
 	a.SetAside = h.SetAside
 	if n := len(h.Entered); n > 0 {
 		a.Identities = append(a.Identities, h.Entered[n-1].Forms())
-		a.typed = n
+		a.typed = len(slices.CompactFunc(slices.Clone(h.Entered), func(e, f records.EnteredIdentity) bool { return e.Identity == f.Identity }))
 		a.replaces = slices.ContainsFunc(h.Entered, func(e records.EnteredIdentity) bool { return e.Replaces })
 	}
 	if len(h.Entered) == 0 || h.Document != nil && h.Document.MRZ != nil { // typing corrects misread print, but hides no MRZ
@@ -156,7 +156,7 @@ func (s *Service) compare(ctx context.Context, a *Applicant, x *command.Session,
 	}
 	known, err := faces.StoredTemplate(s.Store, x, by)
 	if known == nil && err == nil && fromPictures {
-		if x, err = s.asApproved(x); err == nil {
+		if x, _, err = s.asApproved(x); err == nil {
 			known, err = s.loadFace(ctx, x, by)
 		}
 	}

@@ -118,7 +118,7 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 
 // difference returns how far the applicant's identity is from that of a session on file, and whether that has one.
 func (s *Service) difference(a *Applicant, x *command.Session) (worst measurement.Difference, isNamed bool, err error) {
-	h, err := s.history(x)
+	h, err := s.comparedHistory(x)
 	if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, keys.ErrErased) {
 		return worst, false, nil
 	}

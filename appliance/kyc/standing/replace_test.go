@@ -47,6 +47,30 @@ func TestRejectedRetakeLeavesThePortraitOnFile(t *testing.T) {
 	assert.Contains(t, b.Onboard("K-1", forged).Reasons, standing.ReasonOtherHolder, "reasons of the forger's verification")
 }
 
+func TestRejectedRetakeDoesNotRenameTheCustomer(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Submit(b.Create(state.KindDocument, "K-1"), emeka.Passport())
+	was := record(t, b, s)
+	b.Reopen(s)
+	askForFront(t, b, s)
+	b.Submit(s, ingrid.Passport())
+	assert.Equal(t, was.Identity, record(t, b, s).Identity, "identity while the case is open")
+	b.Reject(b.Officer, s, state.ReasonNotValid)
+	assert.Equal(t, was.Identity, record(t, b, s).Identity, "identity after the rejection")
+	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the customer's verification")
+	approveByTwo(t, b, b.Onboard("K-1", ingrid.WithFaceOf(emeka)), "confirmed")
+}
+
+func TestTypingTheSameIdentityKeepsTheFirstVote(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	b.Reopen(s)
+	b.EnterIdentity(b.Officer, s, ingrid.Name(), ingrid.Birth)
+	b.Approve(b.Officer, s, "confirmed")
+	b.EnterIdentity(b.SecondOfficer, s, ingrid.Name(), ingrid.Birth)
+	approveAsSecond(t, b, s, "confirmed")
+}
+
 func TestVoteDoesNotCountForAnIdentityTypedAfterIt(t *testing.T) {
 	b := banktest.New(t)
 	s := b.Onboard("K-1", emeka)

@@ -13,44 +13,40 @@ import (
 	"gatehouse/store/state"
 )
 
-// unapprovedRetake returns the first request for new pictures since a session's last approval, with its case. The step is nil if
-// there is none.
-func (s *Service) unapprovedRetake(x *command.Session) (*command.Case, *command.Step, error) {
-	if !x.Past.GetApproved() || x.State == state.Approved {
-		return nil, nil, nil
+// asApproved returns a session with the pictures of its last approval, and whether new ones were asked for since.
+func (s *Service) asApproved(x *command.Session) (approved *command.Session, isRetaken bool, err error) {
+	if x.State == state.Approved {
+		return x, false, nil
 	}
 	c, err := s.caseOf(x)
-	for i, step := range c.GetSteps() {
-		if i >= int(x.Past.Steps) && step.Action == state.StepRetake {
-			return c, step, nil
-		}
+	approved = proto.CloneOf(x)
+	if approved.Evidence, isRetaken = records.BeforeRetake(approved, c); !isRetaken {
+		return x, false, err
 	}
-	return nil, nil, err
+	slices.Reverse(approved.Evidence) // The first picture of a slot counts.
+	for _, e := range approved.Evidence {
+		e.Refused = "" // by the request
+	}
+	return approved, true, nil
 }
 
-// asApproved returns a session with the pictures of its last approval, which stay on file until new ones are approved.
-func (s *Service) asApproved(x *command.Session) (*command.Session, error) {
-	c, retake, err := s.unapprovedRetake(x)
-	if retake == nil {
-		return x, err
+// comparedHistory returns what an applicant is compared with: what was approved or, if x is not on file, what is about to be.
+func (s *Service) comparedHistory(x *command.Session) (*records.History, error) {
+	if !state.IsOnFile(x) {
+		return s.history(x)
 	}
-	approved := proto.CloneOf(x)
-	all := slices.Concat(c.Earlier, approved.Evidence)
-	approved.Evidence = nil
-	for _, e := range slices.Backward(all) {
-		if e.AddedNs < retake.AtNs && state.EvidenceIn(approved, e.Slot) == nil {
-			e.Refused = "" // by the request
-			approved.Evidence = append(approved.Evidence, e)
-		}
+	u, err := s.Store.SubjectKey(x.Tenant, x.Subject)
+	if err != nil {
+		return nil, err
 	}
-	return approved, nil
+	return s.Store.HistoryOnFile(u, x.Tenant, x.Id)
 }
 
 // checkRetakenPortrait objects unless the new pictures of a reopened document check show the face that it was approved with.
 // keepMarkedFace guards a selfie.
 func (s *Service) checkRetakenPortrait(ctx context.Context, r *Assessment) error {
 	x := r.applicant.Session
-	if _, retake, err := s.unapprovedRetake(x); retake == nil || x.Kind != state.KindDocument || r.isTest {
+	if _, isRetaken, err := s.asApproved(x); !isRetaken || x.Kind != state.KindDocument || r.isTest {
 		return err
 	}
 	a, err := s.withPortrait(ctx, r.applicant)
@@ -67,7 +63,7 @@ func (s *Service) checkRetakenPortrait(ctx context.Context, r *Assessment) error
 // differenceBeforeRetake compares the applicant with the earlier documents of a session that has got new pictures since its
 // approval. They stay on file until the new ones are approved.
 func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (worst measurement.Difference, err error) {
-	if _, retake, err := s.unapprovedRetake(x); retake == nil {
+	if _, isRetaken, err := s.asApproved(x); !isRetaken {
 		return worst, err
 	}
 	u, err1 := s.Store.SubjectKey(x.Tenant, x.Subject)

@@ -87,15 +87,19 @@ type History struct {
 
 // History collects the identities and stored hits of a session.
 func (s *Store) History(u *keys.Subject, tenant, session string) (*History, error) {
+	return s.readHistory(u, tenant, session, false)
+}
+
+func (s *Store) readHistory(u *keys.Subject, tenant, session string, onlyOnFile bool) (*History, error) {
 	var results []*command.Result
 	var c *command.Case
-	var past *command.Past
+	var x *command.Session
 	err := s.State.View(func(v *state.View) (err error) {
 		if results, err = v.PreviousResults(tenant, session); err != nil {
 			return err
 		}
 		if row, err := v.Session(tenant, session); err == nil {
-			past = row.Past
+			x = row
 		}
 		latest, err := v.Result(tenant, session)
 		if err == nil {
@@ -110,6 +114,11 @@ func (s *Store) History(u *keys.Subject, tenant, session string) (*History, erro
 	})
 	if err != nil {
 		return nil, err
+	}
+	if before, isRetaken := BeforeRetake(x, c); isRetaken && onlyOnFile {
+		if results, err = resultsOf(u, x, results, before); err != nil {
+			return nil, err
+		}
 	}
 	h := &History{Reasons: c.GetReasons()}
 	if h.Entered, err = OpenIdentities(u, c); err != nil {
@@ -153,7 +162,7 @@ func (s *Store) History(u *keys.Subject, tenant, session string) (*History, erro
 		h.Queries = screening.AddQuery(h.Queries, e.Query())
 		h.Screening = h.Screening.MergeEarlier(e.Hits...)
 	}
-	if past.GetApproved() {
+	if past := x.GetPast(); past.GetApproved() {
 		h.markUnapproved(int(past.Steps))
 	}
 	return h, nil

@@ -77,7 +77,7 @@ func (s *Store) Label(tenant, subject, session string) (Label, error) {
 			return Label{}, err
 		}
 	}
-	return l, s.identify(&l, u, tenant, sessions)
+	return l, s.identify(&l, u, tenant, sessions, session == "")
 }
 
 // faceOnFile returns the session that a re-authentication was compared with, and its subject's key. If that session is gone,
@@ -99,9 +99,9 @@ func (s *Store) faceOnFile(r *command.Session, own *keys.Subject) (string, *keys
 }
 
 // identify gives l the identity of the first session that has one.
-func (s *Store) identify(l *Label, u *keys.Subject, tenant string, sessions []string) error {
+func (s *Store) identify(l *Label, u *keys.Subject, tenant string, sessions []string, onlyOnFile bool) error {
 	for _, session := range sessions {
-		h, err := s.History(u, tenant, session)
+		h, err := s.readHistory(u, tenant, session, onlyOnFile)
 		if err != nil {
 			return err
 		}
