@@ -1,6 +1,10 @@
 package state
 
-import "slices"
+import (
+	"slices"
+
+	"gatehouse/store/command"
+)
 
 // table is one bucket of the file. Its number is part of its checksums, so a new table goes last.
 type table int
@@ -79,6 +83,7 @@ type tableSpec struct {
 	name      string
 	ownership ownership
 	onRestore restoreRule
+	onExport  ExportRule
 }
 
 // restoreRule says what a restore to an earlier time does with a table.
@@ -94,71 +99,71 @@ const (
 )
 
 var tableSpecs = [tableCount]tableSpec{
-	meta:              {"meta", ownedByMetaKey, merged},      // mergeMeta
-	tenants:           {"tenants", ownedByPrefix, merged},    // mergeTenants
-	clients:           {"clients", ownedByPrefix, merged},    // mergeClients
-	credentials:       {"credentials", ownedByValue, merged}, // mergeClients
-	subjects:          {"subjects", ownedByPrefix, merged},   // mergeSubjects
-	references:        {"references", ownedByPrefix, rolledBack},
-	sessions:          {"sessions", ownedByPrefix, rolledBack},
-	sessionsBySubject: {"by_subject", ownedByPrefix, rolledBack},
-	results:           {"results", ownedByPrefix, rolledBack},
-	templates:         {"templates", ownedByPrefix, rolledBack},
-	enrolments:        {"enrolments", ownedByPrefix, rolledBack},
-	removals:          {"removals", ownedByPrefix, rolledBack},
-	blocked:           {"blocked", ownedByPrefix, rolledBack},
-	openings:          {"openings", ownedByPrefix, merged}, // mergeOpenings
-	blobs:             {"blobs", ownedByValue, merged},     // mergeLists, mergeTrust
-	jobs:              {"jobs", ownedByPrefix, rolledBack},
-	deadlines:         {"deadlines", ownedByDeadline, merged}, // with the rows that they are for
-	replays:           {"replays", ownedByRequest, rolledBack},
-	replaysByTime:     {"replays_by_time", ownedByRequest, rolledBack},
-	heads:             {"heads", ownedByLog, takenFromNewest}, // the audit logs also record the changes that are undone
-	leaves:            {"leaves", ownedByLog, takenFromNewest},
-	hashes:            {"hashes", ownedByLog, takenFromNewest},
-	cosignatures:      {"cosignatures", ownedByLog, takenFromNewest},
-	members:           {"members", ownedByCluster, takenFromNewest}, // erasure certificates must name every node that has had the keys
-	invitations:       {"invitations", ownedByCluster, merged},      // dropInvitations
-	applicants:        {"applicants", ownedByPrefix, rolledBack},
-	links:             {"links", ownedByPrefix, merged}, // mergeUnlinks
-	metadata:          {"metadata", ownedByPrefix, rolledBack},
-	webhooks:          {"webhooks", ownedByPrefix, merged}, // mergeWebhooks
-	outbox:            {"outbox", ownedByPrefix, merged},   // mergeWebhooks
-	abandonedEvents:   {"given_up", ownedByPrefix, merged}, // mergeWebhooks
-	backlogs:          {"backlogs", ownedByPrefix, merged}, // mergeWebhooks
-	cases:             {"cases", ownedByPrefix, rolledBack},
-	queue:             {"case_queue", ownedByPrefix, rolledBack},
-	claims:            {"case_claims", ownedByPrefix, rolledBack},
-	queueCounts:       {"desks", ownedByPrefix, rolledBack},
-	users:             {"users", ownedByPrefix, merged},      // mergeUsers
-	userNames:         {"user_names", ownedByPrefix, merged}, // mergeUsers
-	logins:            {"logins", ownedByPrefix, merged},     // mergeUsers
-	signinBackoffs:    {"slowed", ownedByPrefix, rolledBack},
-	providers:         {"providers", ownedByPrefix, merged}, // mergeProviders
-	simulatedReviews:  {"awaited", ownedByPrefix, rolledBack},
-	retentions:        {"retention", ownedByPrefix, merged}, // mergeRetention
-	holds:             {"holds", ownedByPrefix, merged},     // mergeHolds
-	policies:          {"policies", ownedByPrefix, merged},  // mergePolicies
-	policyStatuses:    {"standings", ownedByPrefix, rolledBack},
-	quotas:            {"quotas", ownedByPrefix, rolledBack},
-	usages:            {"usages", ownedByPrefix, rolledBack},
-	lists:             {"lists", ownedByPrefix, merged}, // mergeLists
-	judgements:        {"judgements", ownedByPrefix, rolledBack},
-	identities:        {"identities", ownedByPrefix, rolledBack},
-	raisedHits:        {"raised", ownedByPrefix, rolledBack},
-	screeningRecords:  {"screening_history", ownedByPrefix, rolledBack},
-	tiered:            {"tiered", ownedByCluster, merged},         // mergeTier; a row describes the cluster's target, and follows its blob through releaseBlob
-	tierDeletions:     {"tier_deletions", ownedByCluster, merged}, // mergeTier
-	shards:            {"shards", ownedByPrefix, takenFromNewest},
-	erasures:          {"erasures", ownedByErasure, merged}, // mergeErasures
-	renewals:          {"renewals", ownedByCluster, takenFromNewest},
-	statistics:        {"statistics", ownedByPrefix, rolledBack},
-	findings:          {"findings", ownedByPrefix, rolledBack},
-	sharers:           {"sharers", ownedByPrefix, rolledBack},
-	revisions:         {"revisions", ownedByPrefix, rolledBack},
-	followUps:         {"follow_ups", ownedByPrefix, rolledBack},
-	customerImports:   {"customer_imports", ownedByPrefix, takenFromNewest},
-	erasedReferences:  {"erased_references", ownedByPrefix, takenFromNewest},
+	meta:              {"meta", ownedByMetaKey, merged, omitted(housekeeping)},                                        // mergeMeta
+	tenants:           {"tenants", ownedByPrefix, merged, perTenant(&command.Tenant{}, "tenant.json")},                // mergeTenants
+	clients:           {"clients", ownedByPrefix, merged, perTenant(&command.Client{}, "settings/clients.jsonl")},     // mergeClients
+	credentials:       {"credentials", ownedByValue, merged, omitted(anIndex)},                                        // mergeClients
+	subjects:          {"subjects", ownedByPrefix, merged, perSubject(&command.Subject{}, "subject.json", "subject")}, // mergeSubjects
+	references:        {"references", ownedByPrefix, rolledBack, omitted(anIndex)},
+	sessions:          {"sessions", ownedByPrefix, rolledBack, perSession(&command.Session{}, "session.json", "session")},
+	sessionsBySubject: {"by_subject", ownedByPrefix, rolledBack, omitted(anIndex)},
+	results:           {"results", ownedByPrefix, rolledBack, perSession(&command.Result{}, "result.json", "session")},
+	templates:         {"templates", ownedByPrefix, rolledBack, perSession(&command.Template{}, "template.json", "session")},
+	enrolments:        {"enrolments", ownedByPrefix, rolledBack, omitted(anIndex)},
+	removals:          {"removals", ownedByPrefix, rolledBack, omitted(anIndex)},
+	blocked:           {"blocked", ownedByPrefix, rolledBack, perSubject(&command.Blocked{}, "blocklist-entry.json")},
+	openings:          {"openings", ownedByPrefix, merged, exportAs(ExportOpenings)}, // mergeOpenings
+	blobs:             {"blobs", ownedByValue, merged, exportAs(ExportBlobs)},        // mergeLists, mergeTrust
+	jobs:              {"jobs", ownedByPrefix, rolledBack, omitted(aQueue)},
+	deadlines:         {"deadlines", ownedByDeadline, merged, omitted(aQueue)}, // with the rows that they are for
+	replays:           {"replays", ownedByRequest, rolledBack, exportAs(exportNothing)},
+	replaysByTime:     {"replays_by_time", ownedByRequest, rolledBack, exportAs(exportNothing)},
+	heads:             {"heads", ownedByLog, takenFromNewest, exportAs(exportEvents)}, // the logs also record what is undone
+	leaves:            {"leaves", ownedByLog, takenFromNewest, exportAs(exportEvents)},
+	hashes:            {"hashes", ownedByLog, takenFromNewest, exportAs(exportEvents)},
+	cosignatures:      {"cosignatures", ownedByLog, takenFromNewest, perLog(&command.Cosignature{}, "cosignatures.jsonl")},
+	members:           {"members", ownedByCluster, takenFromNewest, exportAs(exportNothing)}, // erasure certificates name every past key holder
+	invitations:       {"invitations", ownedByCluster, merged, exportAs(exportNothing)},      // dropInvitations
+	applicants:        {"applicants", ownedByPrefix, rolledBack, omitted(anIndex)},
+	links:             {"links", ownedByPrefix, merged, omitted(anIndex)}, // mergeUnlinks
+	metadata:          {"metadata", ownedByPrefix, rolledBack, omitted(anIndex)},
+	webhooks:          {"webhooks", ownedByPrefix, merged, perTenant(&command.Webhook{}, "settings/webhooks.jsonl")}, // mergeWebhooks
+	outbox:            {"outbox", ownedByPrefix, merged, omitted(webhookEvents)},                                     // mergeWebhooks
+	abandonedEvents:   {"given_up", ownedByPrefix, merged, omitted(webhookEvents)},                                   // mergeWebhooks
+	backlogs:          {"backlogs", ownedByPrefix, merged, omitted(counters)},                                        // mergeWebhooks
+	cases:             {"cases", ownedByPrefix, rolledBack, perSession(&command.Case{}, "case.json", "session")},
+	queue:             {"case_queue", ownedByPrefix, rolledBack, omitted(aQueue)},
+	claims:            {"case_claims", ownedByPrefix, rolledBack, omitted(aQueue)},
+	queueCounts:       {"desks", ownedByPrefix, rolledBack, omitted(counters)},
+	users:             {"users", ownedByPrefix, merged, perTenant(&command.User{}, "settings/users.jsonl")}, // mergeUsers
+	userNames:         {"user_names", ownedByPrefix, merged, omitted(anIndex)},                              // mergeUsers
+	logins:            {"logins", ownedByPrefix, merged, omitted(signIns)},                                  // mergeUsers
+	signinBackoffs:    {"slowed", ownedByPrefix, rolledBack, omitted(signIns)},
+	providers:         {"providers", ownedByPrefix, merged, perTenant(&command.Provider{}, "settings/providers.jsonl")}, // mergeProviders
+	simulatedReviews:  {"awaited", ownedByPrefix, rolledBack, omitted(aQueue)},
+	retentions:        {"retention", ownedByPrefix, merged, perTenant(&command.Retention{}, "settings/retention.jsonl")}, // mergeRetention
+	holds:             {"holds", ownedByPrefix, merged, perSubject(&command.Hold{}, "holds.jsonl")},                      // mergeHolds
+	policies:          {"policies", ownedByPrefix, merged, perTenant(&command.Policy{}, "settings/policies.jsonl")},      // mergePolicies
+	policyStatuses:    {"standings", ownedByPrefix, rolledBack, perTenant(&command.Standing{}, "settings/standings.jsonl")},
+	quotas:            {"quotas", ownedByPrefix, rolledBack, perTenant(&command.Quota{}, "settings/quotas.jsonl")},
+	usages:            {"usages", ownedByPrefix, rolledBack, omitted(counters)},
+	lists:             {"lists", ownedByPrefix, merged, perList(&command.List{}, "list.json")}, // mergeLists
+	judgements:        {"judgements", ownedByPrefix, rolledBack, perSubject(&command.Judgement{}, "judgements.jsonl", "subject", "list", "entry")},
+	identities:        {"identities", ownedByPrefix, rolledBack, perSession(&command.Identity{}, "identity.json", "session")},
+	raisedHits:        {"raised", ownedByPrefix, rolledBack, perSession(&command.Raised{}, "later-hits.jsonl", "session")},
+	screeningRecords:  {"screening_history", ownedByPrefix, rolledBack, perSubject(&command.ScreeningRecord{}, "screening-history.jsonl", "subject")},
+	tiered:            {"tiered", ownedByCluster, merged, exportAs(exportNothing)},         // mergeTier; a row follows its blob through releaseBlob
+	tierDeletions:     {"tier_deletions", ownedByCluster, merged, exportAs(exportNothing)}, // mergeTier
+	shards:            {"shards", ownedByPrefix, takenFromNewest, omitted(housekeeping)},
+	erasures:          {"erasures", ownedByErasure, merged, omitted(housekeeping)}, // mergeErasures
+	renewals:          {"renewals", ownedByCluster, takenFromNewest, exportAs(exportNothing)},
+	statistics:        {"statistics", ownedByPrefix, rolledBack, omitted(counters)},
+	findings:          {"findings", ownedByPrefix, rolledBack, perSession(&command.Finding{}, "finding.json", "subject", "session")},
+	sharers:           {"sharers", ownedByPrefix, rolledBack, omitted(anIndex)},
+	revisions:         {"revisions", ownedByPrefix, rolledBack, omitted(counters)},
+	followUps:         {"follow_ups", ownedByPrefix, rolledBack, omitted(aQueue)},
+	customerImports:   {"customer_imports", ownedByPrefix, takenFromNewest, perTenant(&command.CustomerImport{}, "customer-imports.jsonl")},
+	erasedReferences:  {"erased_references", ownedByPrefix, takenFromNewest, omitted(anIndex)},
 }
 
 func (t table) name() string { return tableSpecs[t].name }

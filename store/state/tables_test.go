@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,6 +14,10 @@ func TestEveryTableIsDeclared(t *testing.T) {
 		assert.NotZero(t, spec.name, "give table %d a row in tableSpecs", i)
 		assert.NotZero(t, spec.ownership, "say in tableSpecs how the rows of %q belong to a tenant", spec.name)
 		assert.NotZero(t, spec.onRestore, "say in tableSpecs what a restore does with %q", spec.name)
+		assert.NotZero(t, spec.onExport.Form, "say in tableSpecs how %q is exported", spec.name)
+
+		ofTenants := slices.Contains(tenantTables(), table(i))
+		assert.Equal(t, ofTenants, spec.onExport.Form != exportNothing, "%q must be exported if, and only if, tenants own its rows", spec.name)
 	}
 }
 

@@ -27,11 +27,11 @@ type ExportedRow struct {
 }
 
 // exportOrder returns the tables whose rows are exported. Subjects and sessions come early, so that a reader knows the
-// owner of every later row. The audit logs are exported as events, from which their rows follow.
+// owner of every later row.
 func exportOrder() []table {
 	all := []table{tenants, subjects, sessions}
 	for _, t := range tenantTables() {
-		if !slices.Contains(all, t) && t != heads && t != leaves && t != hashes {
+		if t.isExported() && !slices.Contains(all, t) {
 			all = append(all, t)
 		}
 	}

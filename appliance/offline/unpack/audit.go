@@ -13,6 +13,17 @@ import (
 	"gatehouse/store/tenantfile"
 )
 
+// logDir returns the folder of the audit log that has this name in the keys of rows.
+func (u *unpacker) logDir(name string) string {
+	origin := name
+	for _, log := range u.manifest.Logs {
+		if log.Name == name {
+			origin = log.Origin
+		}
+	}
+	return path.Join("audit", safeName(strings.ReplaceAll(origin, "/", "-")))
+}
+
 // addLeaf writes an audit event unchanged, so that the log can still be verified against its checkpoint, and beside it
 // the personal values for which the event has only commitments.
 func (u *unpacker) addLeaf(leaf tenantfile.Leaf) error {
@@ -20,7 +31,7 @@ func (u *unpacker) addLeaf(leaf tenantfile.Leaf) error {
 		return nil
 	}
 	l := &u.manifest.Logs[leaf.Log]
-	dir := path.Join("audit", safeName(strings.ReplaceAll(l.Origin, "/", "-")))
+	dir := u.logDir(l.Name)
 	if leaf.Seq == 0 {
 		if err := u.out.writeFile(path.Join(dir, "checkpoint"), func(w io.Writer) error { _, err := io.WriteString(w, l.Checkpoint); return err }); err != nil {
 			return err

@@ -24,52 +24,21 @@ type record struct {
 	extra   map[string]any // what only the row's key says
 }
 
-// newMessage returns the message that a table holds. It returns nil for indexes, queues, counters and sign-ins, which
-// follow from other rows or mean nothing outside a cluster.
-func newMessage(table string) proto.Message {
-	switch table {
-	case "tenants":
-		return &command.Tenant{}
-	case "subjects":
-		return &command.Subject{}
-	case "sessions":
-		return &command.Session{}
-	case "results":
-		return &command.Result{}
-	case "templates":
-		return &command.Template{}
-	case "cases":
-		return &command.Case{}
-	case "identities":
-		return &command.Identity{}
-	case "raised":
-		return &command.Raised{}
-	case "judgements":
-		return &command.Judgement{}
-	case "screening_history":
-		return &command.ScreeningRecord{}
-	case "holds":
-		return &command.Hold{}
-	case "blocked":
-		return &command.Blocked{}
-	case "lists":
-		return &command.List{}
-	case "clients":
-		return &command.Client{}
-	case "users":
-		return &command.User{}
-	case "providers":
-		return &command.Provider{}
-	case "webhooks":
-		return &command.Webhook{}
-	case "policies":
-		return &command.Policy{}
-	case "standings":
-		return &command.Standing{}
-	case "retention":
-		return &command.Retention{}
-	case "quotas":
-		return &command.Quota{}
+// reportTables names the tables whose rows are not written, so that nothing is missing without notice.
+func (u *unpacker) reportTables() error {
+	for _, table := range u.manifest.Tables {
+		var err error
+		rule, known := u.rules[table.Name]
+		switch {
+		case !known:
+			cause := fmt.Errorf("this release does not know the table; unpack the export with release %s or later", u.manifest.Release)
+			err = u.reportUnreadable("rows/"+table.Name, cause)
+		case rule.Form == state.ExportOmitted && u.only == "":
+			err = u.out.appendJSON(omittedFile, map[string]any{"table": table.Name, "rows": table.Rows, "reason": rule.Reason})
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -83,23 +52,30 @@ func keyParts(key []byte, n int) []string {
 
 func (u *unpacker) addRow(row tenantfile.Row) error {
 	defer clear(row.SubjectKey)
-	if row.Table == "openings" {
+
+	rule := u.rules[row.Table]
+	if rule.Form == state.ExportOpenings {
 		return u.index.put(openings, keyParts(row.Key, 2)[1], string(row.Value))
 	}
-	m := newMessage(row.Table)
-	if m == nil {
+	m := rule.NewMessage()
+	if m == nil { // a blob follows, or reportTables has named the table
 		return nil
 	}
 	if proto.Unmarshal(row.Value, m) != nil {
 		return fmt.Errorf("%w: a row of table %s cannot be decoded", tenantfile.ErrDamaged, row.Table)
 	}
-	r := u.locate(row, m)
+
+	r := u.locate(rule, row.Key, m)
 	if u.only != "" && r.subject != u.only {
 		return nil
 	}
 	if err := u.remember(row, r); err != nil {
 		return err
 	}
+	if u.awaitsErasure(r) {
+		return nil
+	}
+
 	fields, err := u.render(r)
 	if err != nil {
 		return err
@@ -110,53 +86,67 @@ func (u *unpacker) addRow(row tenantfile.Row) error {
 	return u.out.writeJSON(r.file, fields)
 }
 
-func subjectDir(subject string) string { return path.Join("subjects", safeName(subject)) }
+// awaitsErasure reports whether a record is of an erased person, and is in the export only because the erasure had not
+// reached it yet. Subjects and sessions stay for good, as evidence of the erasure.
+func (u *unpacker) awaitsErasure(r *record) bool {
+	switch r.message.(type) {
+	case *command.Subject, *command.Session:
+		return false
+	}
+	return r.subject != "" && u.index.get(subjectKeys, r.subject) == ""
+}
 
 // locate decides whose a row is, and which file takes it.
-func (u *unpacker) locate(row tenantfile.Row, m proto.Message) *record {
-	r, at := &record{message: m}, keyParts(row.Key, 2)
-	ofSubject := func(subject, file string) { r.subject, r.file = subject, path.Join(subjectDir(subject), file) }
-	ofSession := func(file string) {
-		r.object = at[0]
-		ofSubject(u.index.get(owners, r.object), path.Join(safeName(r.object), file))
-	}
-	switch m := m.(type) {
-	case *command.Tenant:
-		r.file = "tenant.json"
-	case *command.Subject:
-		ofSubject(at[0], "subject.json")
-	case *command.Session:
-		r.object = at[0]
-		ofSubject(m.Subject, path.Join(safeName(r.object), "session.json"))
-	case *command.Result:
-		if ofSession("result.json"); len(at[1]) == 8 {
-			ofSession(fmt.Sprintf("result-before-%d.json", binary.BigEndian.Uint64([]byte(at[1]))))
+func (u *unpacker) locate(rule state.ExportRule, key []byte, message proto.Message) *record {
+	r := &record{message: message, extra: map[string]any{}}
+	parts := keyParts(key, len(rule.Key)+1)
+	for i, name := range rule.Key {
+		switch name {
+		case "subject":
+			r.subject = parts[i]
+		case "session":
+			r.object = parts[i]
+		default:
+			r.extra[name] = parts[i]
 		}
-	case *command.Template:
-		ofSession("template.json")
-	case *command.Case:
-		ofSession("case.json")
-	case *command.Identity:
-		ofSession("identity.json")
-	case *command.Raised:
-		ofSession("later-hits.jsonl")
-	case *command.Judgement:
-		ofSubject(at[0], "judgements.jsonl")
-		hit := keyParts(row.Key, 3)
-		r.extra = map[string]any{"list": hit[1], "entry": hit[2]}
+	}
+	rest := parts[len(rule.Key)]
+
+	var dir string
+	switch rule.Form {
+	case state.ExportPerSubject:
+		r.subject = u.ownerOf(r)
+		dir = path.Join("subjects", safeName(r.subject))
+	case state.ExportPerSession:
+		r.subject = u.ownerOf(r)
+		dir = path.Join("subjects", safeName(r.subject), safeName(r.object))
+	case state.ExportPerList:
+		dir = path.Join("lists", safeName(rest))
+	case state.ExportPerLog:
+		log, _, _ := strings.Cut(string(key), "\x00")
+		dir = u.logDir(log)
+	}
+	r.file = path.Join(dir, rule.File)
+
+	switch m := message.(type) {
+	case *command.Result:
+		if len(rest) == 8 { // the entry that replaced it
+			r.file = path.Join(dir, fmt.Sprintf("result-before-%d.json", binary.BigEndian.Uint64([]byte(rest))))
+		}
 	case *command.ScreeningRecord:
-		ofSubject(at[0], "screening-history.jsonl")
-		r.subject, r.object = cmp.Or(m.Subject, at[0]), m.Session
-	case *command.Hold:
-		ofSubject(m.Subject, "holds.jsonl")
-	case *command.Blocked:
-		ofSubject(m.Subject, "blocklist-entry.json")
-	case *command.List:
-		r.file = path.Join("lists", safeName(at[0]), "list.json")
-	default:
-		r.file = path.Join("settings", row.Table+".jsonl")
+		r.subject = cmp.Or(m.Subject, r.subject)
+		r.object = m.Session
 	}
 	return r
+}
+
+// ownerOf returns the subject that a record's key names, or else its session, or else the record itself.
+func (u *unpacker) ownerOf(r *record) string {
+	owner := cmp.Or(r.subject, u.index.get(owners, r.object))
+	if m, ok := r.message.(interface{ GetSubject() string }); ok {
+		return cmp.Or(owner, m.GetSubject())
+	}
+	return owner
 }
 
 // remember indexes what later rows and the blobs need of a row.

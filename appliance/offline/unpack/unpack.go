@@ -15,11 +15,15 @@ import (
 
 	"gatehouse/store/blob"
 	"gatehouse/store/keys"
+	"gatehouse/store/state"
 	"gatehouse/store/tenantfile"
 )
 
-// UnreadableFile lists what could not be decrypted. It exists only if there is any.
+// UnreadableFile lists what could not be decrypted, or is unknown to this release. It exists only if there is any.
 const UnreadableFile = "unreadable.jsonl"
+
+// omittedFile lists the tables that only an import needs.
+const omittedFile = "omitted.jsonl"
 
 // ErrNoSubject means that the export does not have the subject that was asked for.
 var ErrNoSubject = errors.New("the export has no such subject")
@@ -36,6 +40,7 @@ type Result struct {
 type unpacker struct {
 	Result
 	manifest *tenantfile.Manifest
+	rules    map[string]state.ExportRule
 	only     string // the one subject to write, if any
 	tenant   *keys.Tenant
 	out      *output
@@ -55,7 +60,7 @@ func Unpack(r *tenantfile.Reader, dir, subject string) (_ *Result, err error) {
 			err = errors.Join(err, os.RemoveAll(partial))
 		}
 	}()
-	u := &unpacker{manifest: &r.Manifest, only: subject}
+	u := &unpacker{manifest: &r.Manifest, rules: state.ExportRules(), only: subject}
 	if err := u.run(r, partial); err != nil {
 		return nil, err
 	}
@@ -79,6 +84,10 @@ func (u *unpacker) run(r *tenantfile.Reader, dir string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, u.out.close()) }()
+
+	if err := u.reportTables(); err != nil {
+		return err
+	}
 	for {
 		item, err := r.Next()
 		switch item := item.(type) {

@@ -53,8 +53,10 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{Cluster: kyctest.New(t), t: t, anna: kyctest.Caller(kyctest.OtherBank, "anna"), ben: kyctest.Caller(kyctest.OtherBank, "ben")}
+func newWorld(t *testing.T) *world { return newWorldOn(t, kyctest.New(t)) }
+
+func newWorldOn(t *testing.T, cluster *kyctest.Cluster) *world {
+	w := &world{Cluster: cluster, t: t, anna: kyctest.Caller(kyctest.OtherBank, "anna"), ben: kyctest.Caller(kyctest.OtherBank, "ben")}
 	s := w.Store
 	for _, c := range []access.Caller{w.anna, w.ben} {
 		key := sha256.Sum256([]byte(c.Client))

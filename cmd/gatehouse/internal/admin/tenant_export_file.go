@@ -158,8 +158,9 @@ func unpackExportCommand() cli.Command {
 		Name: "tenant unpack", Plain: true, Args: "FILE --identity FILE --out DIR", Summary: "turn a tenant's export into JSON files and pictures",
 		Manual: `
 Decrypts an export, without a cluster, into a folder for each person, with the sessions,
-results, cases and pictures. It also writes the settings, the screening lists and the
-audit logs. Passwords and the secrets of webhooks and connectors are left out.
+results, findings, cases and pictures. It also writes the settings, the screening lists
+and the audit logs. Passwords and the secrets of webhooks and connectors are left out,
+as are the indexes, queues and counters that omitted.jsonl names.
 
 The output is personal data without encryption, which no erasure reaches. Only you can
 read it. DIR must not exist, and appears only once the whole export is verified.
@@ -195,7 +196,7 @@ func (o *unpackExportOptions) run(ctx context.Context, c *cli.Call, args []strin
 		c.Showf(done, "%s: %s, %s, %s, %s\n", cli.OneLine(o.out), cli.Plural(done.Subjects, "subject"), cli.Plural(done.Sessions, "session"),
 			cli.Plural(done.Files, "file"), cli.Plural(done.Events, "audit event"))
 		if done.Unreadable > 0 {
-			c.Warn(fmt.Sprintf("values or files that cannot be decrypted: %d; %s names them", done.Unreadable, unpack.UnreadableFile))
+			c.Warn(fmt.Sprintf("values, files or tables that cannot be read: %d; %s names them", done.Unreadable, unpack.UnreadableFile))
 			c.Exit = cli.ExitFailure
 		}
 		return nil
