@@ -103,6 +103,9 @@ func TestTwoPeopleBringBackASingleNode(t *testing.T) {
 		var reset api.TimeReset
 		who.Do(t, "POST", "/v1/cluster/time/reset", nil).Want(t, 200).JSON(t, &reset)
 		require.Equal(t, who == second, reset.Done, "whether the time was set")
+
+		waiting := second.Do(t, "GET", "/v1/approvals", nil).Want(t, 200).Body
+		assert.Equal(t, !reset.Done, strings.Contains(string(waiting), "time_reset"), "whether the reset is listed in %s", waiting)
 	}
 	n.Restart(t, nil)
 	since := time.Now()

@@ -40,9 +40,10 @@ type List struct {
 
 // ListUndo is an undo that waits for four-eyes approval.
 type ListUndo struct {
-	By  string
-	At  time.Time
-	Own bool // the user proposed it
+	By      string
+	At      time.Time
+	Expires time.Time
+	Own     bool // the user proposed it
 }
 
 // ListVersion is one import.

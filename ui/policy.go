@@ -180,6 +180,8 @@ type Approval struct {
 	Reasons     []Badge
 	By          string // empty while a vote is secret
 	At          time.Time
+	Expires     time.Time // zero if it waits until its case is decided
+	Command     string    // that approves it, if the console cannot
 	Own         bool
 	// Link leads to the page that shows it in full, if the user may open that.
 	Link, LinkText  string

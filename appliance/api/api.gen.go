@@ -3241,7 +3241,7 @@ type ListReading struct {
 // ListState Of the version in force: `stale` 48 hours after `checked_at`, `unavailable` 14 days after it. A list of your own stays `current`
 type ListState string
 
-// ListUndo An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
+// ListUndo An undo that one person has proposed. It takes effect when another person sends the same request. `GET /v1/approvals` says when it expires.
 type ListUndo struct {
 	ProposedAt time.Time `json:"proposed_at"`
 	ProposedBy string    `json:"proposed_by"`
@@ -3769,6 +3769,46 @@ type Objection struct {
 	// SharedBy Of a finding: some of `reference`, `face` and `document`
 	SharedBy *[]string `json:"shared_by,omitempty"`
 	Text     string    `json:"text"`
+}
+
+// PendingApproval defines model for PendingApproval.
+type PendingApproval struct {
+	// Command The command line that approves it, if there is one. Fill in the words in capitals
+	Command *string `json:"command,omitempty"`
+
+	// ExpiresAt Absent if it does not expire, like a vote on a case
+	ExpiresAt *time.Time `json:"expires_at,omitempty"`
+
+	// Kind Such as `rules`, `list_undo`, `second_review` or `time_reset`. Later releases add kinds
+	Kind string `json:"kind"`
+
+	// MayApprove Your roles may approve it, and it is not your own. The approval also checks that you are independent of the proposer
+	MayApprove bool `json:"may_approve"`
+
+	// Object The id or name of the change, list, case or other thing to approve
+	Object *string `json:"object,omitempty"`
+
+	// Own You have proposed it
+	Own bool `json:"own"`
+
+	// ProposedAt For a secret vote, when the case was opened
+	ProposedAt time.Time `json:"proposed_at"`
+
+	// ProposedBy A client or user. Absent for another person's secret vote
+	ProposedBy     *string `json:"proposed_by,omitempty"`
+	ProposedByName *string `json:"proposed_by_name,omitempty"`
+
+	// Route The method and path of the call that approves it
+	Route string `json:"route"`
+	Title string `json:"title"`
+}
+
+// PendingApprovals defines model for PendingApprovals.
+type PendingApprovals struct {
+	Approvals []PendingApproval `json:"approvals"`
+
+	// Next The cursor of the next page; absent on the last
+	Next *string `json:"next,omitempty"`
 }
 
 // Policy defines model for Policy.
@@ -4431,7 +4471,7 @@ type ScreeningList struct {
 	// Salt With it, an auditor matches the file of a list of your own to its hash in the audit log; only for one list
 	Salt *string `json:"salt,omitempty"`
 
-	// Undo An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
+	// Undo An undo that one person has proposed. It takes effect when another person sends the same request. `GET /v1/approvals` says when it expires.
 	Undo *ListUndo `json:"undo,omitempty"`
 
 	// Unread File, line and text of the first 20 of the waiting version's unread dates; only after an import, and for one list
@@ -5511,7 +5551,7 @@ type TierTarget struct {
 
 // TimeReset defines model for TimeReset.
 type TimeReset struct {
-	// Done If false, a second administrator must send the same request within 72 hours.
+	// Done If false, a second administrator must send the same request. `GET /v1/approvals` says until when.
 	Done bool `json:"done"`
 
 	// From The cluster's time.
@@ -6018,6 +6058,13 @@ type Unauthorized = Problem
 
 // Unprocessable defines model for Unprocessable.
 type Unprocessable = Problem
+
+// ListApprovalsParams defines parameters for ListApprovals.
+type ListApprovalsParams struct {
+	// Cursor `next` from the previous page
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+	Limit  *Limit  `form:"limit,omitempty" json:"limit,omitempty"`
+}
 
 // GetCheckpointParams defines parameters for GetCheckpoint.
 type GetCheckpointParams struct {

@@ -88,7 +88,7 @@ tags:
 #             With rolled_back, it also works after a rollback has stopped the cluster, as sealed and local operations do
 #   x-audit   the audit action that a successful call records, if any
 #   x-traits  special treatment by the server: sealed, local, bulk, probe (see access.Trait)
-#   x-four-eyes  when a second person must approve, for the manual's page of roles
+#   x-four-eyes  when a second person must approve, for the manual's page of roles; state.ProposalKind must register it
 #   x-handler  how the server departs from its usual checks, which are the purpose, the body and the idempotency key:
 #              own-key (the handler checks the key), own-body (the body and the key), large-body (up to 512 KiB)
 #   x-client  the name of a method to generate for the Go client; without it, the method is written by hand. Its
@@ -1533,7 +1533,7 @@ paths:
       tags: [administration]
       summary: Request the deletion or the export of a tenant
       description: |
-        Another platform administrator must approve it within 72 hours. A deletion needs a suspended tenant
+        Another platform administrator must approve it before it expires. A deletion needs a suspended tenant
         without legal holds (`on-hold`) and without an open export or people under active or pending retention periods (`tenant-in-use`).
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
@@ -2654,6 +2654,28 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/approvals:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: listApprovals
+      x-roles: [platform_admin, tenant_admin, reviewer, compliance, auditor]
+      x-while: {suspended: true, locked: true}
+      x-client: {name: Approvals, args: [cursor, limit]}
+      tags: [policy]
+      summary: List what waits for a second person
+      description: |
+        The proposals of your tenant that your roles may read and, for a platform administrator, those of the
+        cluster. Each names the call that approves it. Proposals that have lapsed are left out.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200": {description: The oldest first, content: {application/json: {schema: {$ref: "#/components/schemas/PendingApprovals"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/rules:
@@ -6548,13 +6570,34 @@ components:
         lag_seconds: {type: number, format: double, description: Time since it last had all that was backed up. Absent if this node has read no status of it}
         pictures_missing: {type: integer, description: Pictures that it has not fetched}
         error: {type: string, description: "Why it is late, or could not be promoted"}
+    PendingApprovals:
+      type: object
+      required: [approvals]
+      properties:
+        approvals: {type: array, items: {$ref: "#/components/schemas/PendingApproval"}}
+        next: {type: string, description: The cursor of the next page; absent on the last}
+    PendingApproval:
+      type: object
+      required: [kind, title, proposed_at, own, may_approve, route]
+      properties:
+        kind: {type: string, description: "Such as `rules`, `list_undo`, `second_review` or `time_reset`. Later releases add kinds"}
+        title: {type: string}
+        object: {type: string, description: "The id or name of the change, list, case or other thing to approve"}
+        proposed_by: {type: string, description: "A client or user. Absent for another person's secret vote"}
+        proposed_by_name: {type: string}
+        proposed_at: {type: string, format: date-time, description: "For a secret vote, when the case was opened"}
+        expires_at: {type: string, format: date-time, description: "Absent if it does not expire, like a vote on a case"}
+        own: {type: boolean, description: You have proposed it}
+        may_approve: {type: boolean, description: "Your roles may approve it, and it is not your own. The approval also checks that you are independent of the proposer"}
+        route: {type: string, description: The method and path of the call that approves it}
+        command: {type: string, description: "The command line that approves it, if there is one. Fill in the words in capitals"}
     TimeReset:
       type: object
       required: [from, to, done]
       properties:
         from: {type: string, format: date-time, description: The cluster's time.}
         to: {type: string, format: date-time, description: The time of the clocks.}
-        done: {type: boolean, description: "If false, a second administrator must send the same request within 72 hours."}
+        done: {type: boolean, description: "If false, a second administrator must send the same request. `GET /v1/approvals` says until when."}
     MemberChange:
       type: object
       additionalProperties: false
@@ -8445,7 +8488,7 @@ components:
     WaitUntil: {type: string, enum: [decided, final]}
     ListUndo:
       type: object
-      description: An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
+      description: An undo that one person has proposed. It takes effect when another person sends the same request. `GET /v1/approvals` says when it expires.
       required: [proposed_by, proposed_at]
       properties:
         proposed_by: {type: string}

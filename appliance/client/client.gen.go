@@ -497,6 +497,11 @@ func (c *Client) DropConnectorSecret(ctx context.Context, connector string) (*ap
 	return doJSON[api.Connectors](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "connectors", connector, "secrets"}})
 }
 
+// Approvals calls GET /v1/approvals: List what waits for a second person.
+func (c *Client) Approvals(ctx context.Context, cursor string, limit int) (*api.PendingApprovals, error) {
+	return doJSON[api.PendingApprovals](ctx, c, request{method: http.MethodGet, path: []string{"v1", "approvals"}}.withQuery("cursor", queryValue(cursor)).withQuery("limit", queryValue(limit)))
+}
+
 // Sessions calls GET /v1/sessions: Sessions, oldest first.
 // A limit of 0 selects the node's default.
 func (c *Client) Sessions(ctx context.Context, cursor string, limit int) (*api.Sessions, error) {

@@ -12,10 +12,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// ApprovalLifetime is how long a confirmation about the old site counts. After that, somebody may have
-// started the site again.
-const ApprovalLifetime = 30 * time.Minute
-
 // ErrNotApproved is returned for a credential, or a pair of them, that may not promote the standby.
 var ErrNotApproved = errors.New("not approved")
 
@@ -78,7 +74,8 @@ func (s *Standby) Approve(key, oldSite string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.approvals = slices.DeleteFunc(s.approvals, func(a approval) bool { return a.Client == c.Id || !now.Before(a.Expires) })
-	s.approvals = append(s.approvals, approval{PendingApproval{backup.Approval{Client: c.Id, OldSite: oldSite}, c.Name, now.Add(ApprovalLifetime).UTC()}, hash})
+	expires := now.Add(state.ProposedStandbyPromotion.Spec().TTL).UTC()
+	s.approvals = append(s.approvals, approval{PendingApproval{backup.Approval{Client: c.Id, OldSite: oldSite}, c.Name, expires}, hash})
 	return nil
 }
 

@@ -40,7 +40,7 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 	case !p.Approve:
 		action = audit.ConfigReject
 	default:
-		if err := a.requireFourEyesIn(b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}); err != nil {
+		if err := a.requireFourEyesIn(ProposedBackup, b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}); err != nil {
 			return err
 		}
 		b.ApprovedBy, action = a.Actor, audit.ConfigApprove
@@ -118,7 +118,7 @@ func loadBackupProposal(r reader, ns int64) (*command.BackupProposal, error) {
 	if b == nil {
 		return nil, err
 	}
-	if why, err := lapseOf(r, b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}, ns); err != nil || why != "" {
+	if why, err := lapseOf(r, ProposedBackup, b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}, ns); err != nil || why != "" {
 		return nil, err
 	}
 	return b, nil

@@ -174,7 +174,7 @@ func (a *applier) mostUrgentCase(queueNames []string) (first *command.Case, err 
 			if a.isClaimed(c) || a.isKeptForAnother(c) {
 				return true
 			}
-			if _, err = a.checkFourEyes(SamePerson, votesAsProposals(c)); err != nil {
+			if _, err = a.checkFourEyes(ProposedDecision, votesAsProposals(c)); err != nil {
 				if !errors.As(err, &refusalError{}) {
 					return false
 				}

@@ -52,7 +52,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		return err
 	}
 	before, e := Votes(c), a.Events[0]
-	if err := a.requireSecondPerson(SamePerson, votesAsProposals(c)...); err != nil {
+	if err := a.requireSecondPerson(ProposedDecision, votesAsProposals(c)...); err != nil {
 		return err
 	}
 	var accepting acceptance

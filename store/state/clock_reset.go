@@ -58,17 +58,17 @@ func (a *applier) setTime(ns int64) {
 // those clocks, because the state's time stands still while it is ahead.
 func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, error) {
 	age := time.Duration(p.ToNs - c.Proposed.GetToNs())
-	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposalTTL {
+	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposedTimeReset.Spec().TTL {
 		return false, nil
 	}
-	why, err := lapseOf(a, p.Home, c.Proposal, a.monotonicTime())
+	why, err := lapseOf(a, ProposedTimeReset, p.Home, c.Proposal, a.monotonicTime())
 	if err != nil || why != "" {
 		return false, err
 	}
 	undo, proposed := a.savepoint(), a.ProposedAtNs
 	a.setTime(min(a.monotonicTime(), p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
 	a.Tenant = p.Home
-	err = a.requireSecondPerson(OwnChange, c.Proposal)
+	err = a.requireSecondPerson(ProposedTimeReset, c.Proposal)
 	a.Tenant, a.ProposedAtNs = "", proposed
 	if errors.As(err, &refusalError{}) { // a proposal that nobody may approve must not block the reset
 		undo()

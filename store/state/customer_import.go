@@ -114,7 +114,7 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	case p.Step == StepProposeUndo && m.State == ImportApproved && awaited == nil:
 		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}
 	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
-		m.State, err = ImportUndoing, a.requireFourEyes(OwnChange, awaited)
+		m.State, err = ImportUndoing, a.requireFourEyes(ProposedImportUndo, awaited)
 	case p.Step == StepContinueUndo && m.State == ImportUndoing:
 		err = a.continueUndo(m)
 	default:
@@ -158,7 +158,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
 	m.State, m.ApprovedBy = ImportApproved, a.Actor
 	describeImport(a.Events[0], m)
-	if err := a.requireFourEyes(OwnChange, m.Proposal); err != nil || m.Pictures < IndexedImport {
+	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport {
 		return err
 	}
 	return a.setFaceIndex(&command.SetFaceIndex{Enabled: true})
@@ -181,16 +181,6 @@ func (a *applier) dropImportProposal(m *command.CustomerImport) error {
 	}
 	m.Undo = nil
 	return a.store(customerImports, key(a.Tenant, m.Id), m)
-}
-
-func pendingCustomerImports(r scanner, tenant string) (all []pending, err error) {
-	stored, err := loadCustomerImports(r, tenant)
-	for _, m := range stored {
-		if p := AwaitedProposal(m); p != nil {
-			all = append(all, pending{p, tenant, "import", m.Id, false, func(a *applier) error { return a.dropImportProposal(m) }})
-		}
-	}
-	return all, err
 }
 
 // HasJobs reports whether one of a tenant's sessions awaits its decision on any node.

@@ -36,7 +36,7 @@ func (a *applier) stepDeletion(object, step string) error {
 	case d == nil:
 		return refuse(NoChange)
 	case step == StepApprove:
-		if err := a.requireFourEyes(OwnChange, d.Proposal); err != nil {
+		if err := a.requireFourEyes(deletionKind(object), d.Proposal); err != nil {
 			return err
 		}
 	case step != StepWithdraw:
@@ -62,18 +62,10 @@ func (a *applier) dropDeletion(object string) error {
 	return a.store(tenants, key(a.Tenant), t)
 }
 
-func pendingDeletions(r scanner, tenant string) (all []pending, err error) {
-	t, err := load[command.Tenant](r, tenants, key(tenant))
-	for _, d := range t.GetDeletions() {
-		all = append(all, pending{d.Proposal, tenant, "deletion", d.Object, false, func(a *applier) error { return a.dropDeletion(d.Object) }})
-	}
-	return all, err
-}
-
 // PendingDeletion returns the proposal to detach a session or to delete a user, or nil if there is none.
 func (v *View) PendingDeletion(tenant, object string) (*command.Proposal, error) {
 	t, err := v.Tenant(tenant)
-	if p := findDeletion(t, object).GetProposal(); v.IsPending(tenant, p) {
+	if p := findDeletion(t, object).GetProposal(); v.isPending(deletionKind(object), tenant, p) {
 		return p, nil
 	}
 	return nil, err

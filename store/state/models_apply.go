@@ -148,7 +148,7 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 		addFact(a.Events[0], "step", p.Step)
 		return a.store(meta, metaModels, m)
 	}
-	if err := a.requireFourEyesIn(p.Tenant, &command.Proposal{By: pending.By, AtNs: pending.AtNs}); err != nil {
+	if err := a.requireFourEyesIn(modelStepKind(p.Step), p.Tenant, &command.Proposal{By: pending.By, AtNs: pending.AtNs}); err != nil {
 		return err
 	}
 	addFact(a.Events[0], "proposed_by", pending.By.GetId())
@@ -169,10 +169,10 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 
 // requireFourEyesIn is requireFourEyes for a cluster-wide command. The credentials of platform administrators, and
 // the settings that say when they count as independent, belong to a tenant.
-func (a *applier) requireFourEyesIn(tenant string, p *command.Proposal) error {
+func (a *applier) requireFourEyesIn(kind ProposalKind, tenant string, p *command.Proposal) error {
 	a.Tenant = tenant
 	defer func() { a.Tenant = "" }()
-	return a.requireFourEyes(OwnChange, p)
+	return a.requireFourEyes(kind, p)
 }
 
 func (a *applier) withdrawStep(m *command.Models) error {

@@ -143,7 +143,7 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	if !a.isVersionActive(sinceFourEyes) && a.isActorNewerThan(next.AtNs) {
 		return refuse(OwnChange)
 	}
-	if err := a.requireFourEyes(OwnChange, next); err != nil {
+	if err := a.requireFourEyes(policyProposalKind(p.Kind), next); err != nil {
 		return err
 	}
 	a.activatePolicy(s, next, a.Actor)

@@ -31,19 +31,19 @@ const (
 	sameCreatorAlarmPeriod = 24 * time.Hour
 )
 
-// requireFourEyes refuses the command unless its actor is a valid second approver for a pending proposal. self is
-// the refusal code if the actor made the proposal. If the check passes although proposer and approver
-// have a common creator, that is recorded in the command's event and in the tenant's row, to raise an alarm.
-func (a *applier) requireFourEyes(self Refusal, p *command.Proposal) error {
-	if why, err := lapseOf(a, a.Tenant, p, a.monotonicTime()); err != nil || why != "" {
+// requireFourEyes refuses the command unless its actor is a valid second approver for a pending proposal. If the
+// check passes although proposer and approver have a common creator, that is recorded in the command's event and
+// in the tenant's row, to raise an alarm.
+func (a *applier) requireFourEyes(kind ProposalKind, p *command.Proposal) error {
+	if why, err := lapseOf(a, kind, a.Tenant, p, a.monotonicTime()); err != nil || why != "" {
 		return cmp.Or(err, refuse(ProposalLapsed))
 	}
-	return a.requireSecondPerson(self, p)
+	return a.requireSecondPerson(kind, p)
 }
 
 // requireSecondPerson is requireFourEyes for any number of votes, which do not expire.
-func (a *applier) requireSecondPerson(self Refusal, proposals ...*command.Proposal) error {
-	creator, err := a.checkFourEyes(self, proposals)
+func (a *applier) requireSecondPerson(kind ProposalKind, proposals ...*command.Proposal) error {
+	creator, err := a.checkFourEyes(kind, proposals)
 	if err != nil || creator == "" {
 		return err
 	}
@@ -58,10 +58,10 @@ func (a *applier) requireSecondPerson(self Refusal, proposals ...*command.Propos
 
 // checkFourEyes is requireSecondPerson without the writes. It returns the credential that recently created both
 // the actor and a proposer, or "" if there is none.
-func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (creator string, err error) {
+func (a *applier) checkFourEyes(kind ProposalKind, proposals []*command.Proposal) (creator string, err error) {
 	actor := a.Actor.GetId()
 	if slices.ContainsFunc(proposals, func(p *command.Proposal) bool { return p.By.GetId() == actor }) {
-		return "", refuse(self)
+		return "", refuse(kind.Spec().ownApproval)
 	}
 	if len(proposals) == 0 || !a.isVersionActive(sinceFourEyes) {
 		return "", nil
@@ -85,7 +85,7 @@ func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (cr
 		case err != nil:
 			return "", err
 		case ours[0] == theirs[0]:
-			return "", refuse(self)
+			return "", refuse(kind.Spec().ownApproval)
 		case createdNs > p.AtNs:
 			return "", refuse(ApproverTooNew)
 		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven != alsoUnproven:
@@ -102,12 +102,12 @@ func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (cr
 }
 
 // CheckApprover returns why a client or user cannot be the second approver of a proposal now, or "". It ignores roles.
-func (v *View) CheckApprover(tenant, id string, p *command.Proposal) (Refusal, error) {
+func (v *View) CheckApprover(kind ProposalKind, tenant, id string, p *command.Proposal) (Refusal, error) {
 	a := &applier{
 		tx:      tx{tableReader: v.tableReader, corrected: true},
 		Command: &command.Command{Tenant: tenant, ProposedAtNs: v.Time(), Actor: &command.Actor{Id: id}},
 	}
-	_, err := a.checkFourEyes(SamePerson, []*command.Proposal{p})
+	_, err := a.checkFourEyes(kind, []*command.Proposal{p})
 	if r := (refusalError{}); errors.As(err, &r) {
 		return r.code, nil
 	}

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -67,9 +70,11 @@ func TestProposalsLapse(t *testing.T) {
 			setUser(w, func(*command.User) {})
 			approve := propose(w, func(cmd *command.Command) *command.Command { return by(c.proposer, cmd) })
 			c.meanwhile(w)
+			assert.Equal(t, c.lapses, len(w.waitingProposals()) == 0, "%s, %s: whether it has left the list", kind, what)
 			if refusal := w.do(by("cli_second", approve())).Refusal; (refusal != "") != c.lapses {
 				t.Errorf("%s, %s: the approval is refused with %q", kind, what, refusal)
 			}
+			assert.Empty(t, w.waitingProposals(), "%s, %s: the list after the approval", kind, what)
 		}
 	}
 }
@@ -89,4 +94,59 @@ func TestVoteLapsesWithItsVoter(t *testing.T) {
 	if s := w.session("ses_1"); s.State != state.Approved {
 		t.Errorf("the session is %s", s.State)
 	}
+}
+
+// waitingProposals returns what ten_a and the cluster have, outside cases.
+func (w *world) waitingProposals() (all []state.Pending) {
+	w.view(func(v *state.View) {
+		for _, kind := range state.ProposalKinds() {
+			waiting, err := v.Proposals(kind, "ten_a", w.now)
+			require.NoError(w.t, err)
+			all = append(all, waiting...)
+		}
+	})
+	return all
+}
+
+func TestTimeResetExpiresByTheClocks(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	right := w.now
+	w.ok(w.tick(right + 365*day))
+	w.now = right
+	w.ok(w.resetTime("cli_admin", right))
+
+	expires := right + int64(state.ProposedTimeReset.Spec().TTL)
+	w.now = expires - 1
+	waiting := w.waitingProposals()
+	require.Len(t, waiting, 1, "proposals just before the deadline")
+	assert.Equal(t, expires, waiting[0].ExpiresNs, "the deadline")
+
+	w.now = expires
+	assert.Empty(t, w.waitingProposals(), "proposals at the deadline")
+}
+
+func TestTimeResetEndsWhenTheClocksCatchUp(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	right := w.now
+	w.ok(w.tick(right + day/2))
+	w.now = right
+	w.ok(w.resetTime("cli_admin", right))
+	require.Len(t, w.waitingProposals(), 1, "proposals while the time is ahead")
+
+	w.now = right + day
+	w.ok(w.tick(w.now))
+	assert.Empty(t, w.waitingProposals(), "proposals once there is nothing to reset")
+}
+
+func TestDeadlinesBeforeVersion6(t *testing.T) {
+	w := foundedAt(t, 5)
+	w.ok(w.keep("cli_admin", &command.SetRetention{Periods: &command.Periods{Pictures: 1, Templates: 1, Results: 60}}))
+	w.now += 30 * day
+
+	waiting := w.waitingProposals()
+	require.Len(t, waiting, 1, "proposals after a month")
+	assert.Zero(t, waiting[0].ExpiresNs, "the deadline of retention periods")
+	w.view(func(v *state.View) {
+		assert.Equal(t, 24*time.Hour, v.ProposalTTL(state.ProposedListUndo), "the time for a list's undo")
+	})
 }

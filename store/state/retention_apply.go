@@ -70,7 +70,7 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 		case r.FromNs != 0:
 			return refuse(ProposalPending)
 		}
-		if err := a.requireFourEyes(SamePerson, &command.Proposal{By: r.ProposedBy, AtNs: r.ProposedNs}); err != nil {
+		if err := a.requireFourEyes(ProposedRetention, &command.Proposal{By: r.ProposedBy, AtNs: r.ProposedNs}); err != nil {
 			return err
 		}
 		r.ApprovedBy, r.FromNs = a.Actor, a.monotonicTime()+int64(ShorteningDelay)

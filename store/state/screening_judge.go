@@ -145,7 +145,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 	old := prevailing(all, r.List, r.Entry)
 	j := &command.Judgement{Sum: r.Sum, Same: same, By: a.Actor, AtNs: a.ProposedAtNs, Category: r.Category, Pep: r.Pep, Index: a.serial(a.Tenant)}
 	if p := old.GetReversal(); p != nil {
-		if why, err := lapseOf(a, a.Tenant, p, a.monotonicTime()); err != nil {
+		if why, err := lapseOf(a, ProposedReversal, a.Tenant, p, a.monotonicTime()); err != nil {
 			return err
 		} else if why != "" {
 			old.Reversal = nil
@@ -168,7 +168,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 		r.Kind, old.Reversal = RecordReversalProposed, &command.Proposal{By: a.Actor, AtNs: a.ProposedAtNs}
 		return a.store(judgements, old.key(a.Tenant), old.Judgement)
 	default:
-		if err := a.requireFourEyes(OwnChange, old.Reversal); err != nil {
+		if err := a.requireFourEyes(ProposedReversal, old.Reversal); err != nil {
 			return err
 		}
 		r.Kind = RecordReversed

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -21,8 +20,6 @@ const (
 	maxListFiles = 8
 	// maxListName is the maximum length of a list name, in bytes.
 	maxListName = 64
-	// undoProposalTTL is how long a proposed undo can be confirmed before sinceProposalLife.
-	undoProposalTTL = 24 * time.Hour
 )
 
 // UndoProposed is the id in the response to an UNDO_LIST that only recorded a proposal.
@@ -180,7 +177,7 @@ func (a *applier) activateList(p *command.ActivateList) error {
 	case v == nil || v.Id != p.Version:
 		return refuse(ListChanged)
 	case v.Second:
-		if err := a.approveList(l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
+		if err := a.approveList(ProposedListVersion, l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
 			return err
 		}
 	case a.isVersionActive(sinceFourEyes):
@@ -196,8 +193,8 @@ func (a *applier) activateList(p *command.ActivateList) error {
 
 // approveList records the actor as the second approver of a change to l. The loss count restarts at the
 // approved version.
-func (a *applier) approveList(l *command.List, p *command.Proposal) error {
-	if err := a.requireFourEyes(SecondPerson, p); err != nil {
+func (a *applier) approveList(kind ProposalKind, l *command.List, p *command.Proposal) error {
+	if err := a.requireFourEyes(kind, p); err != nil {
 		return err
 	}
 	if a.isVersionActive(sinceFourEyes) {
@@ -307,7 +304,7 @@ func (a *applier) undoList(p *command.UndoList) error {
 	case !a.hasPendingUndo(l) || l.Undo.By.GetId() == a.Actor.GetId():
 		return a.proposeUndo(l)
 	default:
-		if err := a.approveList(l, l.Undo); err != nil {
+		if err := a.approveList(ProposedListUndo, l, l.Undo); err != nil {
 			return err
 		}
 	}
@@ -330,12 +327,12 @@ func (a *applier) proposeUndo(l *command.List) error {
 
 func (a *applier) hasPendingUndo(l *command.List) bool {
 	now := a.monotonicTime()
-	return PendingUndo(l, now) != nil && (a.isVersionActive(sinceProposalLife) || now-l.Undo.AtNs < int64(undoProposalTTL))
+	return PendingUndo(l, now) != nil && (a.isVersionActive(sinceProposalLife) || now-l.Undo.AtNs < int64(ProposedListUndo.Spec().earlyTTL))
 }
 
 // PendingUndo returns the undo proposal of l that awaits a second approver at time ns, or nil.
 func PendingUndo(l *command.List, ns int64) *command.Proposal {
-	if l.Undo == nil || ns-l.Undo.AtNs >= int64(ProposalTTL) {
+	if l.Undo == nil || ns-l.Undo.AtNs >= int64(ProposedListUndo.Spec().TTL) {
 		return nil
 	}
 	return l.Undo

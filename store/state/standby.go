@@ -130,7 +130,7 @@ func (v *View) CheckFourEyes(first, second *command.Client, ns int64) (Refusal, 
 	for _, tenant := range []string{first.Tenant, second.Tenant} {
 		a := &applier{tx: tx{tableReader: v.tableReader, corrected: true},
 			Command: &command.Command{Tenant: tenant, ProposedAtNs: ns, Actor: &command.Actor{Type: "client", Id: second.Id}}}
-		_, err := a.checkFourEyes(ApproverRelated, []*command.Proposal{{By: &command.Actor{Type: "client", Id: first.Id}, AtNs: a.monotonicTime()}})
+		_, err := a.checkFourEyes(ProposedStandbyPromotion, []*command.Proposal{{By: &command.Actor{Type: "client", Id: first.Id}, AtNs: a.monotonicTime()}})
 		if r := (refusalError{}); errors.As(err, &r) {
 			return r.code, nil
 		}

@@ -59,8 +59,15 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 			return err
 		}
 	}
-	r := &command.TenantRequest{Id: p.Request.Id, Action: action, Recipients: p.Request.Recipients, Home: p.Request.Home,
-		By: a.Actor, AtNs: a.ProposedAtNs, UntilNs: now + int64(ProposalTTL)}
+	r := &command.TenantRequest{
+		Id:         p.Request.Id,
+		Action:     action,
+		Recipients: p.Request.Recipients,
+		Home:       p.Request.Home,
+		By:         a.Actor,
+		AtNs:       a.ProposedAtNs,
+		UntilNs:    now + int64(tenantRequestKind(action).Spec().TTL),
+	}
 	t.Requests = open
 	dropTenantRequest(t, action)
 	t.Requests = append(t.Requests, r)
@@ -92,7 +99,7 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
-	if err := a.requireFourEyesIn(r.Home, &command.Proposal{By: r.By, AtNs: r.AtNs}); err != nil {
+	if err := a.requireFourEyesIn(tenantRequestKind(r.Action), r.Home, &command.Proposal{By: r.By, AtNs: r.AtNs}); err != nil {
 		return err
 	}
 	if t, r, err = a.loadTenantRequest(p.Tenant, p.Request); err != nil { // the check may have changed the home tenant's row

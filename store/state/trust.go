@@ -56,7 +56,7 @@ func (a *applier) settleTrust(p *command.SettleTrust) error {
 	}
 	dropped := v
 	if p.Approve {
-		if err := a.requireFourEyes(OwnChange, &command.Proposal{By: v.By, AtNs: v.AtNs}); err != nil {
+		if err := a.requireFourEyes(ProposedTrust, &command.Proposal{By: v.By, AtNs: v.AtNs}); err != nil {
 			return err
 		}
 		if t, err = a.loadTenant(); err != nil { // the check may have changed the row

@@ -113,6 +113,7 @@ func Routes() []Route {
 		{"addConnectorSecret", "POST", "/v1/connectors/secrets", []Role{TenantAdmin}, "connector.change", 0},
 		{"testConnector", "POST", "/v1/connectors/test", []Role{TenantAdmin}, "connector.test", 0},
 		{"dropConnectorSecret", "DELETE", "/v1/connectors/{connector}/secrets", []Role{TenantAdmin}, "connector.change", 0},
+		{"listApprovals", "GET", "/v1/approvals", []Role{PlatformAdmin, TenantAdmin, Reviewer, Compliance, Auditor}, "", WhileSuspended | WhileLocked},
 		{"getRules", "GET", "/v1/rules", []Role{Auditor, TenantAdmin, Compliance}, "", 0},
 		{"changeRules", "POST", "/v1/rules", []Role{TenantAdmin, Compliance}, "rules.activate", 0},
 		{"tryRules", "POST", "/v1/rules/trial", []Role{TenantAdmin, Compliance}, "rules.test", 0},

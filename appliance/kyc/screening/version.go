@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -258,8 +260,17 @@ func (s *Service) proposeChange(ctx context.Context, c access.Caller, name strin
 		return nil, withFourEyesCause(err, cause)
 	}
 	if a.Id == state.UndoProposed {
+		ttl, err := s.UndoTTL()
+		if err != nil {
+			return nil, err
+		}
 		return nil, problem.New(problem.SecondPerson, "the undo is recorded as a proposal and needs four eyes: %s", cause).
-			WithAdvice("ask another person to send the same request within 24 hours").WithCause(ErrUndoProposed)
+			WithAdvice(fmt.Sprintf("ask another person to send the same request within %.0f hours", ttl.Hours())).WithCause(ErrUndoProposed)
 	}
 	return s.loadList(c.Tenant, name)
+}
+
+// UndoTTL returns how long a proposed undo waits for the second person, which depends on the active version.
+func (s *Service) UndoTTL() (time.Duration, error) {
+	return state.Read(s.State, func(v *state.View) (time.Duration, error) { return v.ProposalTTL(state.ProposedListUndo), nil })
 }

@@ -275,7 +275,7 @@ func findApprover(v *state.View, tenant string, clients []*command.Client, p *co
 		}
 	}
 	for _, id := range candidates {
-		if refusal, err := v.CheckApprover(tenant, id, p); err != nil || refusal == "" {
+		if refusal, err := v.CheckApprover(state.ProposedRetention, tenant, id, p); err != nil || refusal == "" {
 			return id, err
 		}
 	}

@@ -94,6 +94,13 @@ func (v *requestContext) showList() error {
 	}
 	p.MayBrowse, p.MayEdit = l.Active != nil && v.mayOpen("openEntries"), screening.IsEditable(l) && v.mayOpen("changeEntry")
 	p.Reading, p.FourEyes = listReadingView(reading, v.Now()), screening.WhyFourEyes(l)
+	if p.Undo != nil {
+		ttl, err := v.Screening.UndoTTL()
+		if err != nil {
+			return err
+		}
+		p.Undo.Expires = p.Undo.At.Add(ttl)
+	}
 	if p.UnreadDates, err = v.Screening.UnreadDates(v.ctx(), l); err != nil {
 		return err
 	}

@@ -79,6 +79,7 @@ func TestScreening(t *testing.T) {
 	assert.NotContains(t, page, "Confirm the undo", "the proposer's page")
 	page = second.get(t, at).want(t, 200).page
 	assert.Contains(t, page, "Confirm the undo", "the second person's page")
+	assert.Contains(t, page, "must confirm it by <time", "the deadline")
 	assert.Contains(t, page, "no version is active", "the second person's page")
 	second.get(t, "/console/approvals").want(t, 200).has(t, "Undo on the watchlist watch").has(t, "Requested by <bdi>Clara Meyer")
 	second.post(t, at+"/undo", version()).want(t, 303)

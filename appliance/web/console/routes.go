@@ -197,7 +197,7 @@ func routeTable() []route {
 		post("deleteUser", "/console/staff/{user}/delete", like("deleteUser"), audit.UserDelete, 0, requireStepUp(withKey(rc.deleteUser))),
 		post("disableUser", "/console/staff/{user}/disable", like("disableUser"), audit.UserDisable, 0, requireStepUp(withKey(rc.disableUser))),
 
-		get("openApprovals", approvalsPath, approvalAudience(), audit.AccessNames, 0, rc.showApprovals),
+		get("openApprovals", approvalsPath, like("listApprovals"), audit.AccessNames, 0, rc.showApprovals),
 		get("openRules", "/console/rules", like("getRules"), "", 0, showPolicy(state.Rules)),
 		post("tryRules", "/console/rules/trial", like("tryRules"), audit.RulesTest, 0, dryRunPolicy(state.Rules)),
 		post("changeRules", "/console/rules", like("changeRules"), audit.RulesActivate, 0, requireStepUp(changePolicy(state.Rules))),

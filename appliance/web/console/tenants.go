@@ -110,11 +110,17 @@ func (v *requestContext) downloadTenantCertificate() error {
 // describeTenantRequest describes a request on the page Approvals. It is approved on the page Tenants, which shows an
 // export's recipients and asks for the id of a tenant to delete.
 func describeTenantRequest(a *ui.Approval, r *approval.Request) {
+	tenant := r.Row.(*command.Tenant)
 	a.Link = tenantsPath
-	a.Title, a.Icon, a.Text = "Delete the tenant "+r.Tenant.Name, "erase", "All its data and keys would be destroyed. Only its audit log would stay."
-	if r.TenantAction.Action == state.ActionExport {
-		a.Title, a.Icon, a.Text = "Export the tenant "+r.Tenant.Name, "download", "Whoever holds a recipient's private key could read all its data."
+	a.Title, a.Icon = "Delete the tenant "+tenant.Name, "erase"
+	a.Text = "All its data and keys would be destroyed. Only its audit log would stay."
+	if r.Kind == state.ProposedTenantExport {
+		a.Title, a.Icon = "Export the tenant "+tenant.Name, "download"
+		a.Text = "Whoever holds a recipient's private key could read all its data."
 	}
-	a.Reject = &ui.Action{Path: tenantsPath + "/approval",
-		Fields: []ui.Pair{{Name: "tenant", Value: r.Tenant.Id}, {Name: "request", Value: r.TenantAction.Id}, {Name: "approve", Value: "no"}}}
+
+	a.Reject = &ui.Action{
+		Path:   tenantsPath + "/approval",
+		Fields: []ui.Pair{{Name: "tenant", Value: tenant.Id}, {Name: "request", Value: tenant.Requests[0].Id}, {Name: "approve", Value: "no"}},
+	}
 }

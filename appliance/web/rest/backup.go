@@ -35,8 +35,15 @@ func (s *Server) backupResponse(platform bool) *api.Backup {
 	}
 	out.Standbys = s.standbysResponse()
 	if p, err := s.Backup.Proposal(); err == nil && p != nil { // a node whose state cannot be read is about to stop
-		out.Proposal = &api.BackupProposal{Id: p.Id, Text: archiver.DescribeProposal(p), Target: opt.Of(p.Target), KeysTarget: opt.Of(p.Keys),
-			ProposedBy: p.By.GetId(), ExpiresAt: timeFromNs(p.AtNs).Add(state.ProposalTTL), ApprovedBy: opt.Of(p.ApprovedBy.GetId())}
+		out.Proposal = &api.BackupProposal{
+			Id:         p.Id,
+			Text:       archiver.DescribeProposal(p),
+			Target:     opt.Of(p.Target),
+			KeysTarget: opt.Of(p.Keys),
+			ProposedBy: p.By.GetId(),
+			ExpiresAt:  timeFromNs(p.AtNs).Add(state.ProposedBackup.Spec().TTL),
+			ApprovedBy: opt.Of(p.ApprovedBy.GetId()),
+		}
 	}
 	if both[1].Target != "" {
 		out.Second = backupStatus(both[1])

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -49,11 +52,26 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 	a := one.Do(t, "GET", "/v1/lists/watch", nil).Want(t, 200)
 	assert.Equal(t, other.ID, a.Text(t, "undo.proposed_by"), "undo.proposed_by")
 	assert.NotEmpty(t, a.Text(t, "active.id"), "active.id")
+
+	one.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)).Want(t, 200)
+	var first, second api.PendingApprovals
+	one.Do(t, "GET", "/v1/approvals?limit=1", nil).Want(t, 200).JSON(t, &first)
+	require.NotNil(t, first.Next, "the cursor after the older proposal")
+	undo := first.Approvals[0]
+	assert.Equal(t, "POST /v1/lists/watch/undo", undo.Route)
+	assert.Equal(t, &other.ID, undo.ProposedBy, "the undo's proposer")
+	assert.Equal(t, new(undo.ProposedAt.Add(72*time.Hour)), undo.ExpiresAt, "the undo's deadline")
+	assert.True(t, undo.MayApprove, "whether a colleague may approve")
+
+	one.Do(t, "GET", "/v1/approvals?cursor="+*first.Next, nil).Want(t, 200).JSON(t, &second)
+	require.Len(t, second.Approvals, 1, "the second page")
+	assert.False(t, second.Approvals[0].MayApprove, "whether the proposer may approve")
+
 	a = one.Do(t, "POST", "/v1/lists/watch/undo", version).Want(t, 200)
 	assert.Empty(t, a.Text(t, "undo"), "undo")
 	assert.Empty(t, a.Text(t, "active"), "active")
 	n := appliancetest.Counts(home.Leaves(t))
-	assert.Equal(t, 1, n["config.propose"], "Counts[config.propose]")
+	assert.Equal(t, 2, n["config.propose"], "proposals in the log: one undo, and the periods")
 	assert.Equal(t, 1, n["list.rollback"], "Counts[list.rollback]")
 }
 

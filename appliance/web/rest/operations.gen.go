@@ -976,6 +976,13 @@ func (o operations) DropConnectorSecret(w http.ResponseWriter, req *http.Request
 	})
 }
 
+func (o operations) ListApprovals(w http.ResponseWriter, req *http.Request, params api.ListApprovalsParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.listApprovals(r, params)
+		return respond[api.PendingApprovals](r, out, err)
+	})
+}
+
 func (o operations) GetRules(w http.ResponseWriter, req *http.Request, params api.GetRulesParams) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.getRules(r, params)

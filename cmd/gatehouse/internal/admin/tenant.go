@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 func TenantCommands() []cli.Command {
@@ -170,7 +171,7 @@ Example:
 		Name: "tenant delete", Args: "TENANT", Online: true, Summary: "request the deletion of a suspended tenant",
 		Manual: `
 Requests that the tenant's data and keys be destroyed. Nothing is deleted until another
-platform administrator runs 'tenant approve', within 72 hours. The tenant must be
+platform administrator runs 'tenant approve', within ` + state.ProposedTenantDeletion.Deadline() + `. The tenant must be
 suspended, and have no legal hold and no export that awaits approval or download. If it
 has retention periods, even proposed ones, nobody may be left under them. Only its audit
 log stays.

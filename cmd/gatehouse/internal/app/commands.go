@@ -53,7 +53,7 @@ func (a *app) groups() []group {
 		{servers, "Releases on this server", host.UpgradeCommands()},
 		{verifying, "Verification by a node", slices.Concat(kyc.SessionCommands(), kyc.SessionReadCommands(), kyc.SubjectCommands())},
 		{verifying, "Manual review", kyc.CaseCommands()},
-		{compliance, "Rules and settings of a tenant", slices.Concat(kyc.PolicyCommands(), kyc.TrustCommands())},
+		{compliance, "Rules and settings of a tenant", slices.Concat(kyc.PolicyCommands(), kyc.TrustCommands(), kyc.ApprovalCommands())},
 		{verifying, "Face galleries of a node", slices.Concat(kyc.GalleryCommands(), kyc.BlocklistCommands())},
 		{servers, "Model packs of a cluster", kyc.ModelCommands()},
 		{compliance, "Data retention", slices.Concat(kyc.RetentionCommands(), kyc.HoldCommands())},
@@ -80,6 +80,7 @@ func (a *app) groups() []group {
 // parentSummary describes a word that only leads to subcommands, such as "backup".
 func parentSummary(name string) string {
 	return map[string]string{
+		"approvals":   "see what waits for a second person",
 		"audit":       "read, export and verify the audit log",
 		"backup":      "configure, check and prune backups",
 		"bench":       "benchmark verifications and the 1:N face search",

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/backup"
+	"gatehouse/store/state"
 )
 
 func standbyApproveCommand() cli.Command {
@@ -20,7 +21,7 @@ func standbyApproveCommand() cli.Command {
 Records your consent to a promotion, on the standby's server. A promotion needs it from
 two platform administrators, each with their own API key. The standby checks the keys
 against its copy of the cluster's clients, so revoked keys do not work, and applies the
-four-eyes rule. An approval lasts 30 minutes, or until the standby restarts.
+four-eyes rule. An approval lasts ` + state.ProposedStandbyPromotion.Deadline() + `, or until the standby restarts.
 
 With --old-site you confirm what you have checked yourself:
 

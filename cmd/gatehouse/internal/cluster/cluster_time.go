@@ -7,6 +7,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 func clusterResetTimeCommand() cli.Command {
@@ -35,6 +36,6 @@ func describeTimeReset(r *api.TimeReset) string {
 	}
 	return "Proposed: set the cluster's time " + change + ".\n" +
 		"Going back signs everybody out, drops waiting proposals, and ends links and overlaps of API keys that the wrong time has passed.\n" +
-		"If the second time is right, another administrator runs 'gatehouse cluster reset-time' within 72 hours.\n" +
+		"If the second time is right, another administrator runs 'gatehouse cluster reset-time' within " + state.ProposedTimeReset.Deadline() + ".\n" +
 		"Neither may have created the other's credential recently: the command would then only propose again.\n"
 }

@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 func ListCommands() []cli.Command {
@@ -108,7 +109,7 @@ command again reverses the undo.
 If the list would lose more than a tenth of its entries or names, or a published list
 would lose any entry to older content, the command only records a proposal, and fails
 with the error second-person. 'lists status' shows the proposal. It takes effect when a
-second person runs the same command within 72 hours.
+second person runs the same command within ` + state.ProposedListUndo.Deadline() + `.
 
 Example:
   gatehouse lists undo ofac-sdn`,

@@ -1,0 +1,45 @@
+package rest
+
+import (
+	"slices"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/kyc/review/approval"
+)
+
+func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api.PendingApprovals, error) {
+	after, limit, err := parsePage(params.Cursor, params.Limit)
+	if err != nil {
+		return nil, err
+	}
+	waiting, err := s.Approvals.List(r.ctx, r.who)
+	if err != nil {
+		return nil, err
+	}
+
+	page := &api.PendingApprovals{Approvals: []api.PendingApproval{}}
+	waiting = slices.DeleteFunc(waiting, func(one approval.Request) bool { return one.Position <= after })
+	if len(waiting) > limit {
+		waiting = waiting[:limit]
+		page.Next = new(encodeCursor(waiting[limit-1].Position))
+	}
+
+	for _, one := range waiting {
+		spec := one.Kind.Spec()
+		page.Approvals = append(page.Approvals, api.PendingApproval{
+			Kind:           spec.Name,
+			Title:          spec.Title,
+			Object:         opt.Of(one.Object),
+			ProposedBy:     opt.Of(one.By),
+			ProposedByName: opt.Of(s.Staff.ActorName(one.Home, one.By)),
+			ProposedAt:     timeFromNs(one.SinceNs),
+			ExpiresAt:      opt.Time(one.ExpiresNs),
+			Own:            one.Own,
+			MayApprove:     one.MayDecide && !one.Own,
+			Route:          one.Route(),
+			Command:        opt.Of(one.Command()),
+		})
+	}
+	return page, nil
+}

@@ -1,0 +1,74 @@
+package kyc
+
+import (
+	"context"
+	"flag"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// ApprovalCommands returns the command that lists what awaits four-eyes approval.
+func ApprovalCommands() []cli.Command {
+	var o approvalOptions
+	return []cli.Command{{
+		Name:    "approvals list",
+		Online:  true,
+		Summary: "list what waits for a second person",
+		Manual: `
+Prints the proposals that your roles may see, the oldest first: who has proposed each,
+when it expires, and the command or API call that approves it. Look at the change
+before you approve it, and fill in the command's words in capitals.
+
+Example:
+  gatehouse approvals list`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.cursor, "cursor", "", "continue at `NEXT`, as printed with the previous page")
+			fs.IntVar(&o.limit, "limit", 0, "at most `N` proposals, 1 to 200")
+		},
+		Run: cli.Online(o.runList, describeApprovals),
+	}}
+}
+
+type approvalOptions struct {
+	cursor string
+	limit  int
+}
+
+func (o *approvalOptions) runList(ctx context.Context, _ *cli.Call, node *client.Client, _ []string) (*api.PendingApprovals, error) {
+	return node.Approvals(ctx, o.cursor, o.limit)
+}
+
+func describeApprovals(page *api.PendingApprovals) string {
+	if len(page.Approvals) == 0 {
+		return "Nothing that your roles may see waits for a second person.\n"
+	}
+
+	text := cli.DescribeEach(page.Approvals, describePendingApproval)
+	if page.Next != nil {
+		text += "There are more: add --cursor " + cli.OneLine(*page.Next) + "\n"
+	}
+	return text
+}
+
+func describePendingApproval(one *api.PendingApproval) string {
+	proposer := cli.ValueOr(one.ProposedBy, "a reviewer who stays hidden")
+	if one.ProposedByName != nil {
+		proposer = *one.ProposedByName + " (" + proposer + ")"
+	}
+
+	var w cli.Text
+	w.Printf("%s\n", cli.OneLine(one.Title))
+	w.Field("proposed by", proposer)
+	w.Field("since", cli.FormatTime(one.ProposedAt))
+	w.OptionalTime("expires", one.ExpiresAt)
+	w.Field("approve with", cli.ValueOr(one.Command, "the console, or "+one.Route))
+	switch {
+	case one.Own:
+		w.Field("note", "it is yours, so another person must approve it")
+	case !one.MayApprove:
+		w.Field("note", "your roles cannot approve it")
+	}
+	return w.String()
+}

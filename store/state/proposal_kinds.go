@@ -1,0 +1,342 @@
+package state
+
+import (
+	"fmt"
+	"time"
+
+	"gatehouse/store/command"
+)
+
+// ProposalKind is an operation that needs a second person. The four-eyes check takes one, so no operation can use it without
+// being registered here. The console, the API and the command line list what waits from this register.
+type ProposalKind int
+
+// The kinds of proposal. Lapses are logged in this order, so a new kind goes last.
+const (
+	ProposedRules ProposalKind = iota + 1
+	ProposedSettings
+	ProposedRetention
+	ProposedTrust
+	ProposedListVersion
+	ProposedListUndo
+	ProposedDetachment
+	ProposedUserDeletion
+	ProposedImport
+	ProposedImportUndo
+	ProposedCanary
+	ProposedModelPromotion
+	ProposedBackup
+	ProposedTenantDeletion
+	ProposedTenantExport
+	ProposedTimeReset
+	ProposedDecision
+	ProposedAcceptance
+	ProposedReversal
+	ProposedStandbyPromotion
+	endOfProposalKinds
+)
+
+// ProposalSpec registers a kind of proposal.
+type ProposalSpec struct {
+	Name  string // in the API
+	Title string
+	// TTL is how long it waits. Apply depends on it, so another value needs a new command version.
+	TTL time.Duration
+
+	// These name operations of the API, from which the roles follow.
+	Propose []string // empty if Approve also proposes
+	Read    string   // whoever may call it sees the proposal
+	Approve string
+	Role    string // that the approver needs, if not every caller of Approve may approve
+
+	command     string        // that approves it, if there is one; the proposal supplies {args}
+	earlyTTL    time.Duration // before sinceProposalLife, when most kinds do not expire
+	ownApproval Refusal       // the answer if the proposer tries to approve
+
+	// One of these returns the stored proposals, lapsed or not. Kinds that share rows share the function.
+	find       func(r scanner, tenant string) ([]Pending, error)
+	findInCase func(r scanner, c *command.Case) ([]Pending, error)
+	sweep      sweepRule
+}
+
+// sweepRule says how dropLapsedProposals reaches a kind. Without one, a lapsed proposal stays until its row next changes.
+type sweepRule int
+
+const (
+	sweptPerTenant    sweepRule = iota + 1
+	sweptOnce                   // it belongs to the cluster
+	sweptWithPrevious           // the kind before it has the same find
+)
+
+// untilDecided is the TTL of votes. A case has its own deadline, and due diligence can take weeks.
+const untilDecided time.Duration = 0
+
+// Spec returns the registration of a kind.
+func (k ProposalKind) Spec() ProposalSpec {
+	switch k {
+	case ProposedRules:
+		return ProposalSpec{
+			Name:        "rules",
+			Title:       "Change the rules",
+			TTL:         ProposalTTL,
+			Propose:     []string{"changeRules", "undoRules"},
+			Read:        "getRules",
+			Approve:     "approveRules",
+			command:     "gatehouse rules approve {args}",
+			ownApproval: OwnChange,
+			find:        pendingRules,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedSettings:
+		return ProposalSpec{
+			Name:        "settings",
+			Title:       "Change the settings",
+			TTL:         ProposalTTL,
+			Propose:     []string{"changeSettings", "undoSettings"},
+			Read:        "getSettings",
+			Approve:     "approveSettings",
+			command:     "gatehouse settings approve {args}",
+			ownApproval: OwnChange,
+			find:        pendingSettings,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedRetention:
+		return ProposalSpec{
+			Name:        "retention",
+			Title:       "Change the retention periods",
+			TTL:         ProposalTTL,
+			Propose:     []string{"setRetention", "undoRetention"},
+			Read:        "getRetention",
+			Approve:     "approveRetention",
+			command:     "gatehouse retention approve {args}",
+			ownApproval: SamePerson,
+			find:        pendingRetention,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedTrust:
+		return ProposalSpec{
+			Name:        "trust",
+			Title:       "Change the trust store",
+			TTL:         ProposalTTL,
+			Propose:     []string{"changeTrust"},
+			Read:        "getTrust",
+			Approve:     "approveTrust",
+			command:     "gatehouse trust approve {args}",
+			ownApproval: OwnChange,
+			find:        pendingTrust,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedListVersion:
+		return ProposalSpec{
+			Name:        "list_version",
+			Title:       "Activate a version of a screening list",
+			TTL:         ProposalTTL,
+			Read:        "getLists",
+			Approve:     "activateList",
+			command:     "gatehouse lists activate {args}",
+			ownApproval: SecondPerson,
+			find:        pendingLists,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedListUndo:
+		return ProposalSpec{
+			Name:        "list_undo",
+			Title:       "Undo a version of a screening list",
+			TTL:         ProposalTTL,
+			Read:        "getLists",
+			Approve:     "undoList",
+			command:     "gatehouse lists undo {args}",
+			earlyTTL:    24 * time.Hour,
+			ownApproval: SecondPerson,
+			find:        pendingLists,
+			sweep:       sweptWithPrevious,
+		}
+	case ProposedDetachment:
+		return ProposalSpec{
+			Name:        "detachment",
+			Title:       "Detach a verification",
+			TTL:         ProposalTTL,
+			Read:        "listCases",
+			Approve:     "detachSession",
+			Role:        "compliance",
+			ownApproval: OwnChange,
+			find:        pendingDeletions,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedUserDeletion:
+		return ProposalSpec{
+			Name:        "user_deletion",
+			Title:       "Delete a former user",
+			TTL:         ProposalTTL,
+			Read:        "deleteUser",
+			Approve:     "deleteUser",
+			ownApproval: OwnChange,
+			find:        pendingDeletions,
+			sweep:       sweptWithPrevious,
+		}
+	case ProposedImport:
+		return ProposalSpec{
+			Name:        "import",
+			Title:       "Import of customers",
+			TTL:         ProposalTTL,
+			Read:        "listCustomerImports",
+			Approve:     "changeCustomerImport",
+			command:     "gatehouse customers import FILE --approve",
+			ownApproval: OwnChange,
+			find:        pendingCustomerImports,
+			sweep:       sweptPerTenant,
+		}
+	case ProposedImportUndo:
+		return ProposalSpec{
+			Name:        "import_undo",
+			Title:       "Undo an import of customers",
+			TTL:         ProposalTTL,
+			Read:        "listCustomerImports",
+			Approve:     "changeCustomerImport",
+			command:     "gatehouse customers undo-import {args} --approve",
+			ownApproval: OwnChange,
+			find:        pendingCustomerImports,
+			sweep:       sweptWithPrevious,
+		}
+	case ProposedCanary:
+		return ProposalSpec{
+			Name:        "model_canary",
+			Title:       "Start a canary of a model pack",
+			TTL:         ProposalTTL,
+			Read:        "getModels",
+			Approve:     "canaryModels",
+			command:     "gatehouse models canary {args}",
+			ownApproval: OwnChange,
+			find:        pendingModelStep,
+			sweep:       sweptOnce,
+		}
+	case ProposedModelPromotion:
+		return ProposalSpec{
+			Name:        "model_promotion",
+			Title:       "Promote a model pack",
+			TTL:         ProposalTTL,
+			Read:        "getModels",
+			Approve:     "promoteModels",
+			command:     "gatehouse models promote",
+			ownApproval: OwnChange,
+			find:        pendingModelStep,
+			sweep:       sweptWithPrevious,
+		}
+	case ProposedBackup:
+		return ProposalSpec{
+			Name:        "backup",
+			Title:       "Change the backup's target or recovery secret",
+			TTL:         ProposalTTL,
+			Propose:     []string{"enableBackup", "changeBackupSecret"},
+			Read:        "approveBackupChange",
+			Approve:     "approveBackupChange",
+			command:     "gatehouse backup approve {args}",
+			ownApproval: OwnChange,
+			find:        pendingBackup,
+			sweep:       sweptOnce,
+		}
+	case ProposedTenantDeletion:
+		return ProposalSpec{
+			Name:        "tenant_deletion",
+			Title:       "Delete a tenant",
+			TTL:         ProposalTTL,
+			Propose:     []string{"requestTenantAction"},
+			Read:        "listTenants",
+			Approve:     "approveTenantAction",
+			command:     "gatehouse tenant approve {args} --yes",
+			earlyTTL:    ProposalTTL,
+			ownApproval: OwnChange,
+			find:        pendingTenantRequests,
+		}
+	case ProposedTenantExport:
+		return ProposalSpec{
+			Name:        "tenant_export",
+			Title:       "Export a tenant",
+			TTL:         ProposalTTL,
+			Propose:     []string{"requestTenantAction"},
+			Read:        "listTenants",
+			Approve:     "approveTenantAction",
+			command:     "gatehouse tenant approve {args}",
+			earlyTTL:    ProposalTTL,
+			ownApproval: OwnChange,
+			find:        pendingTenantRequests,
+		}
+	case ProposedTimeReset:
+		return ProposalSpec{
+			Name:        "time_reset",
+			Title:       "Reset the cluster's time",
+			TTL:         ProposalTTL,
+			Read:        "resetTime",
+			Approve:     "resetTime",
+			command:     "gatehouse cluster reset-time",
+			ownApproval: OwnChange,
+			find:        pendingTimeReset,
+		}
+	case ProposedDecision:
+		return ProposalSpec{
+			Name:        "second_review",
+			Title:       "Second review",
+			TTL:         untilDecided,
+			Read:        "listCases",
+			Approve:     "decideCase",
+			command:     "gatehouse case claim {args} && gatehouse case decide {args} --outcome OUTCOME --reason REASON",
+			ownApproval: SamePerson,
+			findInCase:  pendingVote,
+		}
+	case ProposedAcceptance:
+		return ProposalSpec{
+			Name:        "second_approval",
+			Title:       "Second approval",
+			TTL:         untilDecided,
+			Read:        "listCases",
+			Approve:     "decideCase",
+			command:     "gatehouse case claim {args} && gatehouse case decide {args} --outcome approved --reason REASON",
+			ownApproval: SamePerson,
+			findInCase:  pendingVote,
+		}
+	case ProposedReversal:
+		return ProposalSpec{
+			Name:        "reversal",
+			Title:       "Reverse a true match",
+			TTL:         ProposalTTL,
+			Read:        "judgeHit",
+			Approve:     "judgeHit",
+			command:     "gatehouse case claim {args} && gatehouse case judge {args} --list LIST --entry ENTRY --judgement false_positive",
+			ownApproval: OwnChange,
+			findInCase:  pendingReversals,
+		}
+	case ProposedStandbyPromotion: // A standby has no log and no API, so it keeps and lists these itself.
+		return ProposalSpec{
+			Name:        "standby_promotion",
+			Title:       "Promote the standby",
+			TTL:         30 * time.Minute, // after that, somebody may have started the old site again
+			ownApproval: ApproverRelated,
+		}
+	}
+	panic(fmt.Sprintf("state: register proposal kind %d in ProposalKind.Spec", k))
+}
+
+// ProposalKinds returns all kinds.
+func ProposalKinds() (all []ProposalKind) {
+	for kind := ProposedRules; kind < endOfProposalKinds; kind++ {
+		all = append(all, kind)
+	}
+	return all
+}
+
+// Deadline returns the kind's TTL in words, for help texts.
+func (k ProposalKind) Deadline() string {
+	ttl := k.Spec().TTL
+	if ttl < 2*time.Hour {
+		return fmt.Sprintf("%.0f minutes", ttl.Minutes())
+	}
+	return fmt.Sprintf("%.0f hours", ttl.Hours())
+}
+
+// ProposalTTL returns how long a kind waits at the active version, or 0 if it does not expire.
+func (v *View) ProposalTTL(kind ProposalKind) time.Duration {
+	if v.Version() < sinceProposalLife {
+		return kind.Spec().earlyTTL
+	}
+	return kind.Spec().TTL
+}
