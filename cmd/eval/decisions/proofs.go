@@ -121,12 +121,25 @@ func (p *provers) present(ctx context.Context, by, way string, c *customer, othe
 	case ruleset.BySignedCode:
 		s, err = p.presentAadhaar(ctx, c, p.codes[signer], portrait, way == changedData)
 	default:
-		c.document.Alter = func(f *mrz.Fields) { f.Surname, f.GivenNames = "", "" } // as if the names could not be read
-		if s, err = c.submitWithChip(p.chips[signer], portrait); err == nil && way == changedData {
-			changeByte(s.Chip, c.number)
-		}
+		s, err = presentChip(c, p.chips[signer], portrait, way == changedData)
 	}
 	s.ask = func(*measurement.Measurements) []engine.Signal { return registryAnswers(false, false) }
+	return s, err
+}
+
+// presentChip presents a document whose printed names cannot be read, with a chip that has answered the nonce.
+func presentChip(c *customer, by *testissuer.Issuer, portrait *picture.Picture, changed bool) (sample, error) {
+	c.document.Alter = func(f *mrz.Fields) { f.Surname, f.GivenNames = "", "" }
+	s, err := c.submitWithChip(by, portrait)
+	if err != nil {
+		return s, err
+	}
+
+	s.Nonce = []byte("8 bytes!")
+	s.Chip.Response, err = by.Answer(*s.Chip, s.Nonce)
+	if changed {
+		changeByte(s.Chip, c.number)
+	}
 	return s, err
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
+	"gatehouse/store/state"
 )
 
 func TestChipRulesHoldBesideAnySet(t *testing.T) {
@@ -38,5 +39,31 @@ func TestChipRequirementFollowsThePolicy(t *testing.T) {
 		past := append(failing(ruleset.ChipRequired), engine.Signal{Name: ruleset.Chip, Status: c.chip})
 		now := p.Reevaluate(past, ruleset.Attributes{Age: &adult, DocumentType: "passport", Issuer: c.issuer})
 		assert.Equal(t, c.want, reasons(decided(t, p.Rules, now)), "%+v: reasons", c)
+	}
+}
+
+func TestUnansweredChipDoesNotReplaceThePrint(t *testing.T) {
+	passport := ruleset.Attributes{Age: new(35), DocumentType: "passport", Issuer: "AUT"}
+	honest := withStatus(failing(), engine.Passed, ruleset.Chip, ruleset.ChipAuthentic, ruleset.ChipData, ruleset.ChipPortrait)
+	honest = withStatus(honest, engine.Unavailable, ruleset.ChipOriginal)
+	blankSheet := withStatus(honest, engine.Failed, ruleset.PrintConfirmed)
+	answered := withStatus(blankSheet, engine.Passed, ruleset.ChipOriginal)
+
+	for name, set := range map[string]*ruleset.Rules{"default": standard(t), "copied": copiedSet(t)} {
+		policy := &ruleset.Policy{
+			Rules:     set,
+			Proofs:    ruleset.Proofs{{By: ruleset.ByChip, Type: "passport"}},
+			Admission: ruleset.Admission{RequiresChip: func(_, _ string) bool { return true }},
+		}
+		for _, kind := range []string{state.KindIdentity, state.KindDocument} {
+			decide := func(signals []engine.Signal) ruleset.Decision {
+				return decided(t, policy.RulesFor(kind, passport), policy.Reevaluate(signals, passport))
+			}
+
+			assert.Contains(t, reasons(decide(blankSheet)), "review document.unproven", "%s, %s: reasons for a blank sheet", name, kind)
+			assert.Equal(t, ruleset.Accepted, decide(honest).Outcome, "%s, %s: outcome with agreeing print", name, kind)
+			assert.Equal(t, ruleset.ByMRZ, decide(honest).Proof, "%s, %s: proof with agreeing print", name, kind)
+			assert.Equal(t, ruleset.ByChip, decide(answered).Proof, "%s, %s: proof with a response", name, kind)
+		}
 	}
 }

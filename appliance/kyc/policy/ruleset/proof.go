@@ -78,7 +78,7 @@ func (r *Rules) findGap(by string, f signalSet) string {
 		needed = []string{Dates, Unexpired, DocumentAccepted}
 	}
 	needed = append(needed, map[string][]string{
-		ByChip:       {Chip},
+		ByChip:       {Chip, ChipOriginal}, // whoever has once read a chip has its files, but cannot answer a nonce
 		BySignedCode: {CodeAuthentic, CodeFace},
 		ByRegistry:   {RegistryData, RegistryFace, ConnectorPrefix + r.proofs.Registry()},
 	}[by]...)
@@ -165,6 +165,9 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 
 func describeGap(s *engine.Signal) string {
 	text := "the proof is incomplete, because the check “" + Label(s.Name) + "” did not pass"
+	if s.Name == ChipOriginal {
+		text = "a chip replaces the print only if it has answered the nonce"
+	}
 	if s.Status == engine.Unavailable && s.Note != "" {
 		text += ": " + s.Note
 	}

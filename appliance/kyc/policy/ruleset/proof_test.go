@@ -33,7 +33,7 @@ func provenCases() (all []provenCase) {
 	card = withStatus(card, engine.Unavailable, ruleset.Visible, ruleset.MRZValid, ruleset.MRZTrusted, ruleset.PrintConfirmed)
 	registry := []string{ruleset.RegistryData, ruleset.RegistryFace, "connector.civil"}
 	for _, c := range []provenCase{
-		{ruleset.ByChip, unread, []string{ruleset.Chip, ruleset.MRZ, ruleset.MRZValid}},
+		{ruleset.ByChip, unread, []string{ruleset.Chip, ruleset.ChipOriginal, ruleset.MRZ, ruleset.MRZValid}},
 		{ruleset.ByRegistry, unread, append([]string{ruleset.MRZ, ruleset.MRZValid}, registry...)},
 		{ruleset.ByRegistry, card, append([]string{ruleset.DocumentAccepted}, registry...)},
 		{ruleset.BySignedCode, card, []string{ruleset.DocumentAccepted, ruleset.CodeAuthentic, ruleset.CodeFace}},

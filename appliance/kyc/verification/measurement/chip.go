@@ -40,11 +40,12 @@ func (c *ChipReport) SuspectsClone() bool { return c != nil && c.Clone == chip.C
 // chipCheck holds what was measured of a chip. Its data is empty unless the chip is authentic.
 type chipCheck struct {
 	chip.Result
-	test     bool             // the test CSCA certified the signer
-	portrait *alignedFace     // nil if DG2 shows no face that can be read
-	printed  *face.Comparison // of that with the printed portrait; nil if either is missing
-	refuted  bool             // the printed portrait is good enough to judge, and does not match it
-	matched  bool             // the face match used it
+	test       bool             // the test CSCA certified the signer
+	unanswered bool             // no response came with its files
+	portrait   *alignedFace     // nil if DG2 shows no face that can be read
+	printed    *face.Comparison // of that with the printed portrait; nil if either is missing
+	refuted    bool             // the printed portrait is good enough to judge, and does not match it
+	matched    bool             // the face match used it
 }
 
 // authenticateChip verifies the chip's signatures, if one was sent.
@@ -68,6 +69,7 @@ func (v *verification) authenticateChip(in Evidence) error {
 		r.Clone = chip.CloneSuspected
 	}
 	v.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
+	v.chip.unanswered = len(in.Chip.Response) == 0
 	return nil
 }
 

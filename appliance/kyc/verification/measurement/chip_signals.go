@@ -68,6 +68,8 @@ func (c *chipCheck) addOriginality(l *signalList) {
 		l.addMissing(ruleset.ChipOriginal, unusedChip)
 	case c.Clone == chip.CloneNotSupported:
 		l.addMissing(ruleset.ChipOriginal, "the chip has no active authentication")
+	case c.unanswered:
+		l.addMissing(ruleset.ChipOriginal, "EF.SOD says that the chip can answer, but its response to the nonce is missing")
 	default:
 		l.addMissing(ruleset.ChipOriginal, "the chip has active authentication, but no response could be checked")
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
@@ -72,6 +73,10 @@ func TestChipsThatProveNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	unanswered, err := first.Decide(t.Context(), nil)
+	require.NoError(t, err)
+	assert.Contains(t, signal(t, unanswered, ruleset.ChipOriginal).Note, "response to the nonce is missing", "note without a response")
+
 	answered := func(challenge []byte) *chip.Files {
 		f := issue(t, own, page.lines, holder)
 		if f.Response, err = own.Answer(*f, challenge); err != nil {
