@@ -181,7 +181,7 @@ func (n *Node) localReport() membership.Report {
 
 // describeSetup returns how the node is protected and watched.
 func (n *Node) describeSetup() *membership.Setup {
-	s := &membership.Setup{HSM: n.HSM.IsSet(), Specimens: n.AcceptSpecimens || n.Demo}
+	s := &membership.Setup{HSM: n.HSM.IsSet(), Specimens: n.AcceptSpecimens || n.Demo, Starter: n.UsesStarterPack()}
 	for _, slot := range n.seal.Status().Slots {
 		s.Slots = append(s.Slots, slot.Kind)
 	}
@@ -192,6 +192,15 @@ func (n *Node) describeSetup() *membership.Setup {
 		s.KeyBesideData, s.Scraped = n.goLive.Observed()
 	}
 	return s
+}
+
+// UsesStarterPack reports whether the node decides with the starter pack. It is false until the node has started.
+func (n *Node) UsesStarterPack() bool {
+	if !n.open.Load() {
+		return false
+	}
+	set, err := n.models.Current()
+	return err == nil && set.Active.Pack().IsStarter()
 }
 
 // minPeerApplied returns the last entry that all other members have applied. An unreachable member may lack

@@ -28,6 +28,7 @@ value() { sed -n "s/^ *\"$1\": \"\(.*\)\",*\$/\1/p" "$2" | head -n 1; }
 server=$(value address "$dir/started.$$") ca=$(value certificate "$dir/started.$$")
 code=$(value setup_code "$dir/started.$$") link=$(value demo_link "$dir/started.$$")
 echo "Started a demo node at $server."
+warning=$(value warning "$dir/started.$$")
 
 # passport SEED PORTRAIT draws the specimen $dir/passport-SEED.jpg. The seed determines its invented holder.
 passport() { ./gatehouse specimen --portrait "$samples/$2" --seed "$1" --camera --out "$dir/passport-$1.jpg" --json >"$dir/passport-$1.json"; }
@@ -100,6 +101,7 @@ if [ -f "$dir/online.json" ]; then
 	printf '\nTo be the customer, with your own camera and document, open this capture link:\n\n  %s\n' "$(value url "$dir/capture.json")"
 fi
 
+[ -z "$warning" ] || printf '\nWarning: %s.\n' "$warning"
 [ -z "${ONCE:-}" ] || exit 0
 cat <<END
 

@@ -26,6 +26,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx/onnxtest"
+	"gatehouse/engine/pack"
 )
 
 const (
@@ -209,6 +210,7 @@ func mustRun(t *testing.T, args ...string) string {
 	o := gatehouse(t, args...)
 	progress := regexp.MustCompile(`(?m)^\w+: \d+/\d+\n`) // appears only on a slow machine
 	require.Zero(t, o.code, "gatehouse %q: exit code: %q", args, o.stderr)
+	o.stderr = strings.ReplaceAll(o.stderr, "gatehouse: warning: "+pack.StarterWarning+"\n", "")
 	require.Empty(t, progress.ReplaceAllString(o.stderr, ""), "gatehouse %q: ReplaceAllString", args)
 	return o.stdout
 }

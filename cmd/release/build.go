@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -34,6 +36,13 @@ func (r release) build() (bundle string, err error) {
 	if err := r.compile(".", program); err != nil {
 		return "", err
 	}
+	models, err := output(program, "models", "list", "--json")
+	if err != nil {
+		return "", err
+	}
+	if err := checkModels(models); err != nil {
+		return "", errors.Join(err, os.Remove(program))
+	}
 	info, err := inspect(program)
 	if err != nil {
 		return "", err
@@ -56,14 +65,24 @@ func (r release) build() (bundle string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if bundle, err = pack(program, info, files); err != nil {
-		return "", err
+	return pack(program, info, files)
+}
+
+// checkModels refuses the starter pack. It takes what 'gatehouse models list --json' prints.
+func checkModels(listed []byte) error {
+	var models struct{ ID string }
+	if err := json.Unmarshal(listed, &models); err != nil {
+		return fmt.Errorf("reading the program's list of models: %w", err)
 	}
-	models, err := output(program, "models", "list")
-	if bytes.Contains(models, []byte("faceplugin")) {
-		fmt.Fprintln(os.Stderr, "WARNING: this release has a face detector or a liveness model that is only for development; build it with MODELS=DIR")
+
+	if models.ID == "starter" {
+		return errors.New("the model pack starter is only for development; put the MiniFASNet files that assets.lock names " +
+			"into a folder, and run 'make release MODELS=DIR'")
 	}
-	return bundle, err
+	if bytes.Contains(listed, []byte("faceplugin")) {
+		fmt.Fprintln(os.Stderr, "WARNING: this release has a face detector that is only for development; build it with MODELS=DIR")
+	}
+	return nil
 }
 
 // compile builds the program with its manual from the sources in a folder, for glibc 2.28 or later.

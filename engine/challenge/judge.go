@@ -29,6 +29,9 @@ const (
 	NotLive        Finding = "not_live"        // passive liveness indicates a print or a screen
 )
 
+// LivenessDoubtful takes the place of NotLive if passive liveness is inconclusive. It fails the try, but is no evidence.
+const LivenessDoubtful Finding = "liveness_doubtful"
+
 // IsEvidence reports whether a finding speaks against the customer.
 func (f Finding) IsEvidence() bool {
 	return slices.Contains([]Finding{WrongMovement, Flat, PersonChanged, FramesRepeated, NotLive}, f)
@@ -101,19 +104,20 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 	if !hasTurn {
 		v.needsTurn, v.Needed = hasColours || v.Counted >= v.Needed, max(v.Needed, v.Counted+1)
 	}
+	recaptured := judgeLiveness(liveness)
 	switch {
 	case len(fatal) > 0:
 		v.Findings = fatal
 	case len(slips) > maxSlips:
 		v.Findings = slips
-	case len(repeats) > maxRepeats && len(liveness) >= shortPath && looksRecaptured(liveness):
-		v.Findings = []Finding{NotLive} // dimming the screen must not undo what the clear steps showed
+	case len(repeats) > maxRepeats && len(liveness) >= shortPath && recaptured != "":
+		v.Findings = []Finding{recaptured} // dimming the screen must not undo what the clear steps showed
 	case len(repeats) > maxRepeats:
 		v.Findings = repeats
 	case v.Counted < v.Needed:
 		return v, nil
-	case looksRecaptured(liveness):
-		v.Findings = []Finding{NotLive}
+	case recaptured != "":
+		v.Findings = []Finding{recaptured}
 	}
 	v.Findings = slices.Compact(slices.Sorted(slices.Values(v.Findings)))
 	v.Over, v.Passed = true, len(v.Findings) == 0
@@ -148,11 +152,19 @@ func (t Try) judgeStep(faces *face.Analyser, i int) (Finding, error) {
 	return f, nil
 }
 
-// looksRecaptured reports whether passive liveness sees a print or a screen in every step. A screen stays a screen, while a poor
-// camera makes single frames look like one. Frames that cannot be assessed, such as dim ones, say nothing.
-func looksRecaptured(steps []face.Liveness) bool {
-	is := func(verdicts ...face.Verdict) bool {
-		return slices.ContainsFunc(steps, func(l face.Liveness) bool { return slices.Contains(verdicts, l.Verdict) })
+// judgeLiveness returns a finding if passive liveness sees a print or a screen in every step, or else "". A screen stays a screen,
+// while a poor camera makes single frames look like one. Frames that cannot be assessed, such as dim ones, say nothing.
+func judgeLiveness(steps []face.Liveness) Finding {
+	var found Finding
+	for _, step := range steps {
+		switch {
+		case step.Verdict == face.Attack:
+			found = NotLive
+		case step.ScoresAsAttack():
+			found = cmp.Or(found, LivenessDoubtful)
+		case step.Verdict == face.Live, step.Verdict == face.Unsure:
+			return ""
+		}
 	}
-	return is(face.Attack) && !is(face.Live, face.Unsure)
+	return found
 }

@@ -47,3 +47,17 @@ func TestDarkSkinIsNotDimLight(t *testing.T) {
 		assert.Equal(t, want, isDim(&s), "whether a dark face before a wall of %d levels is dim", wall)
 	}
 }
+
+func TestInconclusiveLivenessNeitherAccusesNorPasses(t *testing.T) {
+	step := Observation{
+		Step:     Movement(TurnLeft),
+		Liveness: face.Liveness{Live: 0.1, Verdict: face.Unsure, Inconclusive: true},
+	}
+
+	verdict, err := Judge(nil, Try{Done: slices.Repeat([]Observation{step}, longPath)})
+	require.NoError(t, err)
+
+	assert.False(t, verdict.Passed, "whether the try has passed")
+	assert.Equal(t, []Finding{LivenessDoubtful}, verdict.Findings, "the findings")
+	assert.False(t, LivenessDoubtful.IsEvidence(), "whether the finding is evidence")
+}

@@ -78,8 +78,8 @@ func TestLoopOfAllMovementsRarelyPassesASession(t *testing.T) {
 
 func TestPassiveLivenessFailsOnlyIfAllStepsAgree(t *testing.T) {
 	attack, live, tooNear := face.Liveness{Verdict: face.Attack}, face.Liveness{Verdict: face.Live}, face.Liveness{Verdict: face.NotAssessable}
-	if !looksRecaptured([]face.Liveness{attack, tooNear, attack}) || looksRecaptured([]face.Liveness{attack, live}) ||
-		looksRecaptured([]face.Liveness{tooNear}) {
+	if judgeLiveness([]face.Liveness{attack, tooNear, attack}) != NotLive || judgeLiveness([]face.Liveness{attack, live}) != "" ||
+		judgeLiveness([]face.Liveness{tooNear}) != "" {
 		t.Error("a screen passes, or a customer fails")
 	}
 }

@@ -24,11 +24,13 @@ type Analyser struct {
 	calibration                *pack.Calibration
 	// alignment identifies the models that decide how a face is aligned.
 	alignment string
+	// isStarter means that the liveness model is too weak to call anybody an attack.
+	isStarter bool
 }
 
 // New returns an Analyser for the face models of a pack. Models are loaded on first use.
 func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
-	a := &Analyser{calibration: &p.Calibration}
+	a := &Analyser{calibration: &p.Calibration, isStarter: p.IsStarter()}
 	for _, n := range []struct {
 		net     **onnx.Network
 		task    pack.Task

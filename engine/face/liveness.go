@@ -35,6 +35,13 @@ type Liveness struct {
 	Defect Defect `json:"obstacle,omitempty"`
 	// Framed is true if the face would have passed, but the whole picture seems to show a screen or a print around it.
 	Framed bool `json:"framed,omitempty"`
+	// Inconclusive is true if the score is that of an attack, but comes from a model that gives it to many live faces too.
+	Inconclusive bool `json:"inconclusive,omitempty"`
+}
+
+// ScoresAsAttack reports whether the face was assessed and has the score of an attack, whether or not that is conclusive.
+func (l Liveness) ScoresAsAttack() bool {
+	return l.Verdict == Attack || (l.Verdict == Unsure && l.Inconclusive)
 }
 
 // boxScale is the side of the crop, in face boxes, for a model without a pack.LivenessConfig.
@@ -67,7 +74,7 @@ func (a *Analyser) AssessLiveness(ctx context.Context, p *picture.Picture, f *Fa
 		}
 	}
 	if l.ContextRatio >= cal.MinContext && l.Defect == "" {
-		l.Verdict = a.verdict(l.Live)
+		a.setVerdict(&l)
 	}
 	return l, nil
 }
@@ -112,18 +119,22 @@ func classifyLiveness(ctx context.Context, n *onnx.Network, p *picture.Picture, 
 	return live, flat, solid, err
 }
 
-func (a *Analyser) verdict(live float64) Verdict {
-	switch cal := &a.calibration.Liveness; {
-	case live >= cal.Live:
-		return Live
-	case live < cal.Attack:
-		return Attack
+// setVerdict judges a score. Nothing else calls a face an attack, so the starter pack accuses nobody on any channel.
+func (a *Analyser) setVerdict(l *Liveness) {
+	thresholds := &a.calibration.Liveness
+	switch {
+	case l.Live >= thresholds.Live:
+		l.Verdict = Live
+	case l.Live < thresholds.Attack && !a.isStarter:
+		l.Verdict = Attack
+	default:
+		l.Verdict = Unsure
+		l.Inconclusive = l.Live < thresholds.Attack
 	}
-	return Unsure
 }
 
 // FuseLiveness combines the frames of one capture by averaging the assessable frames. If there are none, the
-// result is NotAssessable. If any frame is an attack, the verdict is at best Unsure.
+// result is NotAssessable. If any frame scores as an attack, the verdict is at best Unsure.
 func (a *Analyser) FuseLiveness(frames []Liveness) Liveness {
 	if len(frames) == 1 {
 		return frames[0]
@@ -136,14 +147,15 @@ func (a *Analyser) FuseLiveness(frames []Liveness) Liveness {
 			continue
 		}
 		n++
-		attacked = attacked || f.Verdict == Attack
+		attacked = attacked || f.ScoresAsAttack()
 		out.Live, out.Spoof2D, out.Spoof3D = out.Live+f.Live, out.Spoof2D+f.Spoof2D, out.Spoof3D+f.Spoof3D
 		out.ContextRatio = max(out.ContextRatio, f.ContextRatio)
 	}
 	if n > 0 {
 		out.Defect = ""
 		out.Live, out.Spoof2D, out.Spoof3D = out.Live/n, out.Spoof2D/n, out.Spoof3D/n
-		if out.Verdict = a.verdict(out.Live); attacked && out.Verdict == Live {
+		a.setVerdict(&out)
+		if attacked && out.Verdict == Live {
 			out.Verdict = Unsure
 		}
 	}

@@ -9,6 +9,13 @@ const FormatVersion = 1
 // StarterID is the ID of the pack that is built without the MiniFASNet files.
 const StarterID = "starter"
 
+// starterLivenessFile is the liveness model of the starter pack. It keeps this name in a pack that is built on that one.
+const starterLivenessFile = "fr_liveness.onnx"
+
+// StarterWarning tells whoever sees a result of the starter pack how to take it.
+const StarterWarning = "the model pack is starter, whose liveness check fails about a third of honest selfies, so a failure is only a doubt; " +
+	"use a release, or build with 'make MODELS=DIR'"
+
 // Task is a model's purpose. A pack has exactly one model for each task, except for FaceEmbed (one or more,
 // whose unit vectors are concatenated), FaceLiveness (one or more, whose probabilities are averaged) and
 // FaceLandmarks and MRZRecognise (optional). The program supplies FaceMesh and FaceVisibility to a pack that lacks them.

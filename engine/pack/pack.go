@@ -134,9 +134,12 @@ func (r *reader) open(manifest string) (*Pack, error) {
 // Name returns the name by which operators refer to the pack.
 func (p *Pack) Name() string { return cmp.Or(p.name, p.ID+"-"+p.Version) }
 
-// IsStarter reports whether this is the fallback pack of a build without the MiniFASNet files. Its liveness
-// model rejects many live faces, so callers warn about it.
-func (p *Pack) IsStarter() bool { return p.ID == StarterID }
+// IsStarter reports whether this is the fallback pack of a build without the MiniFASNet files, or has inherited its liveness
+// model. That model fails many live faces, so it accuses nobody, and callers show StarterWarning.
+func (p *Pack) IsStarter() bool {
+	isFallback := func(m *Model) bool { return m.File.Name == starterLivenessFile }
+	return p.ID == StarterID || slices.ContainsFunc(p.Find(FaceLiveness), isFallback)
+}
 
 // Bytes returns the contents of a model file.
 func (p *Pack) Bytes(m *Model) []byte { return p.files[m.File.Name] }

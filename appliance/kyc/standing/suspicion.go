@@ -64,7 +64,7 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	m := &command.Marks{Documents: documents, OtherIdentity: c.failed(ruleset.SameIdentity), OtherHolder: c.otherHolder}
 	m.Replayed = slices.ContainsFunc([]string{ruleset.NoAttack, ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
-	hasUsableFace := c.passed(ruleset.NoAttack) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
+	hasUsableFace := c.passed(ruleset.NoAttack) || c.failed(ruleset.Liveness) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
 	if !m.Live && !m.Replayed && hasUsableFace {
 		m.Live = c.failed(ruleset.PossibleFace) // a replay would show the document's holder
 		m.Unproven = !m.Live

@@ -133,10 +133,10 @@ func (v *verification) verdict() models.Verdict {
 		switch {
 		case status[upper] == engine.Passed:
 			return models.Passed
-		case status[lower] == engine.Passed:
-			return models.Doubtful
 		case status[lower] == engine.Failed:
 			return models.Refuted
+		case status[lower] == engine.Passed, status[upper] == engine.Failed:
+			return models.Doubtful
 		}
 		return models.Unmeasured
 	}

@@ -101,7 +101,18 @@ func (g *GoLive) Check(ctx context.Context, c access.Caller) (*api.GoLive, error
 		failIf(c.Test != "", "this is a test tenant", "gatehouse tenant create --organisation NAME --out FILE"),
 		onNodes(o, platform, "accept specimens (remove that setting), or are a demo (use a new directory)", "systemctl restart gatehouse",
 			func(r *membership.Report) bool { return r.Setup.Specimens }))
+	l.checkModels(o, platform)
 	return (*api.GoLive)(l), g.checkTenant(l, c.Tenant, platform)
+}
+
+// checkModels adds an item only if it is open, because no release has the starter pack.
+func (l *checklist) checkModels(o *membership.Overview, platform bool) {
+	const problem = "use the model pack starter, whose liveness check fails many honest customers"
+	found := onNodes(o, platform, problem, "install a release, or build with 'make MODELS=DIR'",
+		func(r *membership.Report) bool { return r.Setup.Starter })
+	if found.problem != "" {
+		l.add("models", "The liveness models are those of a release", found)
+	}
 }
 
 // onNodes returns a finding about the nodes for which failed is true. Only the tenant that runs them learns their names.

@@ -23,6 +23,7 @@ type Setup struct {
 	KeyBesideData bool            `json:"key_beside_data,omitempty"` // a key file is on the data's file system
 	SelfSigned    bool            `json:"self_signed,omitempty"`
 	Specimens     bool            `json:"specimens,omitempty"` // it accepts them, or is a demo
+	Starter       bool            `json:"starter,omitempty"`   // it decides with the starter pack
 	Scraped       time.Time       `json:"scraped,omitzero"`    // when a monitor last read its metrics
 }
 

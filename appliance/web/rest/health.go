@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/cluster/watch"
+	"gatehouse/engine/pack"
 	"gatehouse/store/audit"
 	"gatehouse/store/state"
 )
@@ -176,9 +177,7 @@ func (s *Server) productionWarnings() *[]string {
 		all = append(all, warning)
 	}
 	if set, err := s.Sources.Models.Current(); err == nil && set.Active.Pack().IsStarter() {
-		all = append(all,
-			"the model pack is starter, whose liveness model is weaker and sends many honest customers to review; install a release that was "+
-				"built with the full pack")
+		all = append(all, pack.StarterWarning)
 	}
 	return opt.Slice(all)
 }

@@ -23,6 +23,7 @@ type page struct {
 	Cores                              int
 	Omitted                            []string
 	AcceptsSpecimens, IsLargeEnough    bool
+	IsStarter                          bool
 
 	AgreementTable, NotJudgedTable, Thresholds evaluation.Table
 
@@ -58,6 +59,7 @@ func (p *pilot) writePage(b *bytes.Buffer) error {
 		Cores:            p.Engine.Cores(),
 		Omitted:          p.Rules.omitted,
 		AcceptsSpecimens: p.Verifier.AcceptsSpecimens(),
+		IsStarter:        p.Engine.Pack().IsStarter(),
 		IsLargeEnough:    isLargeEnough(rows),
 		NotJudgedTable:   p.report.notJudgedTable(),
 		Thresholds:       p.thresholdTable(rows),

@@ -23,6 +23,7 @@ import (
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
+	"gatehouse/engine/pack"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/state"
 )
@@ -321,4 +322,21 @@ func FuzzReadRules(f *testing.F) {
 			assert.NotEmpty(t, r.version, "version of an accepted set")
 		}
 	})
+}
+
+func TestPilotWithTheStarterPack(t *testing.T) {
+	config := simulate(t, honestRows(10)+"K-99,Emeka Zoltowska,,2015-03-01,approved,p99,p99 liveness.doubtful,Central\n")
+	starter := *config.Engine.Pack()
+	starter.ID = pack.StarterID
+	engine, err := config.Engine.WithPack(&starter)
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, engine.Close()) })
+	config.Engine = engine
+	config.Verifier = config.Verifier.WithEngine(engine)
+
+	const accusing = `{id: own, when: 'failed("selfie.liveness")', outcome: rejected, reason: liveness.attack, text: an attack}`
+	_, page, columns := finish(t, withRules(t, config, accusing))
+
+	assert.Contains(t, page, "The model pack is <b>starter</b>", "the page")
+	assert.Equal(t, "liveness.doubtful", columns["reasons"][10], "reasons of the doubted selfie")
 }

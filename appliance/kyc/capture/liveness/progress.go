@@ -133,6 +133,7 @@ func (p *progress) conclude(v challenge.Verdict) {
 	case v.Passed:
 		p.end(measurement.TryPassed)
 	case slices.ContainsFunc(v.Findings, challenge.Finding.IsEvidence),
+		slices.Contains(v.Findings, challenge.LivenessDoubtful),
 		slices.Equal(v.Findings, []challenge.Finding{challenge.NoMovement}): // the face was seen well each time, and stayed still
 		p.end(measurement.TryFailed, findings...)
 	default:

@@ -30,7 +30,11 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if err != nil {
 		return Decision{}, err
 	}
-	held = r.adaptWithoutMRZ(r.addUnexcused(ctx, held, signals), f)
+	held, err = r.reduceToDoubt(ctx, r.addUnexcused(ctx, held, signals), signals)
+	if err != nil {
+		return Decision{}, err
+	}
+	held = r.adaptWithoutMRZ(held, f)
 	held = r.downgradeMinor(ctx, r.downgradePresence(ctx, dropFollowingRetakes(held, f), signals), signals)
 	held = r.downgradeLookAlike(ctx, held, signals)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {

@@ -51,3 +51,45 @@ func (r *Rules) triggeredByPassiveScore(ctx context.Context, id string, signals 
 	}
 	return !holds(live) && holds(onlyPassive)
 }
+
+// AttackUnknown is the note of an unavailable NoAttack, if the selfie has failed the liveness check of the starter pack.
+const AttackUnknown = "the model pack starter cannot tell an attack from an honest selfie that it doubts"
+
+// reduceToDoubt replaces all that a set concludes from the starter pack's failed liveness check by one retake. A bank's rules
+// may read the score itself, and were written for models whose low score means something.
+func (r *Rules) reduceToDoubt(ctx context.Context, held []Reason, signals []engine.Signal) ([]Reason, error) {
+	if findSignal(signals, NoAttack).Note != AttackUnknown {
+		return held, nil
+	}
+
+	live := slices.Clone(signals)
+	for i := range live {
+		if isPassive(live[i].Name) {
+			live[i].Status = engine.Passed
+			live[i].Value = new(1.0)
+			live[i].Threshold = findSignal(signals, Liveness).Threshold // without it, the score leaves liveness out
+		}
+	}
+	regardless, err := r.evaluate(ctx, r.variables(live))
+	if err != nil {
+		return nil, err
+	}
+	regardless = r.addUnexcused(ctx, regardless, live)
+
+	doubt := explanation{
+		Reason: "liveness.doubtful",
+		Class:  Retake,
+		Text:   "the selfie is not clearly of a live person; take another picture",
+	}
+	isDoubt := func(reason Reason) bool {
+		return reason.Code == doubt.Reason && reason.Class == Retake && reason.Signal == Liveness && !reason.Escalate
+	}
+	held = slices.DeleteFunc(held, func(reason Reason) bool {
+		holdsRegardless := slices.ContainsFunc(regardless, func(other Reason) bool { return other.Rule == reason.Rule })
+		return !holdsRegardless && !isDoubt(reason)
+	})
+	if slices.ContainsFunc(held, isDoubt) {
+		return held, nil
+	}
+	return append(held, r.newReason(doubt, "duty.liveness", Liveness, Review)), nil
+}

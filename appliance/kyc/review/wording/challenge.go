@@ -68,6 +68,7 @@ func challengeFindings() []Label {
 		{string(challenge.PersonChanged), "the person changed"},
 		{string(challenge.FramesRepeated), "frames were repeated"},
 		{string(challenge.NotLive), "the frames look like a print or a screen"},
+		{string(challenge.LivenessDoubtful), "the model pack starter could not confirm a live face, as with many honest customers"},
 		// Only stored tries have the next three.
 		{"not_the_selfie", "the first frame shows another person than the others"},
 		{"wrong_colours", "the face reflected other colours than were shown"},

@@ -70,6 +70,10 @@ func (v *verification) addLivenessSignals(l *signalList, took float64) {
 		threshold float64
 		passed    bool
 	}{{ruleset.NoAttack, cal.Attack, v.liveness.Verdict != face.Attack}, {ruleset.Liveness, cal.Live, v.liveness.Verdict == face.Live}} {
+		if t.name == ruleset.NoAttack && v.liveness.Verdict == face.Unsure && v.v.engine.Pack().IsStarter() {
+			l.addMissing(t.name, ruleset.AttackUnknown)
+			continue
+		}
 		s := l.addMeasured(t.name, v.liveness.Live, t.threshold, t.passed, took)
 		if t.name == ruleset.Liveness {
 			s.Note = cal.Note

@@ -28,6 +28,7 @@ import (
 	"gatehouse/appliance/web/capture"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/internal/assets"
+	"gatehouse/engine/pack"
 	"gatehouse/store/audit"
 )
 
@@ -190,6 +191,7 @@ type startupInfo struct {
 	Sealed       bool     `json:"sealed"`
 	SetupCode    string   `json:"setup_code,omitempty"`
 	DemoLink     string   `json:"demo_link,omitempty"`
+	Warning      string   `json:"warning,omitempty"`
 }
 
 // leastAddressSpace is in GiB. A node with one worker has started under a limit of 4.8, and failed under 4.3.
@@ -346,8 +348,21 @@ func notifyReady(ctx context.Context, n *appliance.Node) error {
 }
 
 func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
-	s := startupInfo{"https://" + n.Address(), "https://" + n.ConsoleAddress() + "/console", n.CaptureURL() + "/capture", n.CertificateFile(),
-		n.Fingerprint(), n.MissingNames(), n.Sealed(), n.SetupCode(), n.DemoLink()}
+	s := startupInfo{
+		Address:      "https://" + n.Address(),
+		Console:      "https://" + n.ConsoleAddress() + "/console",
+		Capture:      n.CaptureURL() + "/capture",
+		Certificate:  n.CertificateFile(),
+		Fingerprint:  n.Fingerprint(),
+		MissingNames: n.MissingNames(),
+		Sealed:       n.Sealed(),
+		SetupCode:    n.SetupCode(),
+		DemoLink:     n.DemoLink(),
+	}
+	if n.UsesStarterPack() {
+		s.Warning = pack.StarterWarning
+	}
+
 	if c.JSON || c.JSONL {
 		c.Print(s)
 		return
@@ -364,6 +379,9 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 	if len(s.MissingNames) > 0 {
 		fmt.Fprintf(c.Out, "  missing      %s (clients cannot connect by this name; see 'gatehouse manual docs/operations/configure.md')\n",
 			strings.Join(s.MissingNames, ", "))
+	}
+	if s.Warning != "" {
+		fmt.Fprintf(c.Out, "  warning      %s\n", s.Warning)
 	}
 	if s.DemoLink != "" {
 		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about the certificate)\n", s.DemoLink)

@@ -90,3 +90,10 @@ func printCalibration(w io.Writer, c *pack.Calibration) {
 	}
 	table.Flush()
 }
+
+// warnOfStarter names the starter pack, which otherwise goes by the name of the pack whose recognisers it has.
+func warnOfStarter(c *cli.Call, p *pack.Pack) {
+	if p.IsStarter() {
+		c.Warn(pack.StarterWarning)
+	}
+}

@@ -68,6 +68,7 @@ type pilotOptions struct {
 	groupBy              []string
 	mapping              list.Mapping
 	example              bool
+	isStarter            bool // the pack that has judged
 }
 
 func (o *pilotOptions) addColumn(text string) error {
@@ -174,6 +175,8 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 		return nil, err
 	}
 	defer config.Engine.Close()
+	o.isStarter = config.Engine.Pack().IsStarter()
+	warnOfStarter(c, config.Engine.Pack())
 	if config.Rules, err = pilot.ReadRules(ctx, rules, &config.Engine.Pack().Calibration); err != nil {
 		return nil, &cli.InputError{File: o.rules, Err: err}
 	}
@@ -209,6 +212,9 @@ func (o *pilotOptions) describe(r *pilot.Report) string {
 	}
 	if r.Undated > 0 {
 		w.Printf(", %d as of today for lack of a date", r.Undated)
+	}
+	if o.isStarter {
+		w.Printf(", with the model pack starter")
 	}
 	w.Printf(".\n")
 	writeTables(&w, r.Tables(), math.MaxInt)
