@@ -36,7 +36,7 @@ func TestCancelled(t *testing.T) {
 		work func(context.Context) error
 	}{
 		{"read", func(ctx context.Context) error {
-			d, err := e.Documents.Read(ctx, big, document.Options{Today: today, Text: document.TextAlways})
+			d, err := e.Documents.Read(ctx, big, document.Options{Today: today, Text: document.TextCompared})
 			if err == nil && (d.MRZ == nil || len(d.Text) == 0) {
 				t.Errorf("half a reading without an error: %+v", d)
 			}
@@ -111,7 +111,7 @@ func TestCancelledBehindBusyWorkers(t *testing.T) {
 		"Detect": func(ctx context.Context) error { _, err := e.Faces.Detect(ctx, p); return err },
 		"Embed":  func(ctx context.Context) error { _, err := e.Faces.Embed(ctx, p, &found[0]); return err },
 		"Read": func(ctx context.Context) error {
-			_, err := e.Documents.Read(ctx, p, document.Options{Today: today, Text: document.TextAlways})
+			_, err := e.Documents.Read(ctx, p, document.Options{Today: today, Text: document.TextCompared})
 			return err
 		},
 	}
@@ -145,7 +145,7 @@ func BenchmarkCancelled(b *testing.B) {
 			at <- time.Now()
 			cancel()
 		})
-		if _, err := e.Documents.Read(ctx, p, document.Options{Today: today, Text: document.TextAlways}); !errors.Is(err, context.Canceled) {
+		if _, err := e.Documents.Read(ctx, p, document.Options{Today: today, Text: document.TextCompared}); !errors.Is(err, context.Canceled) {
 			b.Fatal(err)
 		}
 		late += time.Since(<-at)

@@ -170,7 +170,7 @@ func TestClosed(t *testing.T) {
 			"Embed":    func() error { _, err := e.Faces.Embed(t.Context(), p, &s.found[0]); return err },
 			"Liveness": func() error { _, err := e.Faces.AssessLiveness(t.Context(), p, &s.found[0]); return err },
 			"Read": func() error {
-				_, err := e.Documents.Read(t.Context(), p, document.Options{Today: today, Text: document.TextAlways})
+				_, err := e.Documents.Read(t.Context(), p, document.Options{Today: today, Text: document.TextCompared})
 				return err
 			},
 			"Warm": e.Warm,
@@ -200,7 +200,7 @@ func TestClosedUnderWork(t *testing.T) {
 			work := func() error { _, err := look(context.Background(), e.Faces, p); return err }
 			if i%2 == 1 {
 				work = func() error {
-					_, err := e.Documents.Read(context.Background(), doc, document.Options{Today: today, Text: document.TextAlways})
+					_, err := e.Documents.Read(context.Background(), doc, document.Options{Today: today, Text: document.TextCompared})
 					return err
 				}
 			}

@@ -25,6 +25,7 @@ func maskAadhaar(sides []*Document) {
 	}
 	for _, d := range sides {
 		if d.MRZ == nil {
+			d.InvalidMRZ = nil
 			d.maskText()
 			d.maskFields()
 		}

@@ -60,6 +60,9 @@ func (s *side) readCard(ctx context.Context) {
 	if s.Quality.IsBlurred() && (read.Outcome == layout.NoDocument || read.Outcome == layout.UnsupportedScript && read.Script == "") {
 		read.Outcome = layout.Illegible
 	}
+	if read.Outcome == layout.Illegible && s.InvalidMRZ != nil && shouldHaveMRZ(read.Type, s.fragment) && !s.Quality.IsBlurred() {
+		read.Outcome = layout.UnknownLayout // The clear lines show that the picture is not at fault.
+	}
 	s.Outcome, s.Layout, s.Script, s.OneSided = read.Outcome, read.Layout, read.Script, read.OneSided
 	s.Text = s.textsOf(best.Sheet)
 	for i, t := range s.Text {
@@ -71,9 +74,6 @@ func (s *side) readCard(ctx context.Context) {
 
 // readLayout returns what a sheet says, and whether it has a fragment of an MRZ.
 func (s *side) readLayout(ctx context.Context, sh *printed.Sheet) (read layout.Reading, fragment bool) {
-	if s.options.Text == TextAlways {
-		sh.ReadAll(ctx)
-	}
 	sh.DivideByType(ctx)
 	read, respelled := sh.RespellNames(ctx, s.whole.Picture, sh.ReadByLayout(ctx, s.applyLayouts), s.applyLayouts)
 	s.respelled = append(s.respelled, respelled...)
@@ -172,5 +172,6 @@ func (d *Document) absorb(other *Document) {
 	if d.Type == Unknown {
 		d.Type = other.Type
 	}
+	d.InvalidMRZ = cmp.Or(d.InvalidMRZ, other.InvalidMRZ)
 	d.fragment = d.fragment || other.fragment
 }

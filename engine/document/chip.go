@@ -55,6 +55,7 @@ func (d *Document) correctMRZ(signed []string) {
 	r.Lines, r.Fields, r.Hidden, r.Checks = signed, fields, nil, mrz.VerifyCheckDigits(r.Format, signed)
 	r.Valid = !slices.Contains(slices.Collect(maps.Values(r.Checks)), false)
 	r.Trusted = r.Valid
+	d.InvalidMRZ = nil
 	before := d.Fields
 	d.MRZ, d.Country, d.Type, d.Fields = &r, fields.Issuer, typeOf(r.Format, fields.DocumentCode), map[string]Field{}
 	d.fillFields()

@@ -22,6 +22,8 @@ type Document struct {
 	Type    string       `json:"type"`
 	Country string       `json:"country"`
 	MRZ     *mrz.Reading `json:"mrz"`
+	// InvalidMRZ is set if clear lines look like an MRZ, but fit no format. MRZ is then nil, or has hidden characters.
+	InvalidMRZ *mrz.Invalid `json:"invalid_mrz,omitempty"`
 	// Trusted is true if the MRZ is trusted on its own, or is valid and the printed text confirms its names
 	// and number. It is false if a date's century is ambiguous or the printed text contradicts the MRZ.
 	Trusted bool `json:"trusted"`

@@ -13,14 +13,14 @@ import (
 
 // interpretPrint reads as much of the print on all sides as is needed to confirm or contradict the MRZ of the main side.
 func interpretPrint(ctx context.Context, sides []*side, main *side) {
-	m, everything := main.claim(), main.options.Text == TextAlways
+	m := main.claim()
 	main.addSheet(ctx, m, main.pageAboveMRZ(ctx))
 	for _, s := range sides {
 		if s != main {
 			s.addFront(ctx, main)
 		}
 	}
-	isResolved := func() bool { return !everything && m.IsResolved(ctx, sheetsOf(sides)) }
+	isResolved := func() bool { return m.IsResolved(ctx, sheetsOf(sides)) }
 	// Names on a card's back, outside their place, do not speak for a front beside it.
 	mayLackFront := len(sides) == 1 && main.MRZ.Format == mrz.TD1 && !m.HasNamesInPlace(printed.TextsOf(sheetsOf(sides)...))
 	if (mayLackFront || !isResolved()) && (len(sides) > 1 || !main.addFrontBeside(ctx)) {
@@ -33,9 +33,6 @@ func interpretPrint(ctx context.Context, sides []*side, main *side) {
 		return
 	}
 	for _, sh := range sheetsOf(sides) {
-		if everything {
-			sh.ReadAll(ctx)
-		}
 		sh.ReadDoubtful(ctx)
 	}
 	m.RereadMismatches(ctx, sheetsOf(sides))

@@ -62,16 +62,11 @@ type TextMode int
 const (
 	TextNever    TextMode = iota
 	TextCompared          // only the text needed for comparison with the MRZ
-	TextAlways            // all text; takes one to three CPU seconds
 )
 
-// Budgets of one picture, in the units of package ocr.
-const (
-	// pictureBudget leaves a quarter more than the costliest tuning picture that passes has needed. A usual one needs 300 to 600.
-	pictureBudget = 2000
-	// allTextBudget is added for TextAlways. It reads a page of 60 full lines.
-	allTextBudget = 10000
-)
+// pictureBudget is the budget of one picture, in the units of package ocr. It leaves a quarter more than the costliest tuning
+// picture that passes has needed. A usual one needs 300 to 600.
+const pictureBudget = 2000
 
 // Read reads one picture. If the picture shows no document, it returns an empty Document, not an error.
 func (r *Reader) Read(ctx context.Context, p *picture.Picture, o Options) (*Document, error) {
@@ -115,7 +110,7 @@ func (r *Reader) ReadScans(ctx context.Context, scans []*Scan, o Options) (read 
 		main = interpretCard(ctx, sides)
 		checkCard(ctx, sides, main)
 	case confirmPresumed(ctx, sides, main):
-	case len(main.MRZ.Hidden) == 0 || o.Text == TextAlways: // Printed text cannot replace hidden characters.
+	case len(main.MRZ.Hidden) == 0: // Printed text cannot replace hidden characters.
 		compareWithPrint(ctx, sides, main)
 	}
 

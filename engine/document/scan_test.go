@@ -83,7 +83,7 @@ func TestScanIsReadAsIfItWereNew(t *testing.T) {
 	cancel()
 	_, _, err = reader.ReadScans(cancelled, scans, o)
 	require.ErrorIs(t, err, context.Canceled, "a cancelled reading")
-	_, _, err = reader.ReadScans(ctx, scans, document.Options{Today: today.AddDate(-60, 0, 0), Text: document.TextAlways})
+	_, _, err = reader.ReadScans(ctx, scans, document.Options{Today: today.AddDate(-60, 0, 0), Text: document.TextCompared})
 	require.NoError(t, err)
 	again, _, err := reader.ReadScans(ctx, scans, o)
 	require.NoError(t, err)

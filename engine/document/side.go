@@ -27,10 +27,11 @@ type side struct {
 
 // location is what locate has found.
 type location struct {
-	found   *mrzscan.Candidate // nil if there is no MRZ
-	others  int
-	quality Quality
-	bill    ocr.Bill // for the search
+	found      *mrzscan.Candidate // nil if there is no MRZ
+	transcript []string           // what looked like one
+	others     int
+	quality    Quality
+	bill       ocr.Bill // for the search
 }
 
 func (r *Reader) newSide(scan *Scan, o Options) *side {
@@ -48,12 +49,12 @@ func (s *side) locate(ctx context.Context, budget float64) error {
 		}
 		s.location, found.bill = found, s.work.Bill
 	}
-	if s.options.Text == TextAlways && s.location.bill.Total <= budget {
-		budget += allTextBudget
-	}
 	s.work.Begin(budget, s.location.bill)
 	s.Quality, s.OtherZones = maps.Clone(s.location.quality), s.location.others
 	found := s.location.found
+	if found == nil || found.IsForced() {
+		s.InvalidMRZ = mrz.Diagnose(s.location.transcript, s.today)
+	}
 	if found == nil {
 		return nil
 	}
@@ -103,6 +104,7 @@ func (s *side) search(ctx context.Context) *location {
 	if !search.IsLocated() && (search.HasTrace() || !isLoneFront()) {
 		search.Widen(ctx, s.wholeLines)
 	}
+	l.transcript = search.Transcript()
 	if l.found = search.Result(); l.found != nil {
 		if l.found.Mirrored {
 			s.readMirrorImage()

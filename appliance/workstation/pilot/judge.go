@@ -138,15 +138,12 @@ func newVerdict(r *measurement.Result, day time.Time) verdict {
 
 // outcomeOf returns what becomes of a session's first try.
 func outcomeOf(r *measurement.Result) string {
-	needsRetake := func(reason ruleset.Reason) bool {
-		return reason.Class == ruleset.Retake && len(r.Pictures(reason.Signal)) > 0
-	}
 	switch {
 	case r.Decision == ruleset.Accepted:
 		return list.Approved
 	case r.Decision == ruleset.Rejected:
 		return list.Rejected
-	case !r.Triage.Escalate && slices.ContainsFunc(r.Reasons, needsRetake):
+	case r.AsksForRetake():
 		return askedAgain
 	}
 	return list.Review

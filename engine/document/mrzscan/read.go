@@ -27,10 +27,11 @@ var cropVariants = []ocr.Crop{{Stretch: 1}, {Stretch: 1, Grow: 0.12}, {Stretch: 
 
 // stackReader reads stacks of lines in one picture as MRZs.
 type stackReader struct {
-	work *ocr.Work
-	p    *picture.Picture
-	best *Candidate
-	seen map[string]int
+	work       *ocr.Work
+	p          *picture.Picture
+	best       *Candidate
+	seen       map[string]int
+	transcript transcript
 }
 
 func newStackReader(w *ocr.Work, p *picture.Picture) *stackReader {
@@ -160,6 +161,7 @@ func (s *stackReader) readStack(ctx context.Context, model *ocr.Recogniser, line
 		return nil
 	}
 	es := s.emissions(ctx, model, c, lines...)
+	s.transcript.keepBetter(transcribe(es))
 	for _, n := range []int{3, 2} {
 		for i := 0; i+n <= len(es); i++ {
 			for _, f := range mrz.Formats() {

@@ -19,7 +19,8 @@ type Search struct {
 	whole *area
 	best  *Candidate
 	// located is true if the lines of an MRZ were found in the picture as it lies.
-	located bool
+	located    bool
+	transcript transcript
 }
 
 // area is a view of the picture, with the stacks of lines in it that may be an MRZ.
@@ -182,6 +183,7 @@ func (s *Search) readThoroughly(ctx context.Context, a *area, crops []ocr.Crop) 
 }
 
 func (s *Search) keep(a *area, c *Candidate) {
+	s.transcript.keepBetter(a.transcript)
 	if c != nil && c.isPlausible() && c.isBetterThan(s.best) && (c.gridFound || !a.mirrored) {
 		c.Place, c.Mirrored = c.location().Through(a.toWhole), a.mirrored
 		s.best = c

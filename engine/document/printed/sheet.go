@@ -102,11 +102,6 @@ func (s *Sheet) read(ctx context.Context, wanted func(*Line) bool) bool {
 	return len(lines) > 0
 }
 
-// ReadAll leaves no line rough.
-func (s *Sheet) ReadAll(ctx context.Context) {
-	s.readCrops(ctx, slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool { return !l.rough }), func(*Line) ocr.Crop { return ocr.Crop{Stretch: 1} })
-}
-
 // usualCrop squeezes numbers and headings. Names would lose their accents, and captions their letters.
 func (l *Line) usualCrop() ocr.Crop {
 	if !l.isProse() && (l.hasNumber() || l.Ratio() > longRatio) {

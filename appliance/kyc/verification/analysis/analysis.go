@@ -144,7 +144,8 @@ func (s *analyser) readDocument(ctx context.Context, _ access.Caller, data []byt
 	if err != nil {
 		return nil, PictureProblem(err, "document_front")
 	}
-	return s.verifier.Read(ctx, sides...)
+	read, _, err := s.verifier.Read(ctx, sides...)
+	return read, err
 }
 
 func (s *analyser) decode(ctx context.Context, data []byte, field string) (*picture.Picture, error) {

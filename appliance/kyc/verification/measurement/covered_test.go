@@ -80,7 +80,7 @@ func TestOrnamentBehindMRZ(t *testing.T) {
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today))
 	o := specimen.Options{Format: mrz.TD3, Fields: holderBornOn("740812", "310415"), Portrait: decoded(t, photo(t, "obama"))}
 	read := func(cells image.Rectangle) *document.Document {
-		d, err := v.Read(t.Context(), paintMRZ(drawWith(t, o), cells, func(x, y int, pixel []byte) {
+		d, _, err := v.Read(t.Context(), paintMRZ(drawWith(t, o), cells, func(x, y int, pixel []byte) {
 			if (x+2*y)%37 < 12 {
 				copy(pixel, []byte{pixel[1] / 2, pixel[1] / 2, pixel[1] / 2})
 			}
@@ -109,7 +109,7 @@ func TestLongNumberIsWholeAndStillOnFile(t *testing.T) {
 	f.DocumentCode, f.Optional = "ID", whole
 	s := drawWith(t, specimen.Options{Format: mrz.TD1, Fields: f, Portrait: decoded(t, photo(t, "obama")), Alter: func(f *mrz.Fields) { f.Number = whole }})
 	front, back := s.Sides()
-	d, err := measurement.New(enginetest.Cached(t), rules(t), clock(today)).Read(t.Context(), front, back)
+	d, _, err := measurement.New(enginetest.Cached(t), rules(t), clock(today)).Read(t.Context(), front, back)
 	require.NoError(t, err)
 	require.True(t, d.Trusted, "trust in %s", strings.Join(s.Lines, " "))
 	assert.Equal(t, document.ChipAgrees, d.CompareChip(s.Lines), "the chip")

@@ -125,18 +125,29 @@ func (v *verification) readPages(ctx context.Context, pages []*shot) ([]*documen
 	return v.reading.pages, v.reading.best, nil
 }
 
+// readOptions returns the options of every reading, so that a picture gives the same fields on a node and on the command line.
 func (v *Verifier) readOptions(signedMRZ []string) document.Options {
 	return document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ, UIDAI: v.trust.UIDAI}
 }
 
-// Read reads the sides of a document as a verification does, and returns the reading of the one
-// with the most reliable MRZ.
-func (v *Verifier) Read(ctx context.Context, sides ...*picture.Picture) (*document.Document, error) {
-	read, best, err := v.engine.Documents.ReadSides(ctx, sides, v.readOptions(nil))
+// Read reads the sides of a document as a verification does. It returns the reading and the index of the one with the most reliable MRZ.
+func (v *Verifier) Read(ctx context.Context, sides ...*picture.Picture) (*document.Document, int, error) {
+	return v.read(ctx, sides, v.readOptions(nil))
+}
+
+// ReadMRZ is like Read, but stops before the printed text.
+func (v *Verifier) ReadMRZ(ctx context.Context, sides ...*picture.Picture) (*document.Document, int, error) {
+	options := v.readOptions(nil)
+	options.Text = document.TextNever
+	return v.read(ctx, sides, options)
+}
+
+func (v *Verifier) read(ctx context.Context, sides []*picture.Picture, options document.Options) (*document.Document, int, error) {
+	read, best, err := v.engine.Documents.ReadSides(ctx, sides, options)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	return read[best], nil
+	return read[best], best, nil
 }
 
 // areDifferentDocuments reports whether two readings have valid MRZs with different numbers.

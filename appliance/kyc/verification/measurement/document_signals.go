@@ -17,7 +17,10 @@ import (
 func (v *verification) addDocumentSignals(l *signalList, spent map[string]float64) {
 	took := spent["document"]
 	reading := v.document.MRZ
-	l.addFact(ruleset.MRZ, reading != nil, took)
+	found := l.addFact(ruleset.MRZ, reading != nil, took)
+	if v.document.InvalidMRZ != nil {
+		found.Note = "lines like those of an MRZ were read, but they are invalid"
+	}
 	l.addFact(ruleset.DocumentSharp, !v.isBlurred(), 0)
 	l.addFact(ruleset.Complete, !v.isCardSideMissing(), 0)
 	if v.unproven != "" && v.several == "" {

@@ -119,7 +119,7 @@ func TestObstructedField(t *testing.T) {
 	o.Alter = func(f *mrz.Fields) { f.Surname = "OTHERWISE" }
 	forged := dimmed(drawWith(t, o).Image)
 
-	d, err := v.Read(t.Context(), page)
+	d, _, err := v.Read(t.Context(), page)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -124,6 +124,14 @@ func (r *Result) Pictures(signal string) []Input {
 	}
 }
 
+// AsksForRetake reports whether a node would answer a first try with a request for another picture, instead of a case.
+func (r *Result) AsksForRetake() bool {
+	canRetake := func(reason ruleset.Reason) bool {
+		return reason.Class == ruleset.Retake && len(r.Pictures(reason.Signal)) > 0
+	}
+	return r.Decision == ruleset.Review && !r.Triage.Escalate && slices.ContainsFunc(r.Reasons, canRetake)
+}
+
 // outlines returns the outlines for a Result.
 func (v *verification) outlines() map[Input][]*document.Outline {
 	if v.reading == nil {

@@ -151,12 +151,7 @@ func (a *app) unknownCommand(parent *cobra.Command, word string) error {
 	if parent.HasParent() {
 		prefix = commandName(parent) + " "
 	}
-	var names []string
-	if word != "" {
-		for _, name := range parent.SuggestionsFor(word) {
-			names = append(names, "'"+prefix+name+"'")
-		}
-	}
+	names := a.suggest(parent, word)
 	switch {
 	case len(names) > 0:
 		slices.Sort(names)
@@ -169,6 +164,23 @@ func (a *app) unknownCommand(parent *cobra.Command, word string) error {
 		names = append(names, c.Name)
 	}
 	return fmt.Errorf("unknown command '%s'; use one of: %s; see 'gatehouse help %s'", cli.OneLine(prefix+word), strings.Join(names, ", "), commandName(parent))
+}
+
+// suggest returns the quoted commands that a word may mean. A verb without its noun, such as "import", is no typing error.
+func (a *app) suggest(parent *cobra.Command, word string) (names []string) {
+	for node := range a.commands {
+		if node.Name() == word && node.Parent().Parent() == parent {
+			names = append(names, "'"+commandName(node)+"'")
+		}
+	}
+	if len(names) > 0 || word == "" {
+		return names
+	}
+
+	for _, name := range parent.SuggestionsFor(word) {
+		names = append(names, "'"+strings.TrimPrefix(parent.CommandPath()+" "+name, "gatehouse ")+"'")
+	}
+	return names
 }
 
 // commandName returns the words that select node, such as "face compare".

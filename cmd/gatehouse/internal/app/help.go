@@ -19,7 +19,8 @@ matches the face and checks liveness. Nothing leaves this machine, except what a
 command sends to the node that it calls.
 `
 	firstCommands = `Start here:
-  verify    check a document and a selfie, without a node
+  verify    check a document, alone or with a selfie, without a node
+  pilot     judge your past onboardings, and compare with their outcomes
   run       start a node; with --demo, one to try the console
   install   set this server up for production
   setup     create the first administrator of a new node

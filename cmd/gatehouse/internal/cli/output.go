@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -37,6 +38,16 @@ func (o *Output) Write(b []byte) (int, error) {
 	n, err := o.W.Write(b)
 	o.Err = err
 	return n, err
+}
+
+// IsTerminal reports whether a person reads the output, and not a program or a file.
+func (o *Output) IsTerminal() bool {
+	file, ok := o.W.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
 // Fail prints err on stderr, and with --json also as an object on stdout. It returns the exit code.

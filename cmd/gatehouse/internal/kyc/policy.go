@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -145,7 +144,7 @@ func (o *policyOptions) runShow(ctx context.Context, c *cli.Call, _ []string) er
 // formatDocument returns a document for output. Only a terminal needs protection from control characters; anything
 // else gets the exact bytes, whose hash is in the audit log.
 func formatDocument(c *cli.Call, text string) string {
-	if out, ok := c.Out.W.(*os.File); !ok || !isTerminal(out) {
+	if !c.Out.IsTerminal() {
 		return text
 	}
 	return strings.TrimRight(sanitiseLines(strings.ReplaceAll(text, "\r\n", "\n")), "\n") + "\n"

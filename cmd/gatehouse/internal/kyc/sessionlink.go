@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"image"
 	"image/color"
-	"os"
 	"strings"
 	"time"
 
@@ -44,17 +43,12 @@ func (l *linkFlags) buildRequest() (*api.CaptureRequest, error) {
 
 func (l *linkFlags) describe(c *cli.Call, link *api.CaptureLink) string {
 	text := fmt.Sprintf("Link for the customer, valid until %s:\n  %s\n", cli.FormatTime(link.ExpiresAt), cli.OneLine(link.Url))
-	if out, ok := c.Out.W.(*os.File); l.qr || ok && isTerminal(out) {
+	if l.qr || c.Out.IsTerminal() {
 		if code, err := qr.Encode(link.Url, qr.L, qr.Auto); err == nil { // it fails only for a URL of thousands of bytes
 			text += "\n" + drawQRCode(code)
 		}
 	}
 	return text
-}
-
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
 // drawQRCode draws two rows of modules per line. It sets black on white, because many readers fail on the inverted code

@@ -11,9 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
+	"gatehouse/engine/document/mrz"
 )
 
 func DocumentCommand() cli.Command {
@@ -29,12 +31,15 @@ never guessed. "valid" means that all check digits are correct. "trusted" means 
 recogniser was also certain of the characters that no check digit covers, or that the
 printed text confirms them.
 
-The printed text is read too. The surname, given names, date of birth, document number
+An invalid MRZ is shown as it was read, with what is wrong with it.
+
+The printed text is read as a node, 'gatehouse verify' and 'gatehouse pilot' read it.
+The surname, given names, date of birth, document number
 and expiry date are compared with the MRZ. Each field is reported as confirmed, similar
 (equal except for a likely OCR error), conflicting or not found. A document with a
 conflict is not trusted.
 
---no-text skips the printed text, which saves one to three seconds on one core. However,
+--no-text skips the printed text, which is faster. However,
 the MRZ alone does not give the century of birth. With --no-text, the MRZ is therefore
 not trusted if the holder could be either under 23 or over 100.
 
@@ -73,15 +78,17 @@ func (o *documentOptions) run(ctx context.Context, c *cli.Call, args []string) e
 	if err != nil {
 		return err
 	}
-	options := document.Options{Today: time.Now(), Text: document.TextAlways, Layouts: own, UIDAI: anchors.UIDAI}
-	if o.noText {
-		options.Text = document.TextNever
-	}
 	e, err := c.OpenEngine()
 	if err != nil {
 		return err
 	}
 	defer e.Close()
+
+	verifier := measurement.New(e, nil, time.Now).WithLayouts(own).WithTrust(anchors)
+	readSides := verifier.Read
+	if o.noText {
+		readSides = verifier.ReadMRZ
+	}
 	return cli.RunBatch(ctx, c, args, e.Workers(), func(ctx context.Context, file string) (documentResult, error) {
 		start := time.Now()
 		sides, err := cli.DecodeFile(ctx, file, e.DecodePages)
@@ -89,7 +96,7 @@ func (o *documentOptions) run(ctx context.Context, c *cli.Call, args []string) e
 			return documentResult{}, err
 		}
 		decoded := time.Now()
-		read, side, err := e.Documents.ReadSides(ctx, sides, options)
+		read, side, err := readSides(ctx, sides...)
 		if err != nil {
 			return documentResult{}, err
 		}
@@ -98,7 +105,7 @@ func (o *documentOptions) run(ctx context.Context, c *cli.Call, args []string) e
 			page = side + 1
 		}
 		ms := func(d time.Duration) float64 { return math.Round(10*d.Seconds()*1000) / 10 }
-		return documentResult{file, page, read[side], map[string]float64{"decode": ms(decoded.Sub(start)), "read": ms(time.Since(decoded))}}, nil
+		return documentResult{file, page, read, map[string]float64{"decode": ms(decoded.Sub(start)), "read": ms(time.Since(decoded))}}, nil
 	}, func(r documentResult) { fmt.Fprint(c.Out, r.describe()) })
 }
 
@@ -129,32 +136,24 @@ func (r documentResult) describe() string {
 	w.Printf("%s: %s", r.File, strings.ReplaceAll(r.Type, "_", " "))
 	m := r.MRZ
 	if m == nil {
-		w.WriteString(", no machine-readable zone\n")
+		w.Printf(", %s\n", describeMissingMRZ(r.Document))
 		describeWithoutMRZ(&w, r.Document)
 	} else {
-		f := &m.Fields
 		w.Printf(", %s, valid: %t, trusted: %t\n", m.Format, m.Valid, r.Trusted)
 		for _, l := range m.Lines {
 			w.Printf("  %s\n", l)
 		}
-		for _, p := range [][2]string{{"surname", f.Surname}, {"given names", f.GivenNames}, {"number", f.Number},
-			{"issuer", f.Issuer}, {"nationality", f.Nationality},
-			{"birth", f.Birth.String()}, {"sex", f.Sex}, {"issued", f.Issued}, {"expiry", f.Expiry.String()},
-			{"optional", f.Optional}, {"optional 2", f.Optional2}} {
-			if p[1] != "" {
-				w.Printf("  %-14s %s\n", p[0], p[1])
-			}
-		}
+		describeMRZFields(&w, &m.Fields)
 		if len(m.Hidden) > 0 {
 			w.Printf("  %d characters cannot be seen, each shown as ?\n", len(m.Hidden))
 		}
 		if r.OtherZones > 0 {
 			w.WriteString("  the picture also shows another document\n")
 		}
-		for _, name := range slices.Sorted(maps.Keys(m.Checks)) {
-			if !m.Checks[name] && len(m.Hidden) == 0 {
-				w.Printf("  the check digit of %s is wrong\n", name)
-			}
+		writeLines(&w, m.Faults())
+		if r.InvalidMRZ != nil {
+			w.WriteString("  the lines may be invalid instead; without assuming a format, they are:\n")
+			describeInvalidMRZ(&w, r.InvalidMRZ)
 		}
 		for _, p := range m.Repairs {
 			w.Printf("  repaired line %d position %d: %s → %s (%s)\n", p.Line+1, p.Pos+1, p.From, p.To, p.Why)
@@ -182,6 +181,46 @@ func (r documentResult) describe() string {
 		}
 	}
 	return w.String()
+}
+
+func describeMRZFields(w *cli.Text, f *mrz.Fields) {
+	w.NonEmpty("surname", f.Surname)
+	w.NonEmpty("given names", f.GivenNames)
+	w.NonEmpty("number", f.Number)
+	w.NonEmpty("issuer", f.Issuer)
+	w.NonEmpty("nationality", f.Nationality)
+	w.NonEmpty("birth", f.Birth.String())
+	w.NonEmpty("sex", f.Sex)
+	w.NonEmpty("issued", f.Issued)
+	w.NonEmpty("expiry", f.Expiry.String())
+	w.NonEmpty("optional", f.Optional)
+	w.NonEmpty("optional 2", f.Optional2)
+}
+
+func describeMissingMRZ(d *document.Document) string {
+	if d.InvalidMRZ != nil {
+		return "invalid machine-readable zone"
+	}
+	return "no machine-readable zone"
+}
+
+func describeInvalidMRZ(w *cli.Text, invalid *mrz.Invalid) {
+	writeLines(w, invalid.Lines)
+	if f := invalid.Fields; f != nil {
+		w.Printf("  reads as %s\n", describeHolder(f))
+		w.Printf("  number %s, issuer %s\n", cmp.Or(f.Number, "not read"), cmp.Or(f.Issuer, "not read"))
+	}
+	writeLines(w, invalid.Faults)
+}
+
+func describeHolder(f *mrz.Fields) string {
+	return fmt.Sprintf("%s, %s; born %s, %s; expires %s", f.Surname, f.GivenNames, f.Birth, cmp.Or(f.Sex, "sex not given"), f.Expiry)
+}
+
+func writeLines(w *cli.Text, lines []string) {
+	for _, line := range lines {
+		w.Printf("  %s\n", line)
+	}
 }
 
 // describeWithoutMRZ prints the fields of a document without an MRZ with their sources, or why it has none.
@@ -214,6 +253,8 @@ func describeWithoutMRZ(w *cli.Text, d *document.Document) {
 		w.Printf("  %s\n", cmp.Or(b.Problem, fmt.Sprintf("%s barcode with %s data, signature: %s", b.Format, b.Standard, b.Signature)))
 	}
 	switch {
+	case d.InvalidMRZ != nil:
+		describeInvalidMRZ(w, d.InvalidMRZ)
 	case d.ShouldHaveMRZ():
 		w.WriteString("  this document has an MRZ, which is cut off, covered or illegible\n")
 	case d.Outcome == layout.Found:

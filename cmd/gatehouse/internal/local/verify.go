@@ -1,31 +1,32 @@
 package local
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/pack"
+	"gatehouse/store/state"
 )
 
 func VerifyCommand() cli.Command {
 	var o VerifyFiles
 	return cli.Command{
 		Name: "verify", Summary: "verify a person from a document and a selfie",
-		Args: "--document FILE [--document-back FILE] --selfie FILE [--frame FILE…] [--chip DIR]",
+		Args: "--document FILE [--document-back FILE] (--selfie FILE [--frame FILE…] | --kind document) [--chip DIR]",
 		Manual: `
-Reads the document's MRZ, compares the portrait with the selfie,
-checks liveness, and decides: accepted, review or rejected. Prints the decision with
-its reasons, every signal with its threshold, the false match rate (FMR) that
-corresponds to each similarity, and the time of each stage.
+Reads the document, compares the portrait with the selfie, checks liveness, and decides.
+--kind document needs no selfie. It judges only the document, and not who presents it.
+
+On a terminal, it prints the decision as a node names it (APPROVED, RETAKE, REVIEW or
+REJECTED), the reasons, the fields and the next step. --signals adds every signal with
+its threshold, the false match rate (FMR) of each similarity, and the time of each stage.
+A pipe or a file always gets those. There and with --json, the decision is accepted,
+review (which includes a retake) or rejected.
 
 The decision follows a fixed set of rules. For the outcome accepted, the MRZ must be
 valid and read with certainty, its dates must be plausible, and the document must not
@@ -55,6 +56,7 @@ CSCA in --trust certifies them and they agree with the pictured document, the se
 compared with the chip's portrait and the assurance is "chip". With an unknown CSCA the
 document is checked visually. An altered chip leads to review. To exclude a cloned chip,
 add DG15, the --chip-nonce that you sent to the chip, and its --chip-response.
+Either way, the pictured document must pass its own checks.
 
 ` + ExpectedManual + `
 
@@ -63,12 +65,15 @@ or an all-zero number. --accept-specimens or GATEHOUSE_ACCEPT_SPECIMENS=1 waives
 check and trusts the test CSCA, and the decision says so.
 'gatehouse specimen' draws such documents.
 
-Example:
+Examples:
+  gatehouse verify --kind document --document passport.jpg
   gatehouse verify --document passport.jpg --selfie selfie.jpg --json`,
 		Flags: func(fs *flag.FlagSet) {
 			cli.DefineAcceptSpecimens(fs)
 			o.expected.Define(fs)
 			o.trust.define(fs)
+			fs.StringVar(&o.kind, "kind", state.KindIdentity, "`KIND` of check: identity, or document for one without a selfie")
+			fs.BoolVar(&o.signals, "signals", false, "on a terminal, also print every signal and the time of each stage")
 			fs.StringVar(&o.Document, "document", "", "`FILE` with a picture of the document's data page or front")
 			fs.StringVar(&o.Back, "document-back", "", "`FILE` with a picture of the document's back")
 			fs.StringVar(&o.Selfie, "selfie", "", "`FILE` with a picture of the person")
@@ -77,19 +82,25 @@ Example:
 			fs.StringVar(&o.chip.response, "chip-response", "", "`FILE` with the chip's response to the nonce (default: AA.bin in the chip's directory)")
 			cli.ListVar(fs, &o.frames, "frame", "`FILE` with another picture of the same capture; may be repeated")
 		},
-		Requires: "--document FILE and --selfie FILE", Run: o.run,
+		OwnArgs: true,
+		Run:     o.run,
 	}
 }
 
 type VerifyFiles struct {
 	Document, Back, Selfie string
+	kind                   string
+	signals                bool
 	frames                 []string
 	expected               ExpectedFlags
 	chip                   chipFlags
 	trust                  trustFlags
 }
 
-func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, _ []string) error {
+func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, args []string) error {
+	if err := v.checkUsage(args); err != nil {
+		return err
+	}
 	acceptSpecimens, err := c.AcceptsSpecimens()
 	if err != nil {
 		return err
@@ -111,12 +122,13 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, _ []string) error {
 		return err
 	}
 	defer e.Close()
+	warnOfStarter(c, e.Pack())
 	for _, n := range e.Networks() {
 		if n.Model.Task == pack.FaceEmbed { // Their load takes most memory, so it comes before the pictures take theirs.
 			go n.Warm() // The verification reports any error.
 		}
 	}
-	verifier := measurement.New(e, rules, time.Now).WithTrust(trusted)
+	verifier := measurement.New(e, rules, time.Now).WithTrust(trusted).WithScope(measurement.Scope{Kind: v.kind})
 	if acceptSpecimens {
 		verifier = verifier.WithSpecimenWaiver()
 	}
@@ -124,7 +136,36 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if err != nil {
 		return v.addFileName(err)
 	}
-	cli.Show(c, r, describeVerification)
+
+	describe := describeVerification
+	if c.Out.IsTerminal() {
+		describe = v.summarise
+	}
+	cli.Show(c, r, describe)
+	return nil
+}
+
+// checkUsage never infers the kind from a missing selfie, because a script with an empty variable would then approve anybody.
+func (v *VerifyFiles) checkUsage(args []string) error {
+	lacksDocument := v.Document == "" || len(args) > 0
+	switch v.kind {
+	case state.KindIdentity:
+		if lacksDocument {
+			return cli.Usagef("requires --document FILE and --selfie FILE")
+		}
+		if v.Selfie == "" {
+			return cli.Usagef("requires --selfie FILE, or --kind document to judge only the document")
+		}
+	case state.KindDocument:
+		if lacksDocument {
+			return cli.Usagef("requires --document FILE, and takes no arguments")
+		}
+		if v.Selfie != "" || len(v.frames) > 0 {
+			return cli.Usagef("--kind document judges no face; leave out --selfie and --frame, or --kind")
+		}
+	default:
+		return cli.Usagef("--kind must be identity or document, not %q", v.kind)
+	}
 	return nil
 }
 
@@ -168,39 +209,4 @@ func (v *VerifyFiles) addFileName(err error) error {
 		file = v.frames[in.Index]
 	}
 	return cli.WrapPictureError(file, in.Err)
-}
-
-func describeVerification(r *measurement.Result) string {
-	var w cli.Text
-	w.Printf("Decision: %s\n", strings.ToUpper(string(r.Decision)))
-	for _, reason := range r.Reasons {
-		w.Printf("  %s: %s\n", reason.Outcome, reason.Text)
-		if reason.Outcome == r.Decision {
-			w.Printf("    %s; to the customer: %s\n", reason.Class, reason.Customer)
-		}
-	}
-	w.Printf("  assurance: %s\n", r.Assurance)
-	if m := r.Document.MRZ; m != nil {
-		f := m.Fields
-		w.Printf("\nDocument: %s of %s, number %s\n  %s, %s; born %s, %s; expires %s\n", r.Document.Type, f.Issuer,
-			cmp.Or(f.Number, "not read"), f.Surname, f.GivenNames, f.Birth, cmp.Or(f.Sex, "sex not given"), f.Expiry)
-		for _, l := range m.Lines {
-			w.Printf("  %s\n", l)
-		}
-	} else if len(r.Document.Fields) > 0 {
-		w.Printf("\nDocument: %s, no machine-readable zone\n", r.Document.Type)
-		describeWithoutMRZ(&w, r.Document)
-	}
-	cli.DescribePrintedFields(&w, r.Print)
-	describeChip(&w, r.Chip)
-	w.WriteString("\nSignals:\n")
-	for _, s := range r.Signals {
-		w.Row(s.Name, cli.FormatSignalValue(s), string(s.Status)+cli.FormatSignalNotes(s))
-	}
-	w.WriteString("\nTime (ms):\n")
-	stages := slices.DeleteFunc(slices.Sorted(maps.Keys(r.TimingsMS)), func(s string) bool { return s == "total" })
-	for _, s := range append(stages, "total") {
-		w.Printf("  %-34s %8.1f\n", s, r.TimingsMS[s])
-	}
-	return w.String()
 }

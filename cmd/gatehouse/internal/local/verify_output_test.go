@@ -1,0 +1,66 @@
+package local
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/specimen"
+	"gatehouse/store/state"
+)
+
+// simulateResult decides on a passport with a fault, which is the name of a specimen. It runs no model.
+func simulateResult(t *testing.T, kind, fault string) *measurement.Result {
+	t.Helper()
+	rules, err := ruleset.Default()
+	require.NoError(t, err)
+
+	engine := enginetest.Cached(t)
+	faces := specimen.NewTemplateGenerator(1, engine.Faces.Dimension())
+	scene := measurement.Scene{
+		Holder:        *specimen.RandomHolder(1, time.Now()),
+		Portrait:      faces.Template(1, 0),
+		Selfie:        faces.Template(1, 1),
+		DocumentFault: fault,
+	}
+	verifier := measurement.New(engine, rules, time.Now).WithScope(measurement.Scope{Kind: kind})
+	verifier = verifier.WithScenes(func(measurement.Evidence) measurement.Scene { return scene })
+
+	result, err := verifier.Verify(t.Context(), measurement.Evidence{})
+	require.NoError(t, err)
+	return result
+}
+
+func TestSummaryFitsAScreen(t *testing.T) {
+	for _, c := range []struct{ fault, decision, next string }{
+		{"", "APPROVED", "a node also screens"},
+		{"document.blurred", "RETAKE", "take another picture for --document"},
+		{"document.unconfirmed", "REVIEW", "on a node, a reviewer decides"},
+		{"document.expired", "REJECTED", "use a valid document"},
+	} {
+		summary := new(VerifyFiles).summarise(simulateResult(t, state.KindIdentity, c.fault))
+
+		assert.Contains(t, summary, "Decision: "+c.decision, "decision on %q", c.fault)
+		assert.Contains(t, summary, "Next: "+c.next, "next step after %q", c.fault)
+		assert.Less(t, strings.Count(summary, "\n"), 24, "lines for %q", c.fault)
+	}
+}
+
+func TestDocumentAloneOnATerminalAndInAPipe(t *testing.T) {
+	result := simulateResult(t, state.KindDocument, "")
+	summary := new(VerifyFiles).summarise(result)
+	piped := describeVerification(result)
+
+	assert.Contains(t, summary, "Decision: APPROVED\n  only the document was judged", "on a terminal")
+	assert.Contains(t, summary, result.Document.MRZ.Fields.Surname, "on a terminal")
+	assert.NotContains(t, summary, ruleset.MRZValid, "on a terminal")
+	assert.Contains(t, (&VerifyFiles{signals: true}).summarise(result), ruleset.MRZValid, "with --signals")
+	assert.Contains(t, piped, "Decision: ACCEPTED\n  only the document was judged", "in a pipe")
+	assert.Contains(t, piped, ruleset.MRZValid, "in a pipe")
+}
