@@ -24,6 +24,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -34,6 +35,13 @@ const (
 	storeTimeout = time.Minute
 	// storeTries is the number of attempts per request, at most a second apart. The archiver retries later.
 	storeTries = 3
+	// conflictCode is the 409 of a conditional upload that met another request for its name. Neither may have been stored.
+	conflictCode = "ConditionalRequestConflict"
+	// conflictPause lets that other request end. Amazon S3 answers a small one within this time.
+	conflictPause = 200 * time.Millisecond
+	// maxUnsent limits what waits in the kernel, which would take megabytes and then look stalled while a slow link
+	// carries them. This much passes within storeTimeout at 20 kbit/s.
+	maxUnsent = 128 << 10
 	// defaultRegion is what stores without regions expect in a signature.
 	defaultRegion = "us-east-1"
 )
@@ -66,7 +74,7 @@ func tlsConfig(roots *x509.CertPool, allowTLS12 bool) *tls.Config {
 }
 
 func openBucket(host, region, bucket, folder string, proxy *url.URL, a Credentials, config *tls.Config) (*Bucket, error) {
-	dial := &net.Dialer{Timeout: 10 * time.Second, Control: rejectLinkLocal}
+	dial := &net.Dialer{Timeout: 10 * time.Second, Control: prepareSocket}
 	// Amazon's hosts name their region. The client derives the host from the region, so the two must agree.
 	region = cmp.Or(region, s3utils.GetRegionFromURL(url.URL{Host: host}), defaultRegion)
 	c, err := minio.New(host, &minio.Options{
@@ -92,6 +100,18 @@ func openBucket(host, region, bucket, folder string, proxy *url.URL, a Credentia
 		folder += "/"
 	}
 	return &Bucket{store: minio.Core{Client: c}, bucket: bucket, folder: folder, page: listPage, tls12: config.MinVersion == tls.VersionTLS12}, nil
+}
+
+// prepareSocket checks the address, and makes writes wait for the link, so that they show an upload's progress.
+func prepareSocket(network, address string, socket syscall.RawConn) error {
+	if err := rejectLinkLocal(network, address, socket); err != nil {
+		return err
+	}
+
+	return socket.Control(func(fd uintptr) {
+		// Some sandboxes lack the option, and only a slow link needs it.
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsent)
+	})
 }
 
 // rejectLinkLocal rejects link-local addresses. No store is there, but a cloud's metadata service with its
@@ -124,8 +144,9 @@ func (b idleTimeoutConn) Read(p []byte) (int, error) {
 	return b.Conn.Read(p)
 }
 
+// Write also extends the deadline for reading, because net/http waits for the answer while it sends the request.
 func (b idleTimeoutConn) Write(p []byte) (int, error) {
-	if err := b.SetWriteDeadline(time.Now().Add(storeTimeout)); err != nil {
+	if err := b.SetDeadline(time.Now().Add(storeTimeout)); err != nil {
 		return 0, err
 	}
 	return b.Conn.Write(p)
@@ -148,7 +169,7 @@ func (b *Bucket) Put(ctx context.Context, name string, r io.Reader) error {
 	}
 	if !b.plainPuts.Load() {
 		start := bytes.NewReader(first.Bytes())
-		err := b.upload(ctx, name, start, r, true)
+		err := b.uploadIfAbsent(ctx, name, start, r)
 		if minio.ToErrorResponse(err).StatusCode != http.StatusNotImplemented {
 			return b.translateError(err)
 		}
@@ -170,6 +191,26 @@ func (b *Bucket) checkAbsent(ctx context.Context, name string) error {
 		return err
 	}
 	return nil
+}
+
+// uploadIfAbsent repeats a conditional upload after a conflict, to learn whether the name is taken. An upload in
+// parts is left to the caller's next attempt, because rest cannot be read again.
+func (b *Bucket) uploadIfAbsent(ctx context.Context, name string, start *bytes.Reader, rest io.Reader) error {
+	for try := 1; ; try++ {
+		err := b.upload(ctx, name, start, rest, true)
+		if minio.ToErrorResponse(err).Code != conflictCode || rest != nil || try == storeTries {
+			return err
+		}
+
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(conflictPause):
+		}
+		if _, err := start.Seek(0, io.SeekStart); err != nil {
+			return err
+		}
+	}
 }
 
 // upload stores start, followed by rest unless that is nil. It returns the store's own error.
@@ -256,8 +297,10 @@ func (b *Bucket) translateError(err error) error {
 	switch r.Code {
 	case minio.NoSuchKey:
 		return fs.ErrNotExist
-	case minio.PreconditionFailed, "ConditionalRequestConflict":
+	case minio.PreconditionFailed:
 		return fs.ErrExist
+	case conflictCode:
+		next = "the object store refused an upload because of another request for the same object: try again"
 	case minio.AccessDenied, minio.AllAccessDisabled:
 		return fmt.Errorf("%w: the credentials do not allow this request, or the bucket %s does not exist: %w", ErrStore, b.bucket, fs.ErrPermission)
 	case minio.NoSuchBucket:
