@@ -2,6 +2,7 @@ package installer
 
 import (
 	"context"
+	"os"
 	"slices"
 )
 
@@ -60,6 +61,7 @@ func (s Server) Check(ctx context.Context) []Check {
 		s.checkDiskSpace(),
 		s.checkDiskSpeed(ctx),
 	}
+	all = append(all, s.checkUnit()...)
 	if s.hasFapolicyd() {
 		all = append(all, s.checkFapolicyd(ctx))
 	}
@@ -69,4 +71,13 @@ func (s Server) Check(ctx context.Context) []Check {
 		all = append(all, checkPort(address, running))
 	}
 	return all
+}
+
+// checkUnit warns of another release's unit. A package replaces the unit, but an upgrade from a bundle leaves it.
+func (s Server) checkUnit() []Check {
+	installed, err := os.ReadFile(s.path(unitFile))
+	if err != nil || string(installed) == Unit {
+		return nil
+	}
+	return []Check{warnCheck("systemd unit", unitFile+" is not this release's", "'gatehouse install --restart' replaces it")}
 }

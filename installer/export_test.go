@@ -20,3 +20,6 @@ var LookupGroups = lookupGroups
 
 // CheckFapolicyd runs that check alone.
 var CheckFapolicyd = Server.checkFapolicyd
+
+// CheckUnit compares the installed unit with this release's.
+func (s Server) CheckUnit() []Check { return s.checkUnit() }

@@ -255,3 +255,21 @@ func TestForwardingToAnothersDirectory(t *testing.T) {
 	_, err := i.Steps()
 	assert.ErrorIs(t, err, installer.ErrWrongOwner)
 }
+
+func TestEarlierUnitIsReportedAndReplaced(t *testing.T) {
+	const unit = "usr/lib/systemd/system/gatehouse.service"
+	i := image(t)
+	server := installer.Server{Layout: i.Layout}
+	assert.Empty(t, server.CheckUnit(), "warnings without a unit")
+
+	save(t, i.Root, unit, strings.Replace(installer.Unit, "OOMPolicy=continue\n", "", 1))
+	assert.Len(t, server.CheckUnit(), 1, "warnings of an earlier unit")
+
+	all, err := i.Steps()
+	steps(t, all, err)
+	installed, err := os.ReadFile(filepath.Join(i.Root, unit))
+	require.NoError(t, err)
+	assert.Contains(t, string(installed), "\nOOMPolicy=continue\n")
+	assert.Contains(t, string(installed), "\nKillMode=mixed\n")
+	assert.Empty(t, server.CheckUnit(), "warnings after the installation")
+}
