@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster/pki"
 	"gatehouse/store/disk"
+	"gatehouse/store/textfile"
 )
 
 // loadOwnCertificate returns a node's own certificate with its key, and the names in it that other servers can use.
@@ -140,10 +141,10 @@ func buildChain(files [][]byte, own *x509.Certificate, now time.Time) ([]*x509.C
 
 // parseCertificates reads a file in PEM or DER.
 func parseCertificates(b []byte) ([]*x509.Certificate, error) {
-	b = bytes.TrimPrefix(b, []byte("\ufeff"))
-	if block, _ := pem.Decode(b); block != nil {
+	text := textfile.Decode(b) // DER is parsed from the original
+	if block, _ := pem.Decode(text); block != nil {
 		var der []byte
-		for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
+		for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 			if block.Type == "CERTIFICATE" {
 				der = append(der, block.Bytes...)
 			}

@@ -10,6 +10,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/textfile"
 )
 
 // Survivor identifies a remaining node of a cluster that has lost its quorum, and its log position.
@@ -42,7 +43,7 @@ func ParsePeers(b []byte) ([]Survivor, error) {
 	}
 	var all []Survivor
 	seen := map[string]bool{}
-	lines := bufio.NewScanner(bytes.NewReader(b))
+	lines := bufio.NewScanner(bytes.NewReader(textfile.Decode(b)))
 	for n := 1; lines.Scan(); n++ {
 		text := strings.TrimSpace(lines.Text())
 		if text == "" || strings.HasPrefix(text, "#") {

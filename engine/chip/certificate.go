@@ -67,7 +67,7 @@ func decodePEM(b []byte, limit int) ([]byte, error) {
 	if len(b) > 1 && b[0] == tagSequence && b[1] >= 0x80 {
 		return b, nil
 	}
-	block, rest := pem.Decode(bytes.TrimPrefix(b, []byte("\ufeff")))
+	block, rest := pem.Decode(b)
 	if block == nil && bytes.HasPrefix(b, []byte{tagSequence}) {
 		return b, nil
 	} else if block == nil {

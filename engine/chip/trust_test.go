@@ -94,7 +94,7 @@ func TestMasterList(t *testing.T) {
 func TestCertificateFiles(t *testing.T) {
 	der := issuer(testissuer.Options{}).CSCA.Raw
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	for _, b := range [][]byte{der, text, slices.Concat([]byte("\ufeff"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n")))} {
+	for _, b := range [][]byte{der, text, bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))} {
 		c, err := chip.ParseCertificate(b)
 		require.NoError(t, err, "%.20q", b)
 		assert.Equal(t, der, c.Raw, "%.20q: Raw", b)

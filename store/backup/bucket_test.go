@@ -299,15 +299,13 @@ func TestCredentialsEncodings(t *testing.T) {
 		return s
 	}
 	little, big := utf16(unicode.LittleEndian, unicode.UseBOM), utf16(unicode.BigEndian, unicode.UseBOM)
-	for _, file := range []string{text, "\ufeff" + text, "# f\xfcr Latin-1\n" + text, little, big} {
+	for _, file := range []string{text, "\ufeff" + text, "# f\xfcr Latin-1\n" + text, little, big, utf16(unicode.LittleEndian, unicode.IgnoreBOM)} {
 		a, err := backup.ParseCredentials(file, "https://one/data")
 		require.NoError(t, err, "%q", file)
 		assert.Equal(t, backup.Credentials{Key: "key", Secret: "secret"}, a, "%q: ParseCredentials", file)
 	}
-	if _, err := backup.ParseCredentials(utf16(unicode.LittleEndian, unicode.IgnoreBOM), "https://one/data"); err == nil ||
-		!strings.Contains(err.Error(), "UTF-16") {
-		t.Errorf("without a byte order mark: %v", err)
-	}
+	_, err := backup.ParseCredentials(little[:len(little)-1], "https://one/data")
+	assert.ErrorContains(t, err, "save them as UTF-8", "a file that is cut off")
 }
 
 func TestStoreWithTLS12(t *testing.T) {

@@ -8,8 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"gatehouse/store/textfile"
 )
 
 // Location is the address of a target: the absolute path of a folder, or a folder in an S3-compatible store:
@@ -115,15 +114,14 @@ func (l Location) Open(writer string) (Target, error) {
 //
 //	ADDRESS KEY SECRET
 //
-// It uses the line whose ADDRESS is the longest prefix of address. The text is UTF-8, or UTF-16 with a byte
-// order mark, as Windows programs save it.
+// It uses the line whose ADDRESS is the longest prefix of address.
 func ParseCredentials(text, address string) (a Credentials, err error) {
 	if err := (Location{Address: address}).Check(); err != nil {
 		return Credentials{}, err
 	}
-	text, _, err = transform.String(unicode.BOMOverride(transform.Nop), text)
-	if err != nil || strings.Contains(text, "\x00") {
-		return Credentials{}, fmt.Errorf("%w: the credentials are neither UTF-8 nor UTF-16 with a byte order mark: save them as UTF-8", ErrLocation)
+	text = string(textfile.Decode([]byte(text)))
+	if strings.Contains(text, "\x00") {
+		return Credentials{}, fmt.Errorf("%w: the credentials are neither UTF-8 nor UTF-16: save them as UTF-8", ErrLocation)
 	}
 	longest := -1
 	n := 0

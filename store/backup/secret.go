@@ -61,7 +61,7 @@ func secretChecksum(b []byte) []byte {
 // Windows editors. Its error never repeats the input. Error: ErrMalformedSecret.
 func ParseSecret(text string) (*Secret, error) {
 	bare := strings.Map(func(r rune) rune {
-		// NUL and invalid bytes are what is left of UTF-16 and its byte order mark.
+		// The command line of 0.6.0 sends a file undecoded, and JSON leaves NUL and U+FFFD of UTF-16.
 		if r == 0 || r == utf8.RuneError || unicode.In(r, unicode.White_Space, unicode.Dash, unicode.Cf) {
 			return -1
 		}

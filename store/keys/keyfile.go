@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/textfile"
 )
 
 // maxKeyFile is the maximum size of a key file: one line of text.
@@ -135,7 +137,7 @@ func (f *sealFile) openKeyFileSlot(s *storedSlot, o *openedSlot) error {
 		return err
 	}
 	defer clear(data)
-	content, err := parseShare(filePrefix, string(data))
+	content, err := parseKeyFile(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w: %w", s.Path, ErrDamagedFile, err)
 	}
@@ -196,7 +198,7 @@ func (s *storedSlot) deleteKeyFile() error {
 	data := make([]byte, maxKeyFile)
 	defer clear(data)
 	n, _ := io.ReadFull(f, data)
-	content, err := parseShare(filePrefix, string(data[:n]))
+	content, err := parseKeyFile(data[:n])
 	if err != nil {
 		return nil
 	}
@@ -205,4 +207,11 @@ func (s *storedSlot) deleteKeyFile() error {
 		return nil
 	}
 	return os.Remove(s.Path)
+}
+
+// parseKeyFile reads a key file, which is text: an administrator may have restored it with an editor.
+func parseKeyFile(file []byte) (*share, error) {
+	text := textfile.Decode(file)
+	defer clear(text)
+	return parseShare(filePrefix, string(text))
 }

@@ -1,12 +1,15 @@
 package keys
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"unicode/utf8"
 
 	"golang.org/x/crypto/argon2"
+
+	"gatehouse/store/textfile"
 )
 
 // argon2Params holds the Argon2id cost parameters of a passphrase slot. They are stored with the slot, so
@@ -74,8 +77,16 @@ func (s *Store) AddPassphrase(p []byte) (Slot, error) {
 	return s.addSlot(n, secret)
 }
 
-// UnsealPassphrase tries p on every passphrase slot. The caller wipes p.
+// UnsealPassphrase tries p on every passphrase slot, and then the forms in which an earlier release may have read p
+// from a file. Together they count as one attempt. The caller wipes p.
 func (s *Store) UnsealPassphrase(ctx context.Context, p []byte) error {
+	forms := append([][]byte{bytes.Clone(p)}, textfile.UndecodedForms(p)...)
+	defer func() {
+		for _, form := range forms {
+			clear(form)
+		}
+	}()
+
 	return s.tryUnseal(ctx, func(f *sealFile, o *openedSlot) (bool, error) {
 		slots := f.slotsOfKind(Passphrase)
 		if len(slots) == 0 {
@@ -85,18 +96,21 @@ func (s *Store) UnsealPassphrase(ctx context.Context, p []byte) error {
 		if len(p) > maxPassphrase {
 			return false, wrongSecretError{failure}
 		}
-		for i := range slots {
-			if err := ctx.Err(); err != nil {
-				return false, err
-			}
-			secret := slots[i].Argon2id.deriveKey(p)
-			err := f.unwrap(&slots[i], secret, o)
-			clear(secret[:])
-			if err == nil {
-				return true, nil
-			}
-			if !errors.Is(err, ErrWrongKey) {
-				failure = fmt.Errorf("%s: %w", sealName, err)
+
+		for _, form := range forms {
+			for i := range slots {
+				if err := ctx.Err(); err != nil {
+					return false, err
+				}
+				secret := slots[i].Argon2id.deriveKey(form)
+				err := f.unwrap(&slots[i], secret, o)
+				clear(secret[:])
+				if err == nil {
+					return true, nil
+				}
+				if !errors.Is(err, ErrWrongKey) {
+					failure = fmt.Errorf("%s: %w", sealName, err)
+				}
 			}
 		}
 		return false, wrongSecretError{failure}

@@ -295,3 +295,17 @@ func TestSealForgetsShares(t *testing.T) {
 		t.Errorf("%d given", given)
 	}
 }
+
+func TestPassphraseThatWasStoredUndecoded(t *testing.T) {
+	for name, stored := range map[string]string{
+		"UTF-8":  "\ufeff" + phrase,
+		"UTF-16": "\ufffd\ufffd" + strings.Join(strings.Split(phrase, ""), "\x00") + "\x00",
+	} {
+		h := create(t)
+		_, err := h.AddPassphrase([]byte(stored))
+		require.NoError(t, err)
+
+		h.restart(t)
+		assert.NoError(t, h.UnsealPassphrase(ctx, []byte(phrase)), "a slot from a file in %s", name)
+	}
+}

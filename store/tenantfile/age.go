@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"filippo.io/age"
+
+	"gatehouse/store/textfile"
 )
 
 // MaxRecipients limits the keys to which one export is encrypted: enough for a receiver, a deputy and an escrow.
@@ -89,7 +91,10 @@ func Decrypt(export, identityFile io.Reader) (io.Reader, error) {
 		return nil, fmt.Errorf("reading the identity file: %w", err)
 	}
 	defer clear(text)
-	identities, err := age.ParseIdentities(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
+	decoded := textfile.Decode(text)
+	defer clear(decoded)
+
+	identities, err := age.ParseIdentities(bytes.NewReader(decoded))
 	if err != nil { // its text may quote a part of the key
 		return nil, errors.New("the identity file holds no valid secret key: give the file that gatehouse tenant keygen or age-keygen wrote")
 	}

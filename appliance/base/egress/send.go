@@ -14,6 +14,8 @@ import (
 	"net/url"
 	"os"
 	"time"
+
+	"gatehouse/store/textfile"
 )
 
 // maxHeaders limits a response's headers, which are discarded.
@@ -117,7 +119,7 @@ func (s Sender) newClient() (*http.Client, error) {
 func CheckAuthority(file string) error { return addCAFile(x509.NewCertPool(), file) }
 
 func addCAFile(to *x509.CertPool, file string) error {
-	b, err := os.ReadFile(file)
+	b, err := textfile.ReadFile(file)
 	if err == nil && !to.AppendCertsFromPEM(b) {
 		err = fmt.Errorf("%w in PEM form: %s", ErrAuthority, file)
 	}

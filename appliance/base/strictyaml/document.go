@@ -16,6 +16,8 @@ import (
 
 	"github.com/gowebpki/jcs"
 	"go.yaml.in/yaml/v4"
+
+	"gatehouse/store/textfile"
 )
 
 // maxMistakes limits how many mistakes are reported.
@@ -80,7 +82,7 @@ func Read(text []byte, into any) *Document {
 
 // parse returns the document node, whose only child is the root.
 func parse(text []byte) (*yaml.Node, error) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	text = textfile.TrimMark(text)
 	if !utf8.Valid(text) {
 		return nil, errors.New("the document is not UTF-8")
 	}

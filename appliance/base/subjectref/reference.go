@@ -2,6 +2,9 @@
 //
 // A reference can have several Unicode forms that look the same. New references are indexed in a normalised
 // form; those that an earlier release indexed verbatim are found too.
+//
+// A reference that was read from a file may begin with a byte order mark. It names the same person as one without, but
+// keeps an index of its own: releases up to 0.6.0 look only there, and may have stored a subject under each.
 package subjectref
 
 import (
@@ -9,12 +12,14 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/textfile"
 )
 
 // normalisedVersion is the first command version at which all nodes look up every form. Older nodes would
@@ -23,11 +28,58 @@ const normalisedVersion = 4
 
 // BlindIndexes returns the blind indexes under which a reference may be stored. A new reference uses the
 // first.
-func BlindIndexes(v *state.View, t *keys.Tenant, reference string) (all [][]byte, err error) {
-	forms := []string{reference}
-	if v.Version() >= normalisedVersion {
-		forms = unicodeForms(reference)
+func BlindIndexes(v *state.View, t *keys.Tenant, reference string) ([][]byte, error) {
+	own, others := formsOf(v, reference)
+	return indexesOf(t, slices.Concat(own, others))
+}
+
+// Resolve returns the subjects to whom a new session may belong, and the index for a new subject. If there is one subject
+// with a byte order mark and one without, each stays with the reference that created it.
+func Resolve(v *state.View, t *keys.Tenant, tenant, reference string) (known []*command.Subject, index []byte, err error) {
+	own, others := formsOf(v, reference)
+	indexes, err := indexesOf(t, slices.Concat(own, others))
+	if err != nil {
+		return nil, nil, err
 	}
+
+	known, err = Find(v, tenant, indexes[:len(own)])
+	if err == nil && len(known) == 0 {
+		known, err = Find(v, tenant, indexes[len(own):])
+	}
+	return known, indexes[0], err
+}
+
+// Text returns a reference without the traces of a file's encoding, or unchanged if it has none.
+func Text(reference string) string {
+	file := []byte(reference)
+	if textfile.EncodingOf(file) == textfile.UTF16BE && len(file)%2 != 0 {
+		file = append(file, '\n') // the command line has trimmed half of the line end
+	}
+	decoded := string(textfile.ToUTF8(file))
+
+	text := strings.TrimSpace(decoded)
+	if decoded == reference || text == "" || strings.ContainsFunc(text, unicode.IsControl) {
+		return reference
+	}
+	return text
+}
+
+// formsOf returns the forms of a reference as it was given, and those that differ from them by a byte order mark.
+func formsOf(v *state.View, reference string) (own, others []string) {
+	if v.Version() < normalisedVersion {
+		return []string{reference}, nil
+	}
+
+	text := Text(reference)
+	plain := unicodeForms(text)
+	marked := []string{textfile.Mark + plain[0]}
+	if text == reference {
+		return plain, marked
+	}
+	return append(marked, unicodeForms(reference)...), plain
+}
+
+func indexesOf(t *keys.Tenant, forms []string) (all [][]byte, err error) {
 	for _, form := range forms {
 		b, err := t.BlindIndex("subject_ref", []byte(form))
 		if err != nil {

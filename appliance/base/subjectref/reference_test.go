@@ -3,6 +3,8 @@ package subjectref
 import (
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Every spelling of a reference shares a form with the stored one.
@@ -22,5 +24,18 @@ func TestForms(t *testing.T) {
 		if got := unicodeForms(given); !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", given, got, want)
 		}
+	}
+}
+
+func TestText(t *testing.T) {
+	for given, want := range map[string]string{
+		" K-1\r\n":                    " K-1\r\n",
+		"\ufeffK-1":                   "K-1",
+		"K\x00-\x001\x00\r\x00\n\x00": "K-1",
+		"\x00K\x00-\x001\x00\r\x00":   "K-1",
+		"\ufeff":                      "\ufeff",
+		"\x01\x00\x02\x00":            "\x01\x00\x02\x00",
+	} {
+		assert.Equal(t, want, Text(given), "the text of %q", given)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"gatehouse/store/textfile"
 )
 
 // ExpiryWarning leaves enough time to get a new certificate signed.
@@ -69,7 +71,7 @@ func (s *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return s.current, nil
 	}
 	s.changed = changed
-	cert, err := tls.LoadX509KeyPair(file, s.keyFile)
+	cert, err := textfile.ReadPair(file, s.keyFile, tls.X509KeyPair)
 	if err == nil {
 		s.current = &cert
 		return s.current, nil
@@ -84,7 +86,7 @@ func (s *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // explainError replaces err with a clearer message for common mistakes. It returns other errors unchanged.
 func (s *Certificate) explainError(err error) error {
-	key, failed := os.ReadFile(s.keyFile)
+	key, failed := textfile.ReadFile(s.keyFile)
 	if failed != nil {
 		return err
 	}
@@ -93,7 +95,7 @@ func (s *Certificate) explainError(err error) error {
 			return errors.New("the key has a passphrase, which the node cannot ask for: remove it with 'openssl pkey -in KEY -out NEWKEY'")
 		}
 	}
-	chain, failed := os.ReadFile(s.File())
+	chain, failed := textfile.ReadFile(s.File())
 	if failed != nil {
 		return err
 	}

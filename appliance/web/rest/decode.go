@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/picture"
+	"gatehouse/store/textfile"
 )
 
 func requestHash(r *http.Request, parts ...[]byte) [32]byte {
@@ -37,8 +38,8 @@ func requestHash(r *http.Request, parts ...[]byte) [32]byte {
 // decodeStrict decodes one JSON value. It rejects unknown, duplicate or wrongly capitalised members, and
 // trailing data.
 func decodeStrict(b []byte, into any) error {
-	b = bytes.TrimPrefix(b, []byte("\ufeff")) // RFC 8259, 8.1: a byte order mark may be ignored
-	if !utf8.Valid(b) {                       // RFC 8259, 8.1
+	b = textfile.TrimMark(b) // RFC 8259, 8.1: a byte order mark may be ignored
+	if !utf8.Valid(b) {      // RFC 8259, 8.1
 		return problem.New(problem.Malformed, "the body is not UTF-8")
 	}
 	if err := checkJSONMembers(b, reflect.TypeOf(into).Elem()); err != nil {

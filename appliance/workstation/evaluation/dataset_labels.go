@@ -14,10 +14,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	"golang.org/x/text/unicode/norm"
+
+	"gatehouse/store/textfile"
 )
 
 const (
@@ -62,7 +61,12 @@ func (d *Dataset) labelByFile(name string, files []string) error {
 // parseLabels reads a table with the columns file and person, and optionally group and sex, as a spreadsheet
 // saves it.
 func parseLabels(text []byte) ([]Picture, error) {
-	t, err := openTable(decodeText(text))
+	text = textfile.Decode(text)
+	if !utf8.Valid(text) {
+		text = textfile.FromWindows1252(text)
+	}
+
+	t, err := openTable(text)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +118,7 @@ func isBlank(row []string) bool {
 // cleanCell removes surrounding white space, padding, and the Ctrl-Z with which old programs end a file. It
 // composes accents, so that one name is one person.
 func cleanCell(cell string) string {
-	return norm.NFC.String(strings.TrimSpace(strings.Trim(cell, "\x00\x1a\ufeff")))
+	return norm.NFC.String(strings.TrimSpace(strings.Trim(textfile.DropMarks(cell), "\x00\x1a")))
 }
 
 func parseSex(cell string) (sex string, ok bool) {
@@ -127,17 +131,6 @@ func parseSex(cell string) (sex string, ok bool) {
 		return "", true
 	}
 	return "", false
-}
-
-// decodeText converts UTF-16 with a byte-order mark, and Excel's Windows-1252, to UTF-8 with Unix line ends.
-func decodeText(text []byte) []byte {
-	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text); err == nil {
-		text = decoded
-	}
-	if !utf8.Valid(text) {
-		text, _ = charmap.Windows1252.NewDecoder().Bytes(text) // every byte has a character
-	}
-	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 }
 
 // table is a CSV reader that stands after the header.

@@ -11,9 +11,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
+
+	"gatehouse/store/textfile"
 )
 
 const (
@@ -72,7 +73,7 @@ func NewHub(getenv func(string) string) (*Hub, error) {
 }
 
 func systemRootsWith(bundle string) (*x509.CertPool, error) {
-	pem, err := os.ReadFile(bundle)
+	pem, err := textfile.ReadFile(bundle)
 	if err != nil {
 		return nil, err
 	}

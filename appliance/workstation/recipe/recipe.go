@@ -17,11 +17,9 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/engine/pack"
+	"gatehouse/store/textfile"
 )
 
 // MaxSize is the size limit of a recipe and of a licence's text.
@@ -87,7 +85,7 @@ type Input struct {
 // is a strictyaml.Mistakes.
 func Parse(text []byte, base *pack.Pack) (*Recipe, error) {
 	r := &Recipe{}
-	d := strictyaml.Read(decodeText(text), r)
+	d := strictyaml.Read(textfile.Decode(text), r)
 	if d.IsReadable() {
 		r.check(d, base)
 	}
@@ -95,14 +93,6 @@ func Parse(text []byte, base *pack.Pack) (*Recipe, error) {
 		return nil, err
 	}
 	return r, nil
-}
-
-// decodeText converts text with a byte-order mark to UTF-8. PowerShell writes UTF-16.
-func decodeText(text []byte) []byte {
-	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text); err == nil {
-		return decoded
-	}
-	return text
 }
 
 const nameRule = "1 to 64 letters, digits, dots, dashes or underscores, and start with a letter or digit"
@@ -306,7 +296,7 @@ func checkLicenceID(spdx string) error {
 // checkLicenceText refuses a text that forbids commercial use in one of the usual phrases, whatever its SPDX
 // identifier says. The word "noncommercial" is not enough, because the GPL has it too.
 func checkLicenceText(text []byte) error {
-	text = bytes.Join(bytes.Fields(decodeText(text)), []byte(" "))
+	text = bytes.Join(bytes.Fields(textfile.Decode(text)), []byte(" "))
 	if len(text) == 0 {
 		return errors.New("the file is empty; save the licence's text in it")
 	}

@@ -54,7 +54,14 @@ so do the man pages. The last column names the [common flags](#common-flags) tha
 }
 
 func writeCommonFlags(p *page) {
-	p.text(`## Common flags
+	p.text(`## Text files
+
+A text file, or text on stdin, may be UTF-8 or UTF-16, with or without a byte order mark, and with any line ends. This holds for
+secrets, references, profiles, PEM, rules and the configuration. [Tables](list-formats.md) may also be Windows-1252.
+
+Rules and settings in UTF-8 are stored byte for byte, so the audit log has the file's hash. UTF-16 is converted first.
+
+## Common flags
 
 Every command takes ‹--json›, and then prints its result as one JSON document. Its fields are added, never renamed or removed.
 A command that calls a node finds it in the [profile](configuration.md#command-line-profile).`)

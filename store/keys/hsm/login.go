@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/textfile"
 )
 
 // MaxFailures is how many logins may have failed, or have an unknown outcome, before all logins are blocked.
@@ -156,6 +158,7 @@ func readPIN(path string) (pin []byte, written time.Time, err error) {
 	data, err := io.ReadAll(io.LimitReader(f, maxPINFile+1))
 	defer clear(data)
 	pin, ok := parsePIN(data)
+	defer clear(pin)
 	if err = cmp.Or(err, f.Close()); err != nil {
 		return unusable("%v: check the PIN file", err)
 	}
@@ -165,8 +168,8 @@ func readPIN(path string) (pin []byte, written time.Time, err error) {
 	return bytes.Clone(pin), time.Unix(st.Ctim.Unix()), nil
 }
 
-// parsePIN drops what editors add to a line: a byte order mark and line ends. Spaces can be part of a PIN.
+// parsePIN returns a copy of the file's one line, which the caller wipes. Spaces can be part of a PIN.
 func parsePIN(data []byte) ([]byte, bool) {
-	pin := bytes.TrimRight(bytes.TrimPrefix(data, []byte("\xef\xbb\xbf")), "\r\n")
+	pin := bytes.TrimRight(textfile.Decode(data), "\n")
 	return pin, len(pin) > 0 && len(data) <= maxPINFile && !bytes.ContainsAny(pin, "\x00\r\n")
 }

@@ -10,8 +10,10 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/textfile"
 )
 
 const (
@@ -87,9 +89,9 @@ func (u *unpacker) keep(o object) error {
 	return nil
 }
 
-// asciiOf undoes what editors do to ASCII text: a byte order mark, UTF-16 and Windows line ends.
-func asciiOf(b []byte) []byte {
-	return slices.DeleteFunc(slices.Clone(b), func(c byte) bool { return c == 0 || c == '\r' || c >= 0x80 })
+// asciiOf decodes a file and drops what cannot be PEM or base64, such as padding and the no-break spaces of a mail.
+func asciiOf(file []byte) []byte {
+	return slices.DeleteFunc(textfile.Decode(file), func(c byte) bool { return c == 0 || c >= utf8.RuneSelf })
 }
 
 func (u *unpacker) addArchive(f File) error {

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/store/textfile"
 )
 
 const (
@@ -104,7 +105,7 @@ type customerReader struct {
 // the name is required. Without o.History, it refuses the file if a row is damaged or ambiguous. Errors: *Error, ctx's.
 func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerOptions, now time.Time) (*CustomerFile, error) {
 	f := File{name, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
-	read, encoding := (*customerReader).readText, encodingOf(content)
+	read, encoding := (*customerReader).readText, textfile.EncodingOf(content)
 	switch {
 	case len(bytes.TrimSpace(content)) == 0:
 		return nil, &Error{File: name, Err: errEmpty}
@@ -112,8 +113,8 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 		read, encoding = (*customerReader).readWorkbook, ""
 	case bytes.HasPrefix(content, []byte("\xd0\xcf\x11\xe0")):
 		return nil, &Error{File: name, Err: formatErrorf("the file is an .xls workbook or has a password: save it as .xlsx without a password")}
-	case encoding == plainUTF8 && !utf8.Valid(content) && !bytes.HasPrefix(content, []byte("\ufeff")):
-		encoding = windows1252
+	case encoding == textfile.UTF8 && !utf8.Valid(content) && !textfile.HasMark(content):
+		encoding = textfile.Windows1252
 	}
 	usual := customerField
 	if o.History {
@@ -153,7 +154,7 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	if err != nil {
 		return ErrEncoding
 	}
-	l, err := r.fieldOf.findHeader(bytes.TrimPrefix(head, []byte("\ufeff")))
+	l, err := r.fieldOf.findHeader(textfile.TrimMark(head))
 	if err != nil {
 		return err
 	}

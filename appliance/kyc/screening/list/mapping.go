@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"gatehouse/store/textfile"
 )
 
 // MaxMapped limits the columns of a Mapping. A table of a core banking system has about a hundred.
@@ -54,7 +56,7 @@ func ParseColumns(query string, fields []string) (all []Column, err error) {
 
 // headerKey returns a header as a Column has it.
 func headerKey(header string) string {
-	return strings.ToLower(clean(strings.TrimPrefix(header, "\ufeff")))
+	return strings.ToLower(clean(textfile.DropMarks(header)))
 }
 
 // lookup returns the field to which a header is mapped, and whether it is mapped. m may be nil.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/store/textfile"
 )
 
 // Reading says how a bank's own list was understood, so that the importer can check it.
@@ -64,7 +65,7 @@ type ownReader struct {
 func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 	encoding, order, extended := f.own.encoding, "", f.own.extended || g.list.Extended
 	for {
-		g.list, g.at = List{Format: Own, Extended: extended || encoding == windows1252, Mapped: f.own.mapped}, map[string]int{}
+		g.list, g.at = List{Format: Own, Extended: extended || encoding == textfile.Windows1252, Mapped: f.own.mapped}, map[string]int{}
 		r := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: f.file.Name}, dates: dateReader{order: order}}
 		var err error
 		if f.own.workbook {
@@ -73,8 +74,8 @@ func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 			err = r.readText(ctx, f)
 		}
 		switch {
-		case errors.Is(err, ErrEncoding) && encoding == plainUTF8:
-			encoding = windows1252
+		case errors.Is(err, ErrEncoding) && encoding == textfile.UTF8:
+			encoding = textfile.Windows1252
 		case err != nil:
 			return r.withFindings(err)
 		case r.dates.guessed != "" && r.dates.order == MonthFirst:
@@ -109,7 +110,7 @@ func (r *ownReader) readText(ctx context.Context, f *detectedFile) error {
 	}
 	defer t.Close()
 	// The header was put into lower case, which replaces invalid bytes.
-	if r.Encoding == plainUTF8 && strings.ContainsRune(strings.Join(t.header, ""), utf8.RuneError) {
+	if r.Encoding == textfile.UTF8 && strings.ContainsRune(strings.Join(t.header, ""), utf8.RuneError) {
 		return t.withLine(ErrEncoding)
 	}
 	if err := r.setHeader(t.header[:t.width]); err != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"gatehouse/store/textfile"
 )
 
 const (
@@ -175,7 +177,7 @@ func (r *ownReader) textDamage(text string) string {
 		return ""
 	case decodedTwice.MatchString(text):
 		return "is UTF-8 that was read as Windows-1252: correct it, and save the file as .xlsx or CSV UTF-8"
-	case r.Encoding == windows1252 && (otherCodePage.MatchString(text) || macRoman.MatchString(text) || isTurkish(text)):
+	case r.Encoding == textfile.Windows1252 && (otherCodePage.MatchString(text) || macRoman.MatchString(text) || isTurkish(text)):
 		return "is neither UTF-8 nor Windows-1252: save the file as .xlsx or CSV UTF-8"
 	}
 	return ""

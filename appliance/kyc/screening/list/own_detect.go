@@ -9,18 +9,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-)
-
-// These are the encodings of a bank's own list.
-const (
-	plainUTF8   = "UTF-8"
-	utf16LE     = "UTF-16LE"
-	utf16BE     = "UTF-16BE"
-	windows1252 = "Windows-1252"
+	"gatehouse/store/textfile"
 )
 
 // maxOwnTitleRows limits the rows that are searched for the header of a bank's own list.
@@ -44,7 +33,7 @@ func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	form := ownForm{encoding: encodingOf(head), extended: f.kind != own}
+	form := ownForm{encoding: textfile.EncodingOf(head), extended: f.kind != own}
 	switch {
 	case f.kind == own:
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
@@ -52,7 +41,7 @@ func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
 	case bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
 		return false, &Error{File: f.file.Name, Err: formatErrorf("the file is an .xls workbook or has a password: save it as .xlsx without a password")}
 	default:
-		text, _, err := transform.Bytes(decoder(form.encoding), head)
+		text, err := decodeHead(head, form.encoding)
 		if err != nil {
 			return false, &Error{File: f.file.Name, Err: ErrEncoding}
 		}
@@ -87,12 +76,13 @@ func detectMapped(ctx context.Context, f File, m *Mapping, found *detectedFile, 
 	if err != nil {
 		return nil, err
 	}
-	form := ownForm{encoding: encodingOf(head), extended: true, mapped: true}
+	form := ownForm{encoding: textfile.EncodingOf(head), extended: true, mapped: true}
 	guess := form.encoding
-	if whole := head[:min(len(head), sniffLen-utf8.UTFMax)]; guess == plainUTF8 && len(whole)-len(bytes.ToValidUTF8(whole, nil)) > len(head)-len(whole) {
-		guess = windows1252 // more is invalid than a character that the head's end has cut
+	whole := head[:min(len(head), sniffLen-utf8.UTFMax)]
+	if guess == textfile.UTF8 && len(whole)-len(bytes.ToValidUTF8(whole, nil)) > len(head)-len(whole) {
+		guess = textfile.Windows1252 // more is invalid than a character that the head's end has cut
 	}
-	text, _, err := transform.Bytes(decoder(guess), head)
+	text, err := decodeHead(head, guess)
 	if err != nil || bytes.IndexByte(text, 0) >= 0 || bytes.IndexAny(bytes.TrimSpace(text), "<{[") == 0 || numbered && bytes.Contains(text, []byte("-0-")) {
 		return found, refusal
 	}
@@ -124,35 +114,14 @@ func findUsualHeader(text []byte) (layout, bool) {
 	return layout{}, false
 }
 
-// encodingOf tells UTF-16 by its byte-order mark or by the zero bytes of its first two characters.
-func encodingOf(head []byte) string {
-	switch {
-	case len(head) < 4:
-	case head[0] == 0xff && head[1] == 0xfe, head[1] == 0 && head[3] == 0 && head[0] != 0:
-		return utf16LE
-	case head[0] == 0xfe && head[1] == 0xff, head[0] == 0 && head[2] == 0 && head[1] != 0:
-		return utf16BE
-	}
-	return plainUTF8
-}
-
-// decoder returns a converter to UTF-8, in which a byte-order mark overrides the named encoding.
-func decoder(name string) transform.Transformer {
-	e := encoding.Nop
-	switch name {
-	case utf16LE:
-		e = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case utf16BE:
-		e = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case windows1252:
-		e = charmap.Windows1252
-	}
-	return unicode.BOMOverride(e.NewDecoder())
+// decodeHead converts the first bytes of a file to UTF-8.
+func decodeHead(head []byte, encoding string) ([]byte, error) {
+	return io.ReadAll(textfile.NewReader(bytes.NewReader(head), encoding))
 }
 
 // decoded returns f converted to UTF-8.
 func decoded(f File, name string) File {
-	if name == plainUTF8 {
+	if name == textfile.UTF8 {
 		return f
 	}
 	return File{Name: f.Name, Open: func(ctx context.Context) (io.ReadCloser, error) {
@@ -163,6 +132,6 @@ func decoded(f File, name string) File {
 		return struct {
 			io.Reader
 			io.Closer
-		}{transform.NewReader(r, decoder(name)), r}, nil
+		}{textfile.NewReader(r, name), r}, nil
 	}}
 }

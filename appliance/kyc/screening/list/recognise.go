@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gatehouse/store/textfile"
 )
 
 // fileKind is the type of a list file.
@@ -133,7 +135,7 @@ func tableKind(head []byte, comma rune) (fileKind, layout) {
 		}
 		names := make([]string, len(row))
 		for i, name := range row {
-			names[i] = strings.ToLower(strings.Trim(name, " \ufeff"))
+			names[i] = strings.ToLower(strings.Trim(textfile.DropMarks(name), " "))
 		}
 		l := layout{comma: comma, skip: skip}
 		switch {

@@ -6,8 +6,7 @@ import (
 	"context"
 	"io"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"gatehouse/store/textfile"
 )
 
 // File is a list file as published. It may be opened more than once.
@@ -34,7 +33,7 @@ func open(ctx context.Context, f File) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &entryLimiter{ctx: ctx, r: transform.NewReader(r, unicode.BOMOverride(transform.Nop))}
+	p := &entryLimiter{ctx: ctx, r: textfile.NewReader(r, textfile.UTF8)}
 	p.reset()
 	return &source{f, bufio.NewReaderSize(p, sniffLen), p, r}, nil
 }

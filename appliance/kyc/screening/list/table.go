@@ -13,7 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
+	"gatehouse/store/textfile"
 )
 
 // csvTable reads a CSV file.
@@ -82,7 +82,7 @@ func (t *csvTable) readHeader(needed []string) error {
 		return err
 	}
 	for i, name := range row {
-		name = strings.ToLower(strings.Trim(name, " \ufeff"))
+		name = strings.ToLower(strings.Trim(textfile.DropMarks(name), " "))
 		t.header = append(t.header, name)
 		if _, twice := t.columns[name]; name != "" && !twice { // the first duplicate wins
 			t.columns[name] = i
@@ -160,9 +160,10 @@ func (t *csvTable) next() (bool, error) {
 			if utf8.ValidString(field) {
 				continue
 			}
-			if row[i], err = charmap.Windows1252.NewDecoder().String(field); err != nil || !t.windows1252 {
+			if !t.windows1252 {
 				return false, t.withLine(ErrEncoding)
 			}
+			row[i] = string(textfile.FromWindows1252([]byte(field)))
 		}
 		t.row = row
 		return true, nil

@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
+	"gatehouse/store/textfile"
 )
 
 const (
@@ -93,7 +94,7 @@ func parseAnswer(b []byte) (answer, error) {
 	if len(b) > maxAnswer {
 		return answer{}, fmt.Errorf("it has more than %d bytes", maxAnswer)
 	}
-	members, err := readMembers(bytes.TrimPrefix(b, []byte("\ufeff")))
+	members, err := readMembers(textfile.TrimMark(b))
 	if err != nil {
 		return answer{}, err
 	}

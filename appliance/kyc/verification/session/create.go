@@ -88,13 +88,8 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	var known []*command.Subject
 	var k *keys.Subject
 	if r.Reference != "" {
-		err := s.store.State.View(func(v *state.View) error {
-			index, err := subjectref.BlindIndexes(v, t, r.Reference)
-			if err != nil {
-				return err
-			}
-			u.Reference = index[0]
-			known, err = subjectref.Find(v, c.Tenant, index)
+		err := s.store.State.View(func(v *state.View) (err error) {
+			known, u.Reference, err = subjectref.Resolve(v, t, c.Tenant, r.Reference)
 			return err
 		})
 		if err != nil {
@@ -125,7 +120,8 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 			return nil, err
 		}
 		if r.Reference != "" {
-			if u.Sealed, err = k.Seal(records.Place("subjects", "reference", u.Id), []byte(r.Reference)); err != nil {
+			u.Sealed, err = k.Seal(records.Place("subjects", "reference", u.Id), []byte(subjectref.Text(r.Reference)))
+			if err != nil {
 				return nil, err
 			}
 		}

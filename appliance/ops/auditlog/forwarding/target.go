@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/textfile"
 )
 
 // Kinds of sinks.
@@ -196,7 +198,7 @@ func parseFileTarget(u *url.URL) (Target, error) {
 // tlsConfig reads the certificate files. It is called for every connection, so that a certificate can be
 // replaced without a restart.
 func (t *Target) tlsConfig() (*tls.Config, error) {
-	pem, err := os.ReadFile(t.ca)
+	pem, err := textfile.ReadFile(t.ca)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +207,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		return nil, fmt.Errorf("%s holds no certificate in PEM", t.ca)
 	}
 	if t.cert != "" {
-		pair, err := tls.LoadX509KeyPair(t.cert, t.key)
+		pair, err := textfile.ReadPair(t.cert, t.key, tls.X509KeyPair)
 		if err != nil {
 			return nil, fmt.Errorf("%s and %s: %w", t.cert, t.key, err)
 		}

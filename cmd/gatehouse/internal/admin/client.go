@@ -111,7 +111,7 @@ func (o *clientOptions) runCreate(ctx context.Context, c *cli.Call, _ []string) 
 		return cli.Usagef("--out saves an API key, but with --certificate there is none")
 	}
 	if o.certificate != "" {
-		pem, err := cli.ReadSmall(o.certificate, cli.MaxCertificate)
+		pem, err := cli.ReadText(o.certificate, cli.MaxCertificate)
 		if err != nil {
 			return err
 		}

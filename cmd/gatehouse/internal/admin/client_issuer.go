@@ -4,9 +4,6 @@ import (
 	"context"
 	"flag"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -81,12 +78,11 @@ func readOptionalText(file string) (*string, error) {
 	if file == "" {
 		return nil, nil
 	}
-	b, err := cli.ReadSmall(file, maxCAFile)
+	b, err := cli.ReadText(file, maxCAFile)
 	if err != nil {
 		return nil, err
 	}
-	b, _, err = transform.Bytes(unicode.BOMOverride(unicode.UTF8.NewDecoder()), b) // PowerShell saves UTF-16
-	return new(string(b)), err
+	return new(string(b)), nil
 }
 
 func describeTokenIssuer(s *api.TokenIssuerStatus) string {

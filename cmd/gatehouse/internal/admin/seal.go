@@ -6,6 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -321,6 +323,9 @@ func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) er
 		text, err := cli.ReadSecret(ctx, c, cmp.Or(s.passphrase, "-"), "new passphrase", true)
 		if err != nil {
 			return err
+		}
+		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
+			fmt.Fprintln(c.Err, "The passphrase is neither UTF-8 nor UTF-16, so it cannot be typed: keep its file, or add a slot from a file in UTF-8.")
 		}
 		r.Passphrase = &text
 	case api.SealSlotKindShamir:

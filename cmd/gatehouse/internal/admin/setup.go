@@ -52,7 +52,7 @@ func (o *setupOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if err != nil {
 		return err
 	}
-	ca, err := cli.ReadSmall(c.Node.CA, cli.MaxProfile)
+	ca, err := cli.ReadText(c.Node.CA, cli.MaxProfile)
 	if err != nil {
 		return err
 	}

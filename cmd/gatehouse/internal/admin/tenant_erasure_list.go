@@ -9,12 +9,10 @@ import (
 	"strings"
 	"unicode"
 
-	textunicode "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"gatehouse/appliance/api"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/id"
+	"gatehouse/store/textfile"
 )
 
 // maxErasureListSize holds eight million ids.
@@ -40,19 +38,10 @@ func formatErasureList(list *api.TenantErasures) string {
 	return w.String()
 }
 
-// decodeSavedText returns the text of a file that an editor, a spreadsheet or PowerShell may have saved: in UTF-8 or, with
-// a byte order mark, UTF-16, and with any line ends.
-func decodeSavedText(b []byte) string {
-	if decoded, _, err := transform.Bytes(textunicode.BOMOverride(transform.Nop), b); err == nil {
-		b = decoded
-	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(b))
-}
-
 // parseErasureList reads the text or the JSON of 'tenant erasures', or a table with an id in each row. It refuses a list
 // with a line that it does not understand, because that line may name somebody who must be erased.
 func parseErasureList(b []byte) (*erasureList, error) {
-	text, list := decodeSavedText(b), &erasureList{}
+	text, list := textfile.DropMarks(string(textfile.Decode(b))), &erasureList{}
 	parse := list.parseLines
 	if strings.HasPrefix(strings.TrimSpace(text), "{") {
 		parse = list.parseJSON
@@ -84,7 +73,7 @@ func (l *erasureList) parseLines(text string) error {
 	number, rows := 0, 0
 	for line := range strings.Lines(strings.ToLower(text)) {
 		number++
-		fields := strings.FieldsFunc(line, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;\"'\ufeff", r) })
+		fields := strings.FieldsFunc(line, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;\"'", r) })
 		if len(fields) == 0 {
 			continue
 		}

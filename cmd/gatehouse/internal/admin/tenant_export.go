@@ -113,11 +113,11 @@ func readRecipients(given []string) (all []string, err error) {
 	for _, text := range given {
 		_, missing := os.Stat(text)
 		if isKey := strings.HasPrefix(text, "age1") || strings.HasPrefix(text, "AGE-SECRET-KEY-"); !isKey || missing == nil {
-			b, err := cli.ReadSmall(text, maxRecipientsFile)
+			b, err := cli.ReadText(text, maxRecipientsFile)
 			if err != nil {
 				return nil, err
 			}
-			text = decodeSavedText(b)
+			text = string(b)
 		}
 		for line := range strings.Lines(text) {
 			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") && !slices.Contains(all, line) {

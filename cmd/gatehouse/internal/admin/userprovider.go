@@ -98,7 +98,7 @@ func (o *providerOptions) runProviderSet(ctx context.Context, c *cli.Call, _ []s
 	o.provider.Name, o.provider.Claim = cli.NonZero(o.name), cli.NonZero(o.claim)
 	o.provider.FormPost = cli.NonZero(o.formPost) // earlier releases refuse the field
 	if o.authority != "" {
-		pem, err := cli.ReadSmall(o.authority, maxCAFile)
+		pem, err := cli.ReadText(o.authority, maxCAFile)
 		if err != nil {
 			return err
 		}

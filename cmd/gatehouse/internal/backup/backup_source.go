@@ -94,7 +94,7 @@ func (o *backupAccessFlags) loadWithNewSecret(ctx context.Context, c *cli.Call, 
 func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
 	s.AllowTLS12 = o.tls12
 	if o.authority != "" {
-		b, err := cli.ReadSmall(o.authority, cli.MaxCertificate)
+		b, err := cli.ReadText(o.authority, cli.MaxCertificate)
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,8 @@ func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
 		}
 		var err error
 		if credentials == nil {
-			if credentials, err = cli.ReadSmall(o.credentials, MaxCredentials); err != nil {
+			credentials, err = cli.ReadText(o.credentials, MaxCredentials)
+			if err != nil {
 				return err
 			}
 		}

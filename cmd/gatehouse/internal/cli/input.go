@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"gatehouse/engine/picture"
+	"gatehouse/store/textfile"
 )
 
 // InputError reports an input file that was rejected, with a human-readable reason.
@@ -30,6 +31,54 @@ func Open(name string) (*os.File, error) {
 		return nil, Refusef(name, "the file cannot be opened: %w; check the path and its permissions", UnwrapPathError(err))
 	}
 	return f, nil
+}
+
+// ReadText reads and decodes a text of at most limit bytes; "-" is stdin.
+func ReadText(name string, limit int64) ([]byte, error) {
+	file, err := readHead(name, textfile.MaxSize(limit)+1)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(file)
+
+	text := textfile.Decode(file)
+	if int64(len(text)) > limit || int64(len(file)) > textfile.MaxSize(limit) {
+		return nil, refuseSize(name, limit)
+	}
+	return text, nil
+}
+
+// ReadSmall reads a file of at most limit bytes as it is; "-" is stdin. Use ReadText, unless the file may be binary, its
+// exact bytes matter, or its parser decodes it.
+func ReadSmall(name string, limit int64) ([]byte, error) {
+	file, err := readHead(name, limit+1)
+	if int64(len(file)) > limit {
+		return nil, refuseSize(name, limit)
+	}
+	return file, err
+}
+
+func refuseSize(name string, limit int64) error {
+	return Refusef(name, "the file has more than %d bytes; check that it is the right file", limit)
+}
+
+// readHead reads the first n bytes of a file or of stdin.
+func readHead(name string, n int64) ([]byte, error) {
+	source := os.Stdin
+	if name != "-" {
+		f, err := Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		source = f
+	}
+
+	head, err := io.ReadAll(io.LimitReader(source, n))
+	if err != nil {
+		return nil, Refusef(name, "the file cannot be read: %w", UnwrapPathError(err))
+	}
+	return head, nil
 }
 
 // ReadFile reads a picture file. It returns when ctx ends, even if a pipe or a slow disk blocks.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -238,7 +237,7 @@ func (n *NodeFlags) readOnce(name string) ([]byte, error) {
 	if b, ok := n.piped[name]; ok {
 		return b, nil
 	}
-	b, err := ReadSmall(name, MaxProfile)
+	b, err := ReadText(name, MaxProfile)
 	if err != nil {
 		return nil, err
 	}
@@ -247,26 +246,6 @@ func (n *NodeFlags) readOnce(name string) ([]byte, error) {
 			n.piped = map[string][]byte{}
 		}
 		n.piped[name] = b
-	}
-	return b, nil
-}
-
-// ReadSmall reads a file of at most limit bytes; "-" is stdin.
-func ReadSmall(name string, limit int64) ([]byte, error) {
-	f := os.Stdin
-	if name != "-" {
-		var err error
-		if f, err = Open(name); err != nil {
-			return nil, err
-		}
-		defer f.Close()
-	}
-	b, err := io.ReadAll(io.LimitReader(f, limit+1))
-	switch {
-	case err != nil:
-		return nil, Refusef(name, "the file cannot be read: %w", UnwrapPathError(err))
-	case int64(len(b)) > limit:
-		return nil, Refusef(name, "the file has more than %d bytes; check that it is the right file", limit)
 	}
 	return b, nil
 }

@@ -18,7 +18,7 @@ const maxSecret = 1024
 // and asks for confirmation if twice is set.
 func ReadSecret(ctx context.Context, c *Call, name, what string, twice bool) (string, error) {
 	if name != "-" || !isTerminal() {
-		b, err := ReadSmall(name, maxSecret+2) // plus a line ending
+		b, err := ReadText(name, maxSecret+2) // plus a line ending
 		if err != nil {
 			return "", err
 		}

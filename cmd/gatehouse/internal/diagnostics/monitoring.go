@@ -151,7 +151,7 @@ func trustAnchors(ca string, c *api.Cluster) string {
 
 // provideMonitorKey makes sure that a file holds a key that works. It returns the client, if it has created one.
 func provideMonitorKey(ctx context.Context, n *client.Client, p cli.Profile, path string) (string, error) {
-	switch kept, err := cli.ReadSmall(path, cli.MaxProfile); {
+	switch kept, err := cli.ReadText(path, cli.MaxProfile); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return "", err

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/diagnostics"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/textfile"
 )
 
 func SupportCommand() cli.Command {
@@ -121,7 +122,7 @@ func (o *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 
 func (o *supportOptions) addLog(all *diagnostics.SupportBundle) error {
 	if o.log == "-" {
-		all.AddLog(os.Stdin)
+		all.AddLog(textfile.NewReader(os.Stdin, textfile.UTF8))
 		return nil
 	}
 	f, err := cli.Open(o.log)
@@ -129,7 +130,7 @@ func (o *supportOptions) addLog(all *diagnostics.SupportBundle) error {
 		return err
 	}
 	defer f.Close()
-	all.AddLog(f)
+	all.AddLog(textfile.NewReader(f, textfile.UTF8))
 	return nil
 }
 

@@ -45,7 +45,7 @@ type bundleOptions struct{ keys string }
 func (o *bundleOptions) run(_ context.Context, c *cli.Call, args []string) error {
 	text := c.Build.ReleaseKeys
 	if o.keys != "" {
-		b, err := cli.ReadSmall(o.keys, maxKeys)
+		b, err := cli.ReadText(o.keys, maxKeys)
 		if err != nil {
 			return err
 		}

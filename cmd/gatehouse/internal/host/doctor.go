@@ -266,7 +266,7 @@ func (r *runFlags) nodeClient(c *cli.Call) (*cli.StatusClient, error) {
 	if file == "" {
 		file = filepath.Join(r.config.Data, "tls", "cert.pem")
 	}
-	ca, err := cli.ReadSmall(file, cli.MaxProfile)
+	ca, err := cli.ReadText(file, cli.MaxProfile)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/onnx"
 	"gatehouse/installer"
+	"gatehouse/store/textfile"
 )
 
 // setting returns the value of a setting, from the flags or from the configuration file.
@@ -92,7 +93,7 @@ func changeSettings(file string, changes map[string]string, i *installer.Install
 // replaceSetting sets a key in the text of a configuration file, or comments it out if value is empty. All
 // other lines are kept. It reports false if the result would not mean exactly that.
 func replaceSetting(text, key, value string) (_ string, ok bool) {
-	body := strings.TrimPrefix(text, "\ufeff")
+	body := string(textfile.TrimMark([]byte(text)))
 	bom := text[:len(text)-len(body)]
 	was, others, ok := splitSetting(body, key)
 	if !ok || was == value {

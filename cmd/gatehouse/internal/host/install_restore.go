@@ -206,7 +206,8 @@ func readStoreFiles(flags map[string]string) (files map[string][]byte, err error
 	files = map[string][]byte{}
 	for name, limit := range map[string]int64{"store-credentials": backupcmd.MaxCredentials, "store-ca": cli.MaxCertificate} {
 		if path := flags[name]; path != "" {
-			if files[name], err = cli.ReadSmall(path, limit); err != nil {
+			files[name], err = cli.ReadText(path, limit)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -15,8 +15,6 @@ import (
 
 	"github.com/agnivade/levenshtein"
 	"go.yaml.in/yaml/v4"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
@@ -151,17 +149,12 @@ func FailConfig(c *cli.Call, e *ConfigError) int {
 // each key's position, or nil if the file cannot be parsed.
 func readSettings(file string, fs *flag.FlagSet) (map[string]*yaml.Node, *ConfigError) {
 	bad := &ConfigError{file: file}
-	b, err := cli.ReadSmall(file, maxConfig)
+	b, err := cli.ReadText(file, maxConfig)
 	if err != nil {
 		bad.add(nil, "", "%v", errors.Unwrap(err))
 		return nil, bad
 	}
-	// Windows editors write a byte order mark, and some write UTF-16.
-	if b, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), bytes.TrimPrefix(b, []byte("\ufeff"))); err != nil {
-		bad.add(nil, "", "%v: save the file as UTF-8", err)
-		return nil, bad
-	}
-	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(b)), "\n")
+	lines := strings.Split(string(b), "\n")
 	keys := parseTopLevel(b, lines, bad)
 	if len(bad.mistakes) > 0 {
 		return nil, bad

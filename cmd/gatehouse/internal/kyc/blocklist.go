@@ -120,7 +120,7 @@ func (o *blocklistOptions) runRemove(ctx context.Context, c *cli.Call, args []st
 const maxReason = 1000
 
 func readReason(file string) (string, error) {
-	b, err := cli.ReadSmall(file, maxReason*utf8.UTFMax+2) // plus a line ending
+	b, err := cli.ReadText(file, maxReason*utf8.UTFMax+2) // plus a line ending
 	if err != nil {
 		return "", err
 	}

@@ -396,11 +396,11 @@ func readText(file, what string, limit int) (*string, error) {
 	if file == "" {
 		return nil, nil
 	}
-	b, err := cli.ReadSmall(file, int64(limit)*utf8.UTFMax+2) // plus a line ending
+	b, err := cli.ReadText(file, int64(limit)*utf8.UTFMax+2) // plus a line ending
 	if err != nil {
 		return nil, err
 	}
-	text := strings.TrimSpace(strings.TrimPrefix(string(b), "\ufeff"))
+	text := strings.TrimSpace(string(b))
 	if text == "" || utf8.RuneCountInString(text) > limit || !utf8.ValidString(text) {
 		return nil, cli.Refusef(file, "the %s must be a UTF-8 text of 1 to %d characters", what, limit)
 	}
@@ -415,11 +415,11 @@ func readIdentity(file string) (api.CaseIdentity, error) {
 	if file == "" {
 		return api.CaseIdentity{}, cli.Usagef("requires --identity-file: 'gatehouse help case identify' shows its format")
 	}
-	b, err := cli.ReadSmall(file, maxIdentityFile)
+	b, err := cli.ReadText(file, maxIdentityFile)
 	if err != nil {
 		return api.CaseIdentity{}, err
 	}
-	lines := strings.Split(strings.TrimSpace(strings.TrimPrefix(string(b), "\ufeff")), "\n")
+	lines := strings.Split(strings.TrimSpace(string(b)), "\n")
 	if len(lines) != 3 || !utf8.Valid(b) {
 		return api.CaseIdentity{}, cli.Refusef(file,
 			"the file must have three lines of UTF-8 text: the name, the date of birth (1974-08-12) and the document number")

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/textfile"
 )
 
 // PolicyCommands returns the commands for a tenant's rules and settings, which are both versioned documents.
@@ -254,6 +255,11 @@ func sendDocument[T any](c *cli.Call, file string, do func(*client.Client, strin
 	if err != nil {
 		return err
 	}
+	// UTF-8 is sent as it is, because an auditor compares the file with the hash in the audit log.
+	if textfile.EncodingOf(text) != textfile.UTF8 {
+		text = textfile.Decode(text)
+	}
+
 	return reportMistakes(c, file, cli.CallAndPrint(c, func(n *client.Client) (*T, error) { return do(n, string(text)) }, human))
 }
 

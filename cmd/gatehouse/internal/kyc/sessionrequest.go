@@ -12,6 +12,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
 	"gatehouse/store/state"
+	"gatehouse/store/textfile"
 )
 
 const kindManual = `--kind reauthentication takes only a selfie, and compares it with the face of the
@@ -132,15 +133,34 @@ func (s *sessionFlags) buildRequest(now time.Time) (r api.SessionRequest, err er
 	return r, nil
 }
 
-// readReference reads a subject reference from a file.
-func readReference(file string) (string, error) { return readLine(file, "reference") }
-
-// readLine reads personal data of at most the length of a reference. what names it in errors.
-func readLine(file, what string) (string, error) {
-	b, err := cli.ReadSmall(file, maxReference*utf8.UTFMax+2) // plus a line ending
+// readReference reads a subject reference from a file. What JSON can carry is left for the node to decode, because
+// an earlier release may have stored a customer under exactly these bytes; see package subjectref.
+func readReference(file string) (string, error) {
+	b, err := cli.ReadSmall(file, textfile.MaxSize(maxReference+1)) // plus a line ending
 	if err != nil {
 		return "", err
 	}
+
+	decoded, err := parseLine(file, "reference", textfile.Decode(b))
+	if err != nil {
+		return "", err
+	}
+	if verbatim, err := parseLine(file, "reference", b); err == nil {
+		return verbatim, nil
+	}
+	return decoded, nil
+}
+
+// readLine reads personal data of at most the length of a reference. what names it in errors.
+func readLine(file, what string) (string, error) {
+	b, err := cli.ReadText(file, maxReference*utf8.UTFMax+2) // plus a line ending
+	if err != nil {
+		return "", err
+	}
+	return parseLine(file, what, b)
+}
+
+func parseLine(file, what string, b []byte) (string, error) {
 	text := strings.TrimRight(string(b), "\r\n")
 	if n := utf8.RuneCountInString(text); n == 0 || n > maxReference || !utf8.ValidString(text) {
 		return "", cli.Refusef(file, "the %s must be one UTF-8 line of 1 to %d characters", what, maxReference)
