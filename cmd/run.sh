@@ -106,7 +106,7 @@ fi
 cat <<END
 
 To call the API:
-  curl --cacert $ca -H "Authorization: Bearer \$(sed -n 's/.*"key": "\(.*\)".*/\1/p' $dir/branch.json)" $server/v1/sessions
+  curl --cacert $ca -H 'Gatehouse-Version: 3' -H "Authorization: Bearer \$(sed -n 's/.*"key": "\(.*\)".*/\1/p' $dir/branch.json)" $server/v1/sessions
 Profiles (admin.json, branch.json, compliance.json), node.log and the data are in $dir. Delete it to start again.
 
 Open the console with this link. It needs no password, and works until you press Ctrl-C:

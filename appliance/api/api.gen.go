@@ -5903,6 +5903,66 @@ type WebhookDeliveries struct {
 // WebhookEvent defines model for WebhookEvent.
 type WebhookEvent string
 
+// WebhookMessage The body that a webhook receives, in every version. Verify its signature first (Standard Webhooks 1.0.0)
+type WebhookMessage struct {
+	Data WebhookMessageData `json:"data"`
+
+	// Timestamp When the change happened
+	Timestamp time.Time `json:"timestamp"`
+
+	// Type session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn or subject.due
+	Type string `json:"type"`
+}
+
+// WebhookMessageAssurance As in the session; absent for `visual` with `photo`
+type WebhookMessageAssurance struct {
+	// CloningExcluded Only with a chip
+	CloningExcluded *bool   `json:"cloning_excluded,omitempty"`
+	Document        string  `json:"document"`
+	Presence        *string `json:"presence,omitempty"`
+}
+
+// WebhookMessageData defines model for WebhookMessageData.
+type WebhookMessageData struct {
+	// Assurance As in the session; absent for `visual` with `photo`
+	Assurance *WebhookMessageAssurance `json:"assurance,omitempty"`
+	Cancelled *bool                    `json:"cancelled,omitempty"`
+
+	// Case The session's case, or the one that it follows
+	Case *string `json:"case,omitempty"`
+
+	// Detached With `session.erased`: the person is not erased
+	Detached *bool `json:"detached,omitempty"`
+
+	// DocumentExpires With `subject.due`: the date on which the document expires
+	DocumentExpires *string `json:"document_expires,omitempty"`
+
+	// Kind identity, reauthentication or document. Only `identity` verifies a person
+	Kind *string `json:"kind,omitempty"`
+
+	// Outcome With `session.decided`: approved, rejected or review
+	Outcome *string `json:"outcome,omitempty"`
+
+	// ReviewDue With `subject.due`: the date of the review
+	ReviewDue *string `json:"review_due,omitempty"`
+	Session   *string `json:"session,omitempty"`
+
+	// State The session's state. A cancelled session is `expired`
+	State *string `json:"state,omitempty"`
+
+	// Subject In place of `session`, in an event about a person
+	Subject *string `json:"subject,omitempty"`
+
+	// SubjectRef Your reference, if the webhook asks for it and the person is not erased
+	SubjectRef *string `json:"subject_ref,omitempty"`
+
+	// Test True in a test tenant
+	Test *bool `json:"test,omitempty"`
+
+	// Webhook Only with `webhook.test`
+	Webhook *string `json:"webhook,omitempty"`
+}
+
 // WebhookRequest defines model for WebhookRequest.
 type WebhookRequest struct {
 	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due

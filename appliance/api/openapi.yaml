@@ -7265,6 +7265,39 @@ components:
       items: {type: string, maxLength: 64}
       description: "Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due"
     WebhookEvent: {type: string, enum: [session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked]}
+    WebhookMessage:
+      type: object
+      description: "The body that a webhook receives, in every version. Verify its signature first (Standard Webhooks 1.0.0)"
+      required: [type, timestamp, data]
+      properties:
+        type: {type: string, description: "session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked or webhook.test; on request also session.rectified, subject.unlinked, subject.consent_withdrawn or subject.due"}
+        timestamp: {type: string, format: date-time, description: When the change happened}
+        data: {$ref: "#/components/schemas/WebhookMessageData"}
+    WebhookMessageData:
+      type: object
+      properties:
+        session: {type: string}
+        state: {type: string, description: "The session's state. A cancelled session is `expired`"}
+        cancelled: {type: boolean}
+        kind: {type: string, description: "identity, reauthentication or document. Only `identity` verifies a person"}
+        outcome: {type: string, description: "With `session.decided`: approved, rejected or review"}
+        case: {type: string, description: "The session's case, or the one that it follows"}
+        assurance: {$ref: "#/components/schemas/WebhookMessageAssurance"}
+        detached: {type: boolean, description: "With `session.erased`: the person is not erased"}
+        subject: {type: string, description: "In place of `session`, in an event about a person"}
+        subject_ref: {type: string, description: "Your reference, if the webhook asks for it and the person is not erased"}
+        review_due: {type: string, description: "With `subject.due`: the date of the review"}
+        document_expires: {type: string, description: "With `subject.due`: the date on which the document expires"}
+        webhook: {type: string, description: "Only with `webhook.test`"}
+        test: {type: boolean, description: True in a test tenant}
+    WebhookMessageAssurance:
+      type: object
+      description: "As in the session; absent for `visual` with `photo`"
+      required: [document]
+      properties:
+        document: {type: string}
+        presence: {type: string}
+        cloning_excluded: {type: boolean, description: Only with a chip}
     WebhookRequest:
       type: object
       additionalProperties: false

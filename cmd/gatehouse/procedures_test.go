@@ -1,18 +1,18 @@
 package main_test
 
 import (
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"sync/atomic"
+	"os/exec"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
-	"gatehouse/store/testwait"
 )
 
 // TestQuickStart also follows the page on chips, which continues the quick start.
@@ -35,13 +35,18 @@ func TestPilotAndImport(t *testing.T) {
 func TestIntegrationGuide(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	var events atomic.Int32
-	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { events.Add(1) }))
-	defer receiver.Close()
 	term := newTerminal(t)
-	term.values["http://127.0.0.1:9000"] = receiver.URL
-	term.follow("integrate/guide.md", nil)
-	testwait.For(t, "the two events of step 7", func() bool { return events.Load() >= 2 })
+	term.values["127.0.0.1:9000"] = testport.Reserve(t)
+
+	// With the build cache of this test, the Go example only has to be linked.
+	goSettings, err := exec.Command("go", "env").Output()
+	require.NoError(t, err)
+	term.run(strings.Join(regexp.MustCompile(`(?m)^(GOCACHE|GOFLAGS|CGO_\w+)=.*`).FindAllString(string(goSettings), -1), "\n"))
+
+	// The guide stops its receiver, but only if it gets that far.
+	stopReceiver := `kill ${RECEIVER:-} || true`
+	defer func() { term.run(stopReceiver) }()
+	term.follow("integrate/guide.md", map[string]func(){"kill $RECEIVER": func() { stopReceiver = "" }})
 	term.follow("reference/api-calls.md", nil)
 }
 

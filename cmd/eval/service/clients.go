@@ -27,7 +27,7 @@ type clientsRun struct {
 
 // Clients runs verifications from other languages, each with a client generated from the OpenAPI description. It also
 // sends the API schema-generated requests, as each role. It must never help a generator: if a client needs a description
-// other than the one that a node serves, that is our bug.
+// other than the published ones, that is our bug.
 func Clients(ctx context.Context, r *figure.Report, o rig.Options) error {
 	m := &clientsRun{Report: r, program: o.Program, cases: cmp.Or(o.Rows, usualCases)}
 	var all []figure.Part
@@ -49,18 +49,22 @@ func Clients(ctx context.Context, r *figure.Report, o rig.Options) error {
 	}, flags...)
 }
 
-// writeInputs writes the CA certificate, the description that the node serves, a passport, a selfie, and a
-// truncated upload.
+// writeInputs writes the CA certificate, the description that the node serves, the one for branches from the
+// manual, a passport and a selfie.
 func (m *clientsRun) writeInputs(ctx context.Context) error {
 	description, err := m.node.Get(ctx, m.node.Who.Key, "/v1/openapi.yaml")
 	if err != nil {
 		return err
 	}
+	branch, err := exec.CommandContext(ctx, m.program, "manual", "branch-openapi.yaml").Output()
+	if err != nil {
+		return fmt.Errorf("reading the branch's description from the manual: %w", err)
+	}
 	selfie, err := os.ReadFile(rig.SamplePath("obama2.jpg"))
 	if err != nil {
 		return fmt.Errorf("run make assets first: %w", err)
 	}
-	files := map[string][]byte{"openapi.yaml": description, "ca.pem": m.node.Certificate, "selfie.jpg": selfie, "cut-off.jpg": selfie[:len(selfie)/2]}
+	files := map[string][]byte{"openapi.yaml": description, "ca.pem": m.node.Certificate, "selfie.jpg": selfie, "branch.yaml": branch}
 	for name, b := range files {
 		if err := os.WriteFile(filepath.Join(m.dir, name), b, 0o600); err != nil {
 			return err
@@ -78,7 +82,7 @@ func (m *clientsRun) writeInputs(ctx context.Context) error {
 func (m *clientsRun) environment() []string {
 	file := func(name string) string { return filepath.Join(m.dir, name) }
 	return []string{"SERVER=" + m.node.Address, "KEY=" + m.node.Who.Key, "CA=" + file("ca.pem"),
-		"DOCUMENT=" + file("passport.jpg"), "SELFIE=" + file("selfie.jpg"), "CUT_OFF=" + file("cut-off.jpg")}
+		"DOCUMENT=" + file("passport.jpg"), "SELFIE=" + file("selfie.jpg")}
 }
 
 // language is a programming language with its most common client generator.

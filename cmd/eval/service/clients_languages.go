@@ -33,7 +33,7 @@ func pythonClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, er
 	if err := os.WriteFile(filepath.Join(dir, "verify.py"), pythonProgram, 0o644); err != nil {
 		return nil, err
 	}
-	if err := step(ctx, dir, interpreter, "-m", "openapi_python_client", "generate", "--path", "../openapi.yaml", "--meta",
+	if err := step(ctx, dir, interpreter, "-m", "openapi_python_client", "generate", "--path", "../branch.yaml", "--meta",
 		"none", "--output-path", "gatehouse", "--overwrite"); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func typescriptClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd
 	}
 	err = errors.Join(os.WriteFile(filepath.Join(dir, "verify.ts"), typescriptProgram, 0o644), os.Symlink(modules, filepath.Join(dir, "node_modules")))
 	if err == nil {
-		err = step(ctx, dir, filepath.Join(modules, ".bin", "openapi-ts"), "--input", "../openapi.yaml", "--output", "gatehouse", "--no-log-file")
+		err = step(ctx, dir, filepath.Join(modules, ".bin", "openapi-ts"), "--input", "../branch.yaml", "--output", "gatehouse", "--no-log-file")
 	}
 	if err == nil {
 		err = step(ctx, dir, filepath.Join(modules, ".bin", "tsc"), "--strict", "--target", "es2022", "--module", "commonjs", "--skipLibCheck", "verify.ts")
@@ -102,7 +102,7 @@ var (
 )
 
 func javaClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, error) {
-	description, err := os.ReadFile(filepath.Join(m.dir, "openapi.yaml"))
+	description, err := os.ReadFile(filepath.Join(m.dir, "branch.yaml"))
 	if err != nil {
 		return nil, err
 	}

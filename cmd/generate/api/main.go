@@ -1,9 +1,9 @@
 // Command api generates what repeats openapi.yaml: the table of routes, the code between the router and the REST
-// handlers, the plain methods of the Go client, and the reference page. `make generate` runs it in the root of the
-// repository, and `make lint` fails if its output differs from what is checked in. Its output must depend only on its
-// input.
+// handlers, the plain methods of the Go client, the description for branches, and the reference page.
+// `make generate` runs it in the root of the repository, and `make lint` fails if its output differs from what is checked in.
+// Its output must depend only on its input.
 //
-// The page shows the table of routes that is compiled into this program. So `api code` writes the Go files, and a
+// The page shows the table of routes that is compiled into this program. So `api code` writes all else, and a
 // second run, `api page`, the page.
 package main
 
@@ -41,6 +41,15 @@ func run(args []string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", from, err)
 	}
+
+	branch, err := branchDescription(description)
+	if err != nil {
+		return fmt.Errorf("%s: %w", from, err)
+	}
+	if err := os.WriteFile("appliance/api/branch-openapi.yaml", branch, 0o644); err != nil {
+		return err
+	}
+
 	return errors.Join(write("appliance/base/access/routes.gen.go", routesHeader+c.routes+"}\n}\n"),
 		write("appliance/web/rest/operations.gen.go", serverHeader+c.server), write("appliance/client/client.gen.go", clientHeader+c.client))
 }

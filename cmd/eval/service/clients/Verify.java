@@ -6,10 +6,13 @@ import gatehouse.api.SessionsApi;
 import gatehouse.model.*;
 import java.io.File;
 import java.io.FileInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.OffsetDateTime;
+import java.util.Arrays;
 
 public class Verify {
-  private static final ApiVersion VERSION = ApiVersion._2;
+  private static final ApiVersion VERSION = ApiVersion._3;
   private static final String WAIT = "30s";
   private static final SessionsApi sessions = new SessionsApi();
 
@@ -31,12 +34,21 @@ public class Verify {
     sessions.putEvidence(id, Slot.SELFIE, selfie, VERSION, null, null);
     report("step by step", sessions.submitSession(id, VERSION, null, WAIT, null, null));
 
-    Session again = decided(sessions.verify(request, VERSION, null, WAIT, null, null, document, null, new File(System.getenv("CUT_OFF")), null));
+    Session again = decided(sessions.verify(request, VERSION, null, WAIT, null, null, document, null, cutOff(selfie), null));
     for (Retake retake : again.getRetakes()) {
       System.out.printf("java, %s again, %s: %s%n", retake.getSlot(), retake.getCode(), retake.getText());
       sessions.putEvidence(again.getId(), retake.getSlot(), selfie, VERSION, null, null);
     }
     report("after a retake", sessions.submitSession(again.getId(), VERSION, null, WAIT, null, null));
+  }
+
+  // Returns half of a picture, as a broken upload leaves it, to provoke a retake.
+  private static File cutOff(File picture) throws IOException {
+    byte[] whole = Files.readAllBytes(picture.toPath());
+    File half = Files.createTempFile("cut-off", ".jpg").toFile();
+    half.deleteOnExit();
+    Files.write(half.toPath(), Arrays.copyOf(whole, whole.length / 2));
+    return half;
   }
 
   private static Session decided(Session answer) throws ApiException {

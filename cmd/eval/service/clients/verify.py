@@ -10,10 +10,13 @@ from gatehouse.api.sessions import create_session, get_session, put_evidence, su
 from gatehouse.models import Consent, ConsentChannel, Session, SessionKind, SessionRequest, SessionState, Slot, VerificationForm
 from gatehouse.types import File
 
+if not {"SERVER", "KEY", "CA", "DOCUMENT", "SELFIE"} <= os.environ.keys():
+    raise SystemExit("usage: SERVER=URL KEY=gh_… CA=FILE DOCUMENT=JPEG SELFIE=JPEG python3 verify.py")
+
 client = AuthenticatedClient(
     base_url=os.environ["SERVER"],
     token=os.environ["KEY"],
-    headers={"Gatehouse-Version": "2"},
+    headers={"Gatehouse-Version": "3"},
     verify_ssl=ssl.create_default_context(cafile=os.environ["CA"]),
     timeout=120,
 )
@@ -24,12 +27,15 @@ request = SessionRequest(
 )
 
 
-def picture(name):
+def picture(name: str, cut_off: bool = False) -> File:
     with open(os.environ[name], "rb") as f:
-        return File(payload=io.BytesIO(f.read()), file_name=name, mime_type="image/jpeg")
+        data = f.read()
+    if cut_off:  # as by a broken upload, to provoke a retake
+        data = data[: len(data) // 2]
+    return File(payload=io.BytesIO(data), file_name=name, mime_type="image/jpeg")
 
 
-def decided(answer):
+def decided(answer: object) -> Session:
     while isinstance(answer, Session) and answer.state in (SessionState.SUBMITTED, SessionState.PROCESSING):
         answer = get_session.sync(answer.id, client=client, wait="30s")
     if not isinstance(answer, Session):
@@ -37,19 +43,19 @@ def decided(answer):
     return answer
 
 
-def in_one_call(selfie):
-    form = VerificationForm(session=request, document_front=picture("DOCUMENT"), selfie=picture(selfie))
+def in_one_call(selfie: File) -> Session:
+    form = VerificationForm(session=request, document_front=picture("DOCUMENT"), selfie=selfie)
     return decided(verify.sync(client=client, wait="30s", body=form))
 
 
-print(f"python, one call: {in_one_call('SELFIE').state}")
+print(f"python, one call: {in_one_call(picture('SELFIE')).state}")
 
 session = create_session.sync(client=client, body=request)
 for slot, name in ((Slot.DOCUMENT_FRONT, "DOCUMENT"), (Slot.SELFIE, "SELFIE")):
     put_evidence.sync(session.id, slot, client=client, body=picture(name))
 print(f"python, step by step: {decided(submit_session.sync(session.id, client=client, wait='30s')).state}")
 
-again = in_one_call("CUT_OFF")
+again = in_one_call(picture("SELFIE", cut_off=True))
 for retake in again.retakes:
     print(f"python, {retake.slot} again, {retake.code}: {retake.text}")
     put_evidence.sync(again.id, retake.slot, client=client, body=picture("SELFIE"))

@@ -5,8 +5,8 @@ import { createSession, getSession, putEvidence, submitSession, verify } from ".
 import type { Session, SessionRequest } from "./gatehouse";
 import { client } from "./gatehouse/client.gen";
 
-const { SERVER, KEY, DOCUMENT, SELFIE, CUT_OFF } = process.env as Record<string, string>;
-client.setConfig({ baseUrl: SERVER, auth: KEY, headers: { "Gatehouse-Version": "2" } });
+const { SERVER, KEY, DOCUMENT, SELFIE } = process.env as Record<string, string>;
+client.setConfig({ baseUrl: SERVER, auth: KEY, headers: { "Gatehouse-Version": "3" } });
 
 const session: SessionRequest = {
   kind: "identity",
@@ -37,7 +37,8 @@ async function main() {
   const steps = await submitSession({ path, query, throwOnError });
   console.log(`typescript, step by step: ${(await decided(steps.data)).state}`);
 
-  const half = await verify({ body: { session, document_front, selfie: await picture(CUT_OFF) }, query, throwOnError });
+  const cutOff = selfie.slice(0, selfie.size >> 1, selfie.type); // as by a broken upload, to provoke a retake
+  const half = await verify({ body: { session, document_front, selfie: cutOff }, query, throwOnError });
   const again = await decided(half.data);
   for (const { slot, code, text } of again.retakes ?? []) {
     console.log(`typescript, ${slot} again, ${code}: ${text}`);

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 func WebhookCommands() []cli.Command {
@@ -197,7 +198,7 @@ func describeWebhook(h *api.Webhook) string {
 	var w cli.Text
 	w.Printf("Webhook %s\n", cli.OneLine(h.Id))
 	w.Field("url", h.Url)
-	events := "all"
+	events := cli.JoinCommas(state.DefaultEventTypes())
 	if h.Events != nil {
 		events = strings.Trim(cli.JoinCommas(*h.Events)+", "+cli.JoinCommas(cli.ValueOr(h.AdditionalEvents, nil)), ", ")
 	}
