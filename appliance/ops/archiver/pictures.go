@@ -72,12 +72,15 @@ func (w *writer) pendingNames(match func(pendingPicture) bool) (names []string) 
 }
 
 // flushPictures writes the pending pictures before the entries that reference them, so that the archive is
-// always complete. It gives up rather than delay the log for long, and leaves error reporting to
+// always complete. It stops waiting rather than delay the log for long, and leaves error reporting to
 // writePictures.
 func (w *writer) flushPictures(ctx context.Context, o *writableArchive) {
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
-	defer cancel()
 	begun := time.Now()
+	w.uploads.flush(ctx, func() { w.putPendingPictures(ctx, o, begun) })
+}
+
+// putPendingPictures writes the pictures that were pending when a flush had begun.
+func (w *writer) putPendingPictures(ctx context.Context, o *writableArchive, begun time.Time) {
 	wanted := func(p pendingPicture) bool { return p.since.Before(begun) }
 	// A follower can receive a picture shortly after the entry that references it.
 	awaited := func(p pendingPicture) bool { return wanted(p) && time.Since(p.since) < 2*w.Every }
@@ -127,9 +130,12 @@ func (w *writer) putPictures(ctx context.Context, o *writableArchive, names []st
 
 // putPicture writes a picture, and reports whether the archive now has it or no longer needs it.
 func (w *writer) putPicture(ctx context.Context, o *writableArchive, name string) (done bool, err error) {
-	if err := ctx.Err(); err != nil {
+	release, err := w.uploads.claim(ctx, name)
+	if err != nil {
 		return false, err
 	}
+	defer release()
+
 	f, size, err := w.Blobs.OpenRaw(name)
 	switch {
 	case err == nil:

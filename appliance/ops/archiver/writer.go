@@ -64,6 +64,7 @@ type writer struct {
 	data, ring backup.Target
 
 	history historyCheck
+	uploads *uploads
 
 	mu          sync.Mutex
 	matched     uint64    // newest archived entry known to belong to this cluster's history
@@ -103,8 +104,17 @@ type writer struct {
 }
 
 func newWriter(c *Config, slot int, row *command.Backup) *writer {
-	return &writer{Config: c, slot: slot, identity: backupIDOf(row), progressed: time.Unix(0, row.EnabledNs), pictures: map[string]pendingPicture{},
-		stopped: make(chan struct{}), wakeState: make(chan struct{}, 1), requested: make(chan struct{}, 1)}
+	return &writer{
+		Config:     c,
+		slot:       slot,
+		identity:   backupIDOf(row),
+		progressed: time.Unix(0, row.EnabledNs),
+		pictures:   map[string]pendingPicture{},
+		uploads:    newUploads(),
+		stopped:    make(chan struct{}),
+		wakeState:  make(chan struct{}, 1),
+		requested:  make(chan struct{}, 1),
+	}
 }
 
 func trySignal(c chan<- struct{}) { task.Signal(c) }
@@ -127,6 +137,7 @@ func (w *writer) start(ctx context.Context) {
 		loops.Go(func() { w.watchForRollback(ctx) })
 		loops.Go(func() { w.serveRequests(ctx) })
 		loops.Wait()
+		w.uploads.wait()
 	}()
 }
 
