@@ -28,5 +28,6 @@ func TestOnlyTextfileDecodesText(t *testing.T) {
 
 // mayDecode spares most lines the regular expression, which would take seconds for the whole repository.
 func mayDecode(line string) bool {
-	return slices.ContainsFunc([]string{`\u`, `\x`, "0x", "BOM", "utf16", "charmap", "textfile"}, func(hint string) bool { return strings.Contains(line, hint) })
+	hints := []string{`\u`, `\x`, "0x", "BOM", "utf16", "charmap", "textfile"}
+	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(line, hint) })
 }

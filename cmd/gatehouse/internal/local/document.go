@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/store/textfile"
 )
 
 func DocumentCommand() cli.Command {
@@ -122,7 +123,7 @@ func readLayouts(ctx context.Context, files []string) (all []*layout.Layout, err
 		if err != nil {
 			return nil, err
 		}
-		l, err := layout.Parse(data)
+		l, err := layout.Parse(textfile.Decode(data))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}

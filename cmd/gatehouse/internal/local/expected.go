@@ -52,11 +52,11 @@ func (e *ExpectedFlags) Read(now time.Time) (measurement.ExpectedIdentity, error
 	if e.given != (measurement.ExpectedIdentity{}) {
 		return e.given, cli.Usagef("use either --expected-file or --expected-name and --expected-birth-date")
 	}
-	b, err := cli.ReadSmall(e.file, maxExpectedFile)
+	b, err := cli.ReadText(e.file, maxExpectedFile)
 	if err != nil {
 		return e.given, err
 	}
-	name, birth, _ := strings.Cut(strings.TrimPrefix(string(b), "\ufeff"), "\n")
+	name, birth, _ := strings.Cut(string(b), "\n")
 	expected := measurement.ExpectedIdentity{Name: strings.TrimSpace(name), Birth: strings.TrimSpace(birth)}
 	if expected == (measurement.ExpectedIdentity{}) {
 		return expected, cli.Refusef(e.file,

@@ -167,7 +167,8 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 	}
 	var rules []byte
 	if o.rules != "" {
-		if rules, err = cli.ReadSmall(o.rules, ruleset.MaxDocument); err != nil {
+		rules, err = cli.ReadText(o.rules, ruleset.MaxDocument)
+		if err != nil {
 			return nil, err
 		}
 	}
