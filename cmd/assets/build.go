@@ -6,7 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"golang.org/x/sync/errgroup"
 )
+
+// fetchesAtOnce hides a registry's latency, and still bounds the memory of the unpacked archives.
+const fetchesAtOnce = 4
 
 // sumsFile lists the SHA-256 of every other output.
 const sumsFile = "sums.json"
@@ -81,11 +86,15 @@ func (p *plan) check(out string) error {
 
 // build makes every output from the artefacts.
 func (p *plan) build(ctx context.Context, l *lock, c cache, out string) error {
+	fills, ctx := errgroup.WithContext(ctx)
+	fills.SetLimit(fetchesAtOnce)
 	for i := range l.Artefacts {
-		if err := p.fill(ctx, &l.Artefacts[i], c); err != nil {
-			return err
-		}
+		fills.Go(func() error { return p.fill(ctx, &l.Artefacts[i], c) })
 	}
+	if err := fills.Wait(); err != nil {
+		return err
+	}
+
 	sums := map[string]string{}
 	write := func(name string, b []byte) error {
 		sums[name] = sha(b)
@@ -121,7 +130,7 @@ func (p *plan) build(ctx context.Context, l *lock, c cache, out string) error {
 	return writeFile(filepath.Join(out, sumsFile), b)
 }
 
-// fill extracts and converts an artefact's files, and stores them in the plan.
+// fill extracts and converts an artefact's files, and stores them in the plan. No two artefacts share a part of it.
 func (p *plan) fill(ctx context.Context, a *artefact, c cache) error {
 	found, err := a.open(ctx, c)
 	if err != nil {

@@ -16,8 +16,8 @@ const calibrationFile = "calibration.json"
 
 // fallback is what a pack has instead of published models that are not available. It leaves the template space as it is.
 type fallback struct {
-	// Warning is what the build says.
-	Warning string `json:"warning"`
+	// Description tells whoever builds what they get instead.
+	Description string `json:"description"`
 	// ID renames the pack, unless it is empty.
 	ID string `json:"id"`
 	// Model replaces all models of its task.

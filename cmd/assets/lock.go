@@ -34,7 +34,8 @@ type lock struct {
 	// empty.
 	GoLicences string `json:"go_licences"`
 
-	fallbacks []*fallback // for the published models that are not available
+	substitutes []substitute
+	fallbacks   []*fallback // for the published models that are not available
 }
 
 // artefact is one package file as its client fetches it.

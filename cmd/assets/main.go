@@ -112,6 +112,7 @@ func assets(ctx context.Context, args []string) error {
 		return fmt.Errorf("what was just written is wrong: %w", err)
 	}
 	done("made from")
+	fmt.Print(describeSubstitutes(l.substitutes))
 	return nil
 }
 

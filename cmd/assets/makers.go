@@ -29,7 +29,12 @@ func (l *lock) preferMakers(ctx context.Context, s modelSource) error {
 		}
 		var err error
 		if a.contents, err = s.load(ctx, *a.Makers, files); errors.Is(err, errUnavailable) {
-			s.cache.log("using the identical copy in a stranger's package, %s, which is for development and tests: %v", a.name(), err)
+			l.substitutes = append(l.substitutes, substitute{
+				makers:  *a.Makers,
+				files:   files,
+				instead: "an identical copy from the package " + a.name(),
+				cause:   err,
+			})
 		} else if err != nil {
 			return err
 		}

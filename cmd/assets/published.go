@@ -150,7 +150,7 @@ func httpGet(ctx context.Context, url string, limit int64, wait time.Duration) (
 }
 
 // resolvePublished decides which pack is built. It adds the published models to the lock as artefacts that need no
-// fetching. For those that are not available it selects their fallback, and says so. root is the lock's folder.
+// fetching. For those that are not available it selects their fallback. root is the lock's folder.
 func (l *lock) resolvePublished(ctx context.Context, s modelSource, root string) error {
 	for _, p := range l.Published {
 		s.patient = p.Fallback == ""
@@ -172,7 +172,7 @@ func (l *lock) resolvePublished(ctx context.Context, s modelSource, root string)
 			if readErr != nil {
 				return readErr
 			}
-			s.cache.log("%s: %v", f.Warning, err)
+			l.substitutes = append(l.substitutes, substitute{makers: p.makers, files: p.Files, instead: f.Description, cause: err})
 			l.fallbacks = append(l.fallbacks, f)
 		}
 	}

@@ -12,6 +12,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/pack"
 )
 
@@ -44,7 +47,7 @@ func newLivenessSite(t *testing.T, answer http.HandlerFunc) *livenessSite {
 			"licence": {"file": "licence.txt", "spdx": "MIT"}, "provenance": {"upstream": "test", "training_data": "none"}}`, file)
 	}
 	s.write("pack.json", `{"format": 1, "id": "default", "version": "1", "models": [`+model("live.bin")+`], "calibration": {"file": "calibration.json"}}`)
-	s.write("starter.json", `{"warning": "building 'starter'", "id": "starter", "model": `+model("model.bin")+`,
+	s.write("starter.json", `{"description": "building 'starter'", "id": "starter", "model": `+model("model.bin")+`,
 		"liveness": {"threshold_live": 0.5, "threshold_attack": 0.3}}`)
 	s.write("calibration.json", `{"liveness": {"threshold_live": 0.7, "threshold_attack": 0.3}, "match": {"embedding_id": "e", "data_set": "d",
 		"safety_factor": 1, "fmr": [{"score": 0.1, "rate": 0.1}, {"score": 0.2, "rate": 0.01}]}}`)
@@ -116,20 +119,20 @@ func TestModelsAreDownloadedOnce(t *testing.T) {
 	}
 }
 
-func TestFailedDownloadIsSaidInOneLine(t *testing.T) {
+func TestFailedDownloadIsExplained(t *testing.T) {
 	for want, makers := range map[string]http.HandlerFunc{
 		"HTTP status 404":         http.NotFound,
 		"live.pth does not match": func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, livenessWeights+"\n") },
 		"EOF":                     func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
 	} {
 		s := newLivenessSite(t, makers)
-		var said strings.Builder
-		log := func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
-		err := s.lock.resolvePublished(t.Context(), modelSource{cache: cache{t.TempDir(), log}}, s.root)
-		line := said.String()
-		if err != nil || len(s.lock.fallbacks) != 1 || strings.Count(line, "\n") != 1 || !strings.Contains(line, "'starter'") || !strings.Contains(line, want) {
-			t.Errorf("said %q, %v; want one line with %q", line, err, want)
-		}
+		assert.Empty(t, describeSubstitutes(s.lock.substitutes), "the note without substitutes")
+		require.NoError(t, s.lock.resolvePublished(t.Context(), modelSource{cache: cache{t.TempDir(), t.Logf}}, s.root))
+
+		note := describeSubstitutes(s.lock.substitutes)
+		assert.Contains(t, note, "'starter'", "what the build has taken")
+		assert.Contains(t, note, s.lock.Published[0].URL+"/live.pth\n", "what to download")
+		assert.Contains(t, note, want, "the cause")
 	}
 }
 
