@@ -88,6 +88,8 @@ func runDecoder(ctx context.Context, open Libraries, codec Codec, job Job, tiles
 		defer f.Close()
 		cmd.ExtraFiles = append(cmd.ExtraFiles, f)
 	}
+	// The decoder loads descriptors up to the first closed one, and this process may have inherited the next.
+	cmd.ExtraFiles = append(cmd.ExtraFiles, nil)
 	cmd.Stdin = encodeInput(job, tiles)
 	out, err := cmd.StdoutPipe()
 	if err != nil {

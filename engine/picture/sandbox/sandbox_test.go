@@ -125,3 +125,16 @@ func TestDecoderFails(t *testing.T) {
 		t.Errorf("no library: %v", err)
 	}
 }
+
+// A profiler or a shell may start the program with further descriptors, which its decoders inherit.
+func TestInheritedDescriptorIsNoLibrary(t *testing.T) {
+	inherited, err := os.Open(os.DevNull)
+	require.NoError(t, err)
+	defer inherited.Close()
+
+	again := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^TestDecoderIsConfined$")
+	again.ExtraFiles = []*os.File{inherited, inherited, inherited}
+	out, err := again.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	assert.Contains(t, string(out), "--- PASS", "the decoder's test")
+}
