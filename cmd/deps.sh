@@ -13,8 +13,9 @@ python3 -m pip --version >/dev/null 2>&1 || command -v pip3 >/dev/null || comman
 [ -e /usr/include/stdio.h ] || need libc6-dev
 [ -e /usr/include/jpeglib.h ] && [ -e "$(gcc -print-file-name=libjpeg.a 2>/dev/null || echo none)" ] || need libjpeg62-turbo-dev
 if [ "${1:-}" = test ]; then
-	command -v chromium >/dev/null || need chromium # the console and the capture page
-	command -v curl >/dev/null || need curl         # the manual's commands
+	command -v chromium-headless-shell >/dev/null || need chromium-headless-shell # the console and the capture page
+	command -v curl >/dev/null || need curl # the manual's commands
+	command -v git >/dev/null || need git # the tests of the lints and of the release check
 	command -v jq >/dev/null || need jq
 fi
 if [ "${2:-}" = full ]; then

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -33,11 +35,33 @@ func ReadAsset(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := os.ReadFile(filepath.Join(dir, "assets", name))
+	b, err := mapOrRead(filepath.Join(dir, "assets", name))
 	if err != nil {
 		return nil, fmt.Errorf("%w; run make assets", err)
 	}
 	return b, nil
+}
+
+// mappedSize is the size from which an asset is mapped. Only the pack and the runtime reach it.
+const mappedSize = 16 << 20
+
+// mapOrRead returns a private copy of a file. A large one stays mapped until the process ends, as it does in the program. On the
+// heap, it would cost its page faults, and those of the garbage that the collector then allows.
+func mapOrRead(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() < mappedSize {
+		return os.ReadFile(path)
+	}
+	return syscall.Mmap(int(f.Fd()), 0, int(info.Size()), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE)
 }
 
 // buildDir returns the folder build of the checkout that holds the working directory.
@@ -94,13 +118,21 @@ func Pack(t testing.TB) *pack.Pack {
 	return Packs(t)[0]
 }
 
-// Packs opens the built-in packs, newest first.
+// Packs returns the built-in packs, newest first. All tests of a process share them, so copy one before you change it.
 func Packs(t testing.TB) []*pack.Pack {
 	t.Helper()
-	packs, err := pack.OpenBuiltin(Asset(t, "default.pack"))
+	packs, err := builtinPacks()
 	require.NoError(t, err)
-	return packs
+	return slices.Clone(packs)
 }
+
+var builtinPacks = sync.OnceValues(func() ([]*pack.Pack, error) {
+	file, err := ReadAsset(pack.BuiltinFile)
+	if err != nil {
+		return nil, err
+	}
+	return pack.OpenBuiltin(file)
+})
 
 // Open opens an engine over the default pack until the test ends.
 func Open(t testing.TB) *engine.Engine {

@@ -17,7 +17,11 @@ import (
 )
 
 // ErrMissing reports that Chromium is not installed.
-var ErrMissing = errors.New("chromium is missing: install Debian's package chromium")
+var ErrMissing = errors.New("chromium is missing: install Debian's package chromium-headless-shell")
+
+// debianShell is where Debian keeps Chromium without its window, which halves the CPU time of a test. The script of that
+// name on the PATH would leave the browser running when it is killed.
+const debianShell = "/usr/lib/chromium/chromium-headless-shell"
 
 // unusedFeatures cost CPU time in each window. Nobody sees the browser's own pages, and a spare renderer is discarded
 // whenever a tab with other storage navigates.
@@ -27,7 +31,10 @@ const unusedFeatures = "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullP
 // StartChromium starts a browser without a profile. It trusts only the given certificate and can reach only this
 // machine. Open tabs with NewTabContext or OpenChromiumTab.
 func StartChromium(trusted *x509.Certificate, more ...chromedp.ExecAllocatorOption) (browser context.Context, stop func(), err error) {
-	path, err := exec.LookPath("chromium")
+	path, err := exec.LookPath(debianShell)
+	if err != nil {
+		path, err = exec.LookPath("chromium")
+	}
 	if err != nil {
 		return nil, nil, ErrMissing
 	}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"slices"
+	"sync"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/state"
@@ -52,15 +53,24 @@ const (
 // HasTrait reports whether the route has any of the traits in t.
 func (r Route) HasTrait(t Trait) bool { return r.Traits&t != 0 }
 
+// routesByOperation is a constant table. It is built once, because a node looks up hundreds of routes as it starts.
+var routesByOperation = sync.OnceValue(func() map[string]Route {
+	routes := map[string]Route{}
+	for _, route := range Routes() {
+		routes[route.Operation] = route
+	}
+	return routes
+})
+
 // RouteOf returns an operation of the API. It panics if there is no such operation, because an empty route would admit
 // everybody.
 func RouteOf(operation string) Route {
-	for _, r := range Routes() {
-		if r.Operation == operation {
-			return r
-		}
+	route, isKnown := routesByOperation()[operation]
+	if !isKnown {
+		panic("access: unknown operation " + operation)
 	}
-	panic("access: unknown operation " + operation)
+	route.Roles = slices.Clone(route.Roles)
+	return route
 }
 
 // NewestVersion is the newest version of the API.

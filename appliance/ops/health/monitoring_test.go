@@ -20,7 +20,6 @@ import (
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/engine/onnx"
-	"gatehouse/store/testtier"
 )
 
 // described returns a node's metric descriptions, including labels, by name.
@@ -51,9 +50,13 @@ func described(t *testing.T) map[string]string {
 }
 
 // checkExpressions has Prometheus' own parser read named expressions, and checks that a node has every
-// metric and label that they use.
+// metric and label that they use. Only the full tier builds that parser.
 func checkExpressions(t *testing.T, expressions map[string]string) {
 	t.Helper()
+	if testing.Short() {
+		return
+	}
+
 	in, err := json.Marshal(expressions)
 	if err != nil {
 		t.Fatal(err)
@@ -109,8 +112,6 @@ func expandLink(t *testing.T, link string, nodes ...string) (url, query string) 
 
 // TestLinks in the root checks that the sections exist.
 func TestAlerts(t *testing.T) {
-	testtier.Sequential(t)
-	testtier.Full(t)
 	b, err := os.ReadFile("monitoring/alerts.yml")
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package killpoint_test
 
 import (
+	"debug/elf"
 	"errors"
 	"os"
 	"os/exec"
@@ -66,7 +67,7 @@ func TestEachArmingKillsOnce(t *testing.T) {
 
 // The release build has no kill points, and no overhead from them.
 func TestTheProductHasNothingOfIt(t *testing.T) {
-	binary := build(t)
+	binary := build(t, "-gcflags=gatehouse/...=") // with inlining, as in a release
 	file := filepath.Join(t.TempDir(), "point")
 	if err := os.WriteFile(file, []byte(killpoint.BlobKept), 0o600); err != nil {
 		t.Fatal(err)
@@ -74,13 +75,17 @@ func TestTheProductHasNothingOfIt(t *testing.T) {
 	if killed(t, binary, file) {
 		t.Error("a build without the tag was killed")
 	}
-	symbols, err := exec.Command("go", "tool", "nm", binary).Output()
-	if err != nil {
-		t.Fatal(err)
+
+	program, err := elf.Open(binary)
+	require.NoError(t, err)
+	defer program.Close()
+	symbols, err := program.Symbols()
+	require.NoError(t, err)
+	require.NotEmpty(t, symbols, "the program's symbols")
+	for _, symbol := range symbols {
+		require.NotContains(t, symbol.Name, "killpoint", "a symbol of the program")
 	}
-	if !strings.Contains(string(symbols), "main.main") || strings.Contains(string(symbols), "killpoint") {
-		t.Error("the program has symbols of the package, or none at all")
-	}
+
 	text, err := os.ReadFile(binary)
 	if err != nil {
 		t.Fatal(err)

@@ -81,13 +81,14 @@ func (a *app) buildTree() {
 	a.root.SetOut(a.stdout)
 	a.root.SetErr(a.stderr)
 	a.root.SetHelpCommand(a.helpCommand())
+	summaries := parentSummaries()
 	nodes := map[string]*cobra.Command{}
 	for _, g := range a.groups() {
 		for _, c := range g.commands {
 			node, path := a.root, ""
 			for word := range strings.FieldsSeq(c.Name) {
 				if path += " " + word; nodes[path] == nil {
-					nodes[path] = a.newNode(word, parentSummary(word))
+					nodes[path] = a.newNode(word, summaries[word])
 					node.AddCommand(nodes[path])
 				}
 				node = nodes[path]

@@ -77,8 +77,8 @@ func (a *app) groups() []group {
 	}
 }
 
-// parentSummary describes a word that only leads to subcommands, such as "backup".
-func parentSummary(name string) string {
+// parentSummaries describes the words that only lead to subcommands, such as "backup".
+func parentSummaries() map[string]string {
 	return map[string]string{
 		"approvals":   "see what waits for a second person",
 		"audit":       "read, export and verify the audit log",
@@ -116,5 +116,5 @@ func parentSummary(name string) string {
 		"upgrade":     "upgrade or roll back this server's node",
 		"user":        "manage the users of the console",
 		"webhook":     "manage webhooks and their deliveries",
-	}[name]
+	}
 }
