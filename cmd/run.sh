@@ -57,17 +57,17 @@ verify() {
 }
 
 if [ -n "$code" ]; then
+	{ passport 7 obama.jpg; passport 8 obama.jpg; passport 9 obama3.jpg; } &
+	drawing=$!
+	passport 10 biden.jpg
+	passport 11 obama3.jpg
+	passport 12 obama3.jpg
 	./gatehouse setup --profile "$dir/admin.json" --force --server "$server" --ca "$ca" --code "$code" --organisation 'Specimen Bank' --name 'head office' >/dev/null
 	branch branch Central
 	branch harbour Harbour
 	branch online Online
 	./gatehouse client create --profile "$dir/admin.json" --name 'compliance' --role compliance --role auditor --out "$dir/compliance.json" --force >/dev/null
-	passport 7 obama.jpg
-	passport 8 obama.jpg
-	passport 9 obama3.jpg
-	passport 10 biden.jpg
-	passport 11 obama3.jpg
-	passport 12 obama3.jpg
+	wait $drawing
 	cat >"$dir/invented.csv" <<END
 id,type,name,birth_date,category,position
 1,person,$(holder 8),sanctions,
@@ -90,7 +90,7 @@ END
 	verify 'A branch checks the passport of a politically exposed person.' 9 --kind document
 
 	./gatehouse audit prove --profile "$dir/compliance.json" 0 >/dev/null
-	printf "\nThe audit log has recorded all of this. Its first event is proved against the signed checkpoint.\n"
+	printf "\nThe audit log has recorded all of this. 'gatehouse audit prove' has confirmed that its signature covers the first event.\n"
 	touch "$dir/filled"
 elif [ ! -f "$dir/filled" ]; then
 	echo "An earlier run was interrupted, so some cases are missing. To get them, delete $dir and run this again."

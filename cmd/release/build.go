@@ -36,6 +36,9 @@ func (r release) build() (bundle string, err error) {
 	if err := r.compile(".", program); err != nil {
 		return "", err
 	}
+	if err := checkSize(program); err != nil {
+		return "", err
+	}
 	models, err := output(program, "models", "list", "--json")
 	if err != nil {
 		return "", err
@@ -66,6 +69,20 @@ func (r release) build() (bundle string, err error) {
 		return "", err
 	}
 	return pack(program, info, files)
+}
+
+// maxProgramBytes is the size that the program must stay within. The tests see only a build that is not fully optimised.
+const maxProgramBytes = 170_000_000
+
+func checkSize(program string) error {
+	info, err := os.Stat(program)
+	if err != nil {
+		return err
+	}
+	if info.Size() > maxProgramBytes {
+		return fmt.Errorf("%s has %d bytes, and may have %d; look for a new asset or dependency", program, info.Size(), maxProgramBytes)
+	}
+	return nil
 }
 
 // checkModels refuses the starter pack. It takes what 'gatehouse models list --json' prints.
@@ -104,6 +121,7 @@ func (r release) compile(sources, program string, env ...string) error {
 	if r.version != "" {
 		link += " -X main.version=" + r.version
 	}
+	env = append(env, "GOFLAGS=-trimpath") // The caller's flags must not change a release.
 	if err := call(env, "make", "-s", "-C", sources, "manual", "VERSION="+r.version); err != nil {
 		return err
 	}
