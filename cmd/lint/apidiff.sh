@@ -6,7 +6,7 @@ trap 'rm -rf "$work"' EXIT
 GOBIN=$work go install "$APIDIFF"
 broken=0
 for commit in $(sed -n 's/.*= "\([0-9a-f]*\)" \/\/ .*[0-9]\.[0-9]*\.[0-9]*$/\1/p' store/earlier/earlier.go); do
-	git cat-file -e "$commit" 2>/dev/null || { echo "apidiff: SKIPPED $commit, which is not in this copy's history"; continue; }
+	git cat-file -e "$commit" 2>/dev/null || { echo "NOT RUN: apidiff: needs a clone whose history has commit $commit"; continue; }
 	mkdir "$work/$commit"
 	git archive "$commit" | tar -x -C "$work/$commit"
 	for package in api client; do

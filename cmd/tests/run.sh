@@ -7,15 +7,16 @@ hangs=40m
 # More packages, and tests in each, run at once than there are cores, because the cluster tests mostly wait.
 atonce=$(($(nproc) + 1))
 # Collecting less often saves up to a third of a package's time. Debug information would double that of linking.
-gotest() { GOGC=300 go test -vet=off -ldflags='-s -w' -timeout $hangs -p $((atonce + 1)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
+gotest() { GOGC=300 go test -vet=off -ldflags='-s -w' -timeout $hangs -p $((atonce + 3)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
 # The random seed of the chaos tests differs on every run.
 seed=${SEED:-$(date +%s)}
 
 # The slowest packages start first, so that no core is idle at the end.
-longest="./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/capture ./appliance/web/rest ./store/state ./engine/document ./cluster"
+longest="./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/capture ./appliance/web/rest ./store/state ./engine/document ./cluster
+	./appliance/ops/membership"
 # The tests of these programs belong to 'make test-full' as a whole.
 tools="./cmd/eval/... ./cmd/chaos/..."
-# These take minutes with the race detector, so they are left to 'make chaos'.
+# These take minutes with the race detector, so they are left to 'make chaos-races', which a release must pass.
 slow="./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation ./appliance/kyc/verification/measurement
 	./appliance/kyc/models/packs ./appliance/ops/auditlog
 	./engine ./engine/document ./engine/picture ./store/audit ./store/audit/index ./store/audit/segment"
@@ -35,8 +36,8 @@ raced() {
 # race runs the race detector, which leaves out the tests marked testtier.Sequential. It would make loops over pixels take ten
 # times as long, so their packages are compiled without it.
 race() {
-	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document/{geom,grey,outline,mrzscan},face,recapture,specimen/...} image/... golang.org/x/image/...)
-	gotest -json -short -race -p $atonce -parallel 2 $pixels $(raced)
+	local pixels=(-gcflags={gatehouse/engine/{picture,document/{geom,grey,outline,mrzscan},face,recapture,specimen/...},image/...,golang.org/x/image/...}='-dwarf=false -race=false')
+	gotest -json -short -race -p $atonce -parallel 2 "${pixels[@]}" "$@"
 }
 
 # using filters a list of packages for those whose tests match the expression $1.
@@ -58,20 +59,27 @@ kept() {
 	return $failed
 }
 
-go build -o build/tests ./cmd/tests
+go build -ldflags='-s -w' -o build/tests ./cmd/tests
 tests="'$PWD/build/tests'"
+# report shows the events of go test -json, with every check that did not run, and keeps them.
+events=build/$1.json
+report() { build/tests report "$events"; }
 
 case $1 in
 lint-quick)
-	unformatted=$(gofmt -l $(git ls-files '*.go'))
+	unformatted=$(gofmt -l appliance cluster cmd engine installer store ui)
 	[ -z "$unformatted" ] || { echo "gofmt: $unformatted"; exit 1; }
-	gotest -exec "$tests full" ./cmd/lint
+	gotest -json -exec "$tests full" ./cmd/lint | report
+	;;
+lint-errors)
+	GOBIN=$PWD/build go install "$ERRCHECK"
+	gotest -json -count 1 -run '^TestNewCodeChecksErrors$' ./cmd/lint -errcheck "$PWD/build/errcheck" | report
 	;;
 test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	hangs=10m kept cat -short | build/tests report build/test.json
+	hangs=10m kept cat -short | report
 	;;
 test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full
@@ -79,9 +87,9 @@ test-full) # the marked tests, the tools' tests and the race detector
 		failed=0
 		GATEHOUSE_TEST_RACED=$(go list -f '{{.Dir}}' $(raced)) kept marked -exec "$tests full" || failed=1
 		gotest -json $tools || failed=1
-		race || failed=1
+		race $(raced) || failed=1
 		exit $failed
-	} | build/tests report build/test-full.json
+	} | report
 	;;
 test-times) # the CPU time of the tests of 'make test', which run one at a time in each package; TESTFLAGS=-short=false adds the full tier
 	sh cmd/deps.sh test
@@ -107,7 +115,7 @@ chaos-backup) # random writes, administration and faults: whenever a backup veri
 chaos-sweeps) # all cases of the tests that CI only samples (testtier.Sweep); the journeys and the histories have their own targets
 	sh cmd/deps.sh test full
 	sampled=$(packages ./... | using 'testtier\.Sweep' | grep -vx -e ./appliance/web/capture -e ./appliance/kyc/histories)
-	hangs=3h GATEHOUSE_TEST_TIER=chaos gotest -exec "$tests sweeps" $sampled
+	hangs=3h GATEHOUSE_TEST_TIER=chaos gotest -json -exec "$tests sweeps" $sampled | report
 	;;
 chaos-journeys) # a simulated customer in Chromium and Firefox; the challenge runs in real time, so the machine should be idle
 	sh cmd/deps.sh test full
@@ -115,11 +123,11 @@ chaos-journeys) # a simulated customer in Chromium and Firefox; the challenge ru
 	;;
 chaos-races)
 	sh cmd/deps.sh test full
-	gotest -race -short $slow $(libraries '"sync' | grep -vxFf <(raced))
+	race $slow $(libraries '"sync' | grep -vxFf <(raced)) | report
 	;;
 chaos-releases) # upgrades and rollbacks, which build other releases, and the slow repairs of the runbook
 	sh cmd/deps.sh test full
-	hangs=90m GATEHOUSE_TEST_TIER=chaos gotest ./cmd/gatehouse
+	hangs=90m GATEHOUSE_TEST_TIER=chaos gotest -json ./cmd/gatehouse | report
 	;;
 *)
 	echo "there are no tests named $1" >&2

@@ -21,6 +21,7 @@ const (
 	Version4 = "c3a82fd" // 0.3.0
 	Version5 = "a92ac2e" // 0.4.0
 	Version6 = "88991ed" // 0.5.0
+	Version7 = "6a46424" // 0.6.0
 )
 
 // Previous is the commit of the release before this one, from which upgrades are tried.
@@ -34,7 +35,7 @@ func ExtractSource(t testing.TB, commit, dir string, paths ...string) {
 	archive.Dir = "../.."
 	source, err := archive.Output()
 	if err != nil {
-		t.Skipf("SKIPPED: commit %s is not in the repository's history (a shallow copy, or no git): %v", commit, err)
+		t.Skipf("needs a clone whose history has commit %s: git archive: %v", commit, err)
 	}
 	untar := exec.Command("tar", "-x", "-C", dir)
 	untar.Stdin = bytes.NewReader(source)

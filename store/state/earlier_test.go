@@ -174,6 +174,13 @@ func TestStateOfVersion6(t *testing.T) {
 	compareGenerated(t, buildRelease(t, earlier.Version6, 6))
 }
 
+// So do this build and 0.6.0.
+func TestStateOfVersion7(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
+	compareGenerated(t, buildRelease(t, earlier.Version7, 7))
+}
+
 func compareGenerated(t *testing.T, release *oldRelease) {
 	for seed := range uint64(testtier.Sweep(10, 40)) {
 		g := newGenerator(t, seed)
