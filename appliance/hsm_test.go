@@ -37,10 +37,13 @@ func getSeal(t *testing.T, n *appliancetest.Node) (s api.Seal) {
 
 func waitForHSMProblem(t *testing.T, n *appliancetest.Node, text string) {
 	t.Helper()
-	testwait.For(t, "the problem: "+text, func() bool {
-		h := getSeal(t, n).Hsm
-		return h != nil && h.Problem != nil && strings.Contains(*h.Problem, text)
-	})
+	var last string
+	testwait.Until(t, func() bool {
+		if h := getSeal(t, n).Hsm; h != nil && h.Problem != nil {
+			last = *h.Problem
+		}
+		return strings.Contains(last, text)
+	}, func() string { return "the problem: " + text + "; the last one was: " + last })
 }
 
 // replaceKeyFile leaves a node with only an HSM slot.

@@ -23,7 +23,7 @@ func TestUnitGroupsAreNamesOrNumbers(t *testing.T) {
 
 func TestServiceCanReadRootsPINFile(t *testing.T) {
 	if os.Getuid() != 0 {
-		t.Skip("SKIPPED: only root can create a file of root's")
+		t.Skip("only root can create a file of root's")
 	}
 	i := image(t)
 	i.PINFile = "/etc/gatehouse/hsm-pin"

@@ -19,7 +19,7 @@ import (
 func TestPackage(t *testing.T) {
 	built, err := filepath.Glob(cmp.Or(os.Getenv("PACKAGES"), "../build/release") + "/*.deb")
 	if err != nil || len(built) == 0 {
-		t.Skip("make release builds it first")
+		t.Skip("left to make release, which builds the package")
 	}
 	if _, err := exec.LookPath("dpkg"); err != nil || os.Getuid() != 0 {
 		t.Skip("it needs dpkg, and root")

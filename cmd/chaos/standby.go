@@ -26,7 +26,7 @@ func (s *settings) standby(ctx context.Context, f *figures) error {
 	r := &siteLoss{settings: s, tell: stopwatch(7), began: time.Now()}
 	err := r.run(ctx)
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
-		fmt.Println("standby: SKIPPED:", err)
+		fmt.Println("NOT RUN: the loss of a site:", err)
 		f.skip("chaos_standby_rpo", "s", "no-lab")
 		f.skip("chaos_standby_rto", "s", "no-lab")
 		return nil

@@ -38,7 +38,7 @@ func (s *settings) three(ctx context.Context, f *figures) error {
 	r, err := faulttest.Run(ctx, faulttest.Config{Binary: s.binary, Dir: s.dir, Document: s.document, Selfie: s.selfie, Specimen: s.specimen, Seed: s.seed,
 		Nemesis: s.nemesis, Rounds: s.rounds, Brief: s.brief, Time: time.Duration(s.minutes) * time.Minute, Tell: stopwatch(7)})
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
-		fmt.Println("three: SKIPPED:", err)
+		fmt.Println("NOT RUN: faults on three nodes:", err)
 		f.skip("chaos_three_rounds", "rounds", "no-lab")
 		return nil
 	}
@@ -46,7 +46,7 @@ func (s *settings) three(ctx context.Context, f *figures) error {
 		return err
 	}
 	for _, skipped := range r.Skipped {
-		fmt.Printf("three: %s was left out: %v\n", skipped.Nemesis, skipped.Why)
+		fmt.Printf("NOT RUN: the fault %s: %v\n", skipped.Nemesis, skipped.Why)
 	}
 	threeFigures(r, f)
 	if s.doc != "" && err == nil && ctx.Err() == nil {

@@ -112,7 +112,7 @@ func TestGalleryUsage(t *testing.T) {
 // A log shorter than a segment gives the figures that it can, and a reason for each skipped one.
 func TestAuditOfAShortLog(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it takes ten seconds")
+		t.Skip("left to make test-full, because it takes ten seconds")
 	}
 	t.Chdir(t.TempDir())
 	var out, errOut bytes.Buffer

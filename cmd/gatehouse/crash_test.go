@@ -90,7 +90,7 @@ func TestALossInAClusterIsSeen(t *testing.T) {
 			}
 		}})
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
-		t.Skip("SKIPPED:", err)
+		t.Skip(err)
 	}
 	require.NoError(t, err)
 	require.Len(t, r.Rounds, 2, "Rounds")

@@ -45,10 +45,10 @@ func TestNothingLeavesTheMachine(t *testing.T) {
 	c.SysProcAttr = newNamespaces()
 	out, err := c.CombinedOutput()
 	if c.Process == nil {
-		t.Skip("SKIPPED: this machine gives a test no network of its own:", err)
+		t.Skip("this machine gives a test no network of its own:", err)
 	}
 	if _, reason, ok := strings.Cut(string(out), noNetworkPrefix); ok {
-		t.Skip("SKIPPED: nothing can be recorded here:", reason)
+		t.Skip("nothing can be recorded here:", reason)
 	}
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "--- PASS: "+t.Name())

@@ -23,7 +23,7 @@ import (
 // checkedTargets returns the targets of make that a release must pass. Those that find a fault soonest come first.
 func checkedTargets() []string {
 	return []string{"test", "gpu-check", "eval-clients", "field-release", "field-install", "field-peers", "chaos-releases",
-		"chaos-histories", "chaos-faults", "test-full", "reproduce"}
+		"chaos-histories", "chaos-faults", "test-full", "chaos-races", "reproduce"}
 }
 
 // faultReport is the tracked file that chaos-faults rewrites. Its changes do not count as changes of the sources.
@@ -42,6 +42,12 @@ type result struct {
 	Commit string
 	Passed bool
 	Took   time.Duration
+	Skips  []skip
+}
+
+// suffices reports whether the target has succeeded, with every check that can be asked of a build machine.
+func (r result) suffices() bool {
+	return r.Passed && !slices.ContainsFunc(r.Skips, skip.stopsRelease)
 }
 
 func runCheck(only []string) error {
@@ -75,7 +81,7 @@ func (c check) run(ctx context.Context, only []string) error {
 		if err != nil {
 			return err
 		}
-		isDone := last.Passed && last.Commit == commit
+		isDone := last.suffices() && last.Commit == commit
 		if isDone || len(only) > 0 && !slices.Contains(only, target) {
 			continue
 		}
@@ -135,7 +141,7 @@ func (c check) runTarget(ctx context.Context, target, commit string) error {
 	fmt.Fprintf(c.out, "%s  make %s >%s\n", began.Format("15:04"), target, log.Name())
 	cmd := exec.CommandContext(ctx, "make", target)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = c.root, log, log
-	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=", "GNUMAKEFLAGS=") // With -i or -n, every target would pass.
+	cmd.Env = append(cmd.Environ(), "MAKEFLAGS=", "GNUMAKEFLAGS=", "TESTFLAGS=") // With -i, -n or -run, a target would pass unchecked.
 	// The signal must reach the trials below make, which then stop their servers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
@@ -152,7 +158,12 @@ func (c check) runTarget(ctx context.Context, target, commit string) error {
 	if failure != nil {
 		fmt.Fprintf(c.out, "       FAILED: %v\n", failure)
 	}
-	r := result{Commit: commit, Passed: failure == nil, Took: time.Since(began)}
+
+	printed, err := os.ReadFile(log.Name())
+	if err != nil {
+		return err
+	}
+	r := result{Commit: commit, Passed: failure == nil, Took: time.Since(began), Skips: findSkips(string(printed))}
 	return replace(c.resultFile(target), func(f *os.File) error { return json.NewEncoder(f).Encode(r) })
 }
 
@@ -162,6 +173,7 @@ func (c check) printTable(commit string, isLateFix bool) error {
 	w := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "\nTARGET\tCOMMIT\tMINUTES\tRESULT")
 	var total time.Duration
+	var notRun []string
 	passed := 0
 	for _, target := range c.targets {
 		r, err := c.lastResult(target)
@@ -174,6 +186,8 @@ func (c check) printTable(commit string, isLateFix bool) error {
 			verdict = "NOT RUN"
 		case !r.Passed:
 			verdict = "FAILED, see " + c.logFile(target)
+		case !r.suffices():
+			verdict = "INCOMPLETE"
 		case r.Commit == commit:
 			passed++
 		case isLateFix && exec.Command("git", "-C", c.root, "merge-base", "--is-ancestor", r.Commit, commit).Run() == nil:
@@ -182,10 +196,20 @@ func (c check) printTable(commit string, isLateFix bool) error {
 		default:
 			verdict = "NOT RUN on this commit"
 		}
+		if len(r.Skips) > 0 {
+			verdict += fmt.Sprintf("; %d of its checks NOT RUN", len(r.Skips))
+		}
+		for _, s := range r.Skips {
+			notRun = append(notRun, fmt.Sprintf("NOT RUN in %s: %s: %s", target, s.Check, s.Reason))
+		}
+
 		total += r.Took
 		fmt.Fprintf(w, "%s\t%s\t%.1f\t%s\n", target, r.Commit, r.Took.Minutes(), verdict)
 	}
 	fmt.Fprintf(w, "all\t%s\t%.1f\t%d of %d passed\n", commit, total.Minutes(), passed, len(c.targets))
+	for _, line := range notRun {
+		fmt.Fprintln(w, line)
+	}
 	if err := w.Flush(); err != nil || passed == len(c.targets) {
 		return err
 	}

@@ -117,3 +117,20 @@ func TestCheckTakesNoOtherResultForAPass(t *testing.T) {
 	require.NoError(t, err)
 	assert.Error(t, r.requireRun(ctx, "first", "first"), "passes on a discarded commit")
 }
+
+func TestCheckShowsWhatDidNotRun(t *testing.T) {
+	r, ctx := newCheckedRepository(t), t.Context()
+	r.write("build/second", "echo 'NOT RUN: store TestReplay: needs the history'")
+	assert.Error(t, r.requireRun(ctx, "first second third"), "a check with a skipped test")
+	assert.Regexp(t, `second .* INCOMPLETE`, r.printed.String(), "the table")
+	assert.Contains(t, r.printed.String(), "NOT RUN in second: store TestReplay: needs the history")
+
+	r.write("build/second", "echo 'figure rounds - rounds goal - - skipped:no-lab'")
+	assert.Error(t, r.requireRun(ctx, "second"), "a check with a skipped figure")
+
+	r.write("build/second", "echo 'NOT RUN: govulncheck: needs the internet'; echo 'NOT RUN: TestKernel: needs hardware: AVX2'")
+	assert.NoError(t, r.requireRun(ctx, "second"), "a check without the internet and hardware")
+	assert.NoError(t, r.requireRun(ctx, ""), "the same check again")
+	assert.Regexp(t, `second .* 2 of its checks NOT RUN`, r.printed.String(), "the table")
+	assert.Contains(t, r.printed.String(), "NOT RUN in second: govulncheck: needs the internet")
+}

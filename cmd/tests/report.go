@@ -46,19 +46,23 @@ func readEvents(r io.Reader, do func(event)) error {
 // packageRun is a package whose tests are running.
 type packageRun struct {
 	output    map[string]string // of the package, and of each test that has not ended, with its subtests
+	ownOutput map[string]string // of each test or subtest alone, in case it is skipped
 	hasFailed bool              // a test has
 }
 
 // reporter prints a line for each package, and the output of what fails.
 type reporter struct {
-	w               io.Writer
-	running         map[string]*packageRun
-	passed, skipped int
-	failed          []string
+	w         io.Writer
+	running   map[string]*packageRun
+	passed    int
+	elsewhere int // tests that another run has
+	failed    []string
+	notRun    []string // the other skipped tests and subtests, each with its reason
 }
 
 // report shows a run of go test -json as it happens, and ends with a line that counts the tests. Subtests count with their
 // test. A package that fails outside its tests, or never ends, counts as one failure.
+// A skipped test or subtest is listed with its reason, unless another run has it. The release check reads those lines.
 // On each tick, it says what the run is busy with.
 func report(w io.Writer, output io.Reader, ticks <-chan time.Time) error {
 	r := &reporter{w: w, running: map[string]*packageRun{}}
@@ -68,11 +72,17 @@ func report(w io.Writer, output io.Reader, ticks <-chan time.Time) error {
 	for _, name := range slices.Sorted(maps.Keys(r.running)) {
 		r.handle(event{Action: "fail", Package: name})
 	}
+
+	slices.Sort(r.notRun)
+	r.notRun = slices.Compact(r.notRun) // The race detector repeats tests.
+	for _, skip := range r.notRun {
+		fmt.Fprintln(w, "NOT RUN:", skip)
+	}
 	for _, name := range r.failed {
 		fmt.Fprintln(w, "FAILED", name)
 	}
-	fmt.Fprintf(w, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), r.skipped)
-	if len(r.failed) > 0 || r.passed == 0 {
+	fmt.Fprintf(w, "%d passed, %d failed, %d not run, %d left to other tiers\n", r.passed, len(r.failed), len(r.notRun), r.elsewhere)
+	if len(r.failed) > 0 || r.passed+len(r.notRun) == 0 {
 		return errFailed
 	}
 	return nil
@@ -103,9 +113,13 @@ func (r *reporter) handle(e event) {
 	}
 	p := r.running[e.Package]
 	if p == nil {
-		p = &packageRun{output: map[string]string{}}
+		p = &packageRun{output: map[string]string{}, ownOutput: map[string]string{}}
 		r.running[e.Package] = p
 	}
+	if e.Test != "" {
+		r.noteSkip(p, e)
+	}
+
 	test, subtest, _ := strings.Cut(e.Test, "/")
 	switch {
 	case !e.isResult() || subtest != "":
@@ -122,9 +136,9 @@ func (r *reporter) handle(e event) {
 func (r *reporter) endTest(p *packageRun, e event) {
 	switch e.Action {
 	case "pass":
-		r.passed++
-	case "skip":
-		r.skipped++
+		if !r.hasSkippedPart(e) {
+			r.passed++
+		}
 	case "fail":
 		p.hasFailed, r.failed = true, append(r.failed, e.Package+" "+e.Test)
 		fmt.Fprint(r.w, p.output[e.Test])

@@ -35,7 +35,9 @@ func TestReport(t *testing.T) {
 	run := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "./...")
 	run.Dir = module(t, map[string]string{
 		"good": `func TestGood(t *testing.T) { t.Log("chatter"); t.Run("part", func(*testing.T) {}) }
-			func TestSkipped(t *testing.T) { t.Skip() }`,
+			func TestSkipped(t *testing.T) { t.Skip() }
+			func TestTier(t *testing.T) { t.Log("chatter"); t.Skip("left to make chaos") }
+			func TestReplay(t *testing.T) { t.Run("old", func(t *testing.T) { t.Parallel(); t.Log("left to chance"); t.Skip("no\nhistory") }) }`,
 		"bad":    `func TestBad(t *testing.T) { t.Run("part", func(t *testing.T) { t.Error("the cause") }) }`,
 		"dying":  `func TestDying(t *testing.T) { go panic("in the background"); select {} }`,
 		"broken": `func TestBroken(t *testing.T) { missing() }`,
@@ -47,12 +49,13 @@ func TestReport(t *testing.T) {
 		t.Errorf("the report ends with %v", err)
 	}
 	for _, want := range []string{"ok  \tm/good", "the cause", "FAILED m/bad TestBad\n",
-		"in the background", "FAILED m/dying", "undefined: missing", "FAILED m/broken\n"} {
+		"in the background", "FAILED m/dying", "undefined: missing", "FAILED m/broken\n",
+		"NOT RUN: m/good TestReplay/old: no history\n", "NOT RUN: m/good TestSkipped: it gives no reason\n"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the report lacks %q", want)
 		}
 	}
-	if strings.Contains(out.String(), "chatter") || !strings.HasSuffix(out.String(), "\n1 passed, 3 failed, 1 skipped\n") || t.Failed() {
+	if strings.Contains(out.String(), "chatter") || !strings.HasSuffix(out.String(), "\n1 passed, 3 failed, 2 not run, 1 left to other tiers\n") || t.Failed() {
 		t.Errorf("the report is:\n%s", &out)
 	}
 }

@@ -187,11 +187,11 @@ func codeOf(t *testing.T, f any, name string) []byte {
 func TestVNNIKernelInAnotherEncoding(t *testing.T) {
 	switch x := &cpu.X86; {
 	case testing.Short():
-		t.Skip("it builds the package again")
+		t.Skip("left to make test-full, because it builds the package again")
 	case x.HasAVXVNNI:
-		t.Skip("this CPU runs the kernel as it is: TestKernelsAgree")
+		t.Skip("left to TestKernelsAgree, because this CPU runs the kernel as it is")
 	case !x.HasAVX512VL || !x.HasAVX512VNNI:
-		t.Skip("this CPU has VPDPBUSD in neither form")
+		t.Skip("needs hardware: a CPU with VPDPBUSD in either form")
 	}
 	source, err := os.ReadFile(vnniFile)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 func TestKernelsAgree(t *testing.T) {
 	all := kernels()
 	if len(all) == 1 {
-		t.Skip("this CPU runs the portable kernel only")
+		t.Skip("needs hardware: this CPU runs the portable kernel only")
 	}
 	reference := all[len(all)-1]
 	for _, k := range all[:len(all)-1] {

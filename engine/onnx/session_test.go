@@ -232,7 +232,7 @@ func TestWorkersBoundRuns(t *testing.T) {
 // Models run with denormals flushed to zero on any thread, while Go code keeps them.
 func TestDenormals(t *testing.T) {
 	if runtime.GOARCH != "amd64" {
-		t.Skip("other CPUs lose no time over them")
+		t.Skip("needs hardware: only amd64 loses time over denormals")
 	}
 	s := session(t, open(t, 1), halves(t), "x", "double")
 	tiny := []float32{1e-40, 1, 1e-40, 1e-30}

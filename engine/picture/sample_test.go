@@ -12,7 +12,7 @@ import (
 // A template must not depend on the CPU that computed it.
 func TestWarpIsIdenticalWithoutAVX2(t *testing.T) {
 	if !cpu.X86.HasAVX2 {
-		t.Skip("the CPU has no AVX2")
+		t.Skip("needs hardware: a CPU with AVX2")
 	}
 	defer func() { cpu.X86.HasAVX2 = true }()
 	r := rand.New(rand.NewPCG(1, 2))

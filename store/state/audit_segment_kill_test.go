@@ -49,7 +49,7 @@ func sealNext(s *state.State, w *world) (bool, error) {
 func TestSealingChild(t *testing.T) {
 	dir := os.Getenv(sealingIn)
 	if dir == "" {
-		t.Skip("it is run by TestSealing")
+		t.Skip("left to TestSealing, which runs it as a process")
 	}
 	s, err := state.Open(filepath.Join(dir, "state.db"), false)
 	must(t, err)

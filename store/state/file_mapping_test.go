@@ -9,10 +9,13 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/testtier"
 )
 
 // The limit applies to the whole process, so this test is not parallel.
 func TestLimitOnTheAddressSpace(t *testing.T) {
+	testtier.Sequential(t) // The detector maps terabytes.
 	statm, err := os.ReadFile("/proc/self/statm")
 	var pages uint64
 	var was unix.Rlimit
@@ -21,7 +24,7 @@ func TestLimitOnTheAddressSpace(t *testing.T) {
 	}
 	used := pages * uint64(os.Getpagesize())
 	if used > 16<<30 {
-		t.Skip("SKIPPED: the race detector, or another test, has mapped too much already")
+		t.Skip("another test has mapped too much already")
 	}
 	if err := unix.Setrlimit(unix.RLIMIT_AS, &unix.Rlimit{Cur: min(used+8<<30, was.Cur), Max: was.Max}); err != nil {
 		t.Fatal(err)

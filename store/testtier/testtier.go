@@ -1,4 +1,5 @@
 // Package testtier lets a test say which command runs it. A test without a mark belongs to 'make test'.
+// A skip whose reason does not begin with "left to" is reported as a check that did not run.
 //
 // It is for tests only. It imports nothing from this module, so the tests of any package may use it.
 package testtier
@@ -32,7 +33,7 @@ func isShortTier() bool { return testing.Short() && !RaceDetector }
 func Sequential(t testing.TB) {
 	t.Helper()
 	if RaceDetector {
-		t.Skip("not worth racing")
+		t.Skip("left to the run without the race detector")
 	}
 }
 

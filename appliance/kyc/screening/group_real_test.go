@@ -2,7 +2,6 @@ package screening_test
 
 import (
 	"context"
-	"flag"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,12 +12,14 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/store/testtier"
 )
 
-var realLists = flag.String("lists", "", "a folder with the subfolders ofac and un, for TestGroupsOfRealLists")
+// realLists is the folder of the evaluation data that has the subfolders ofac and un.
+const realLists = "../../../../shared/data/lists"
 
 func readRealList(t *testing.T, name string) match.List {
-	paths, err := filepath.Glob(filepath.Join(*realLists, name, "*"))
+	paths, err := filepath.Glob(filepath.Join(realLists, name, "*"))
 	must(t, err)
 	var files []list.File
 	for _, path := range paths {
@@ -32,8 +33,10 @@ func readRealList(t *testing.T, name string) match.List {
 // TestGroupsOfRealLists searches for each person of the UN's list by name, and logs which other hits share that
 // person's group. A hit with the same full date of birth is taken to be the same person.
 func TestGroupsOfRealLists(t *testing.T) {
-	if *realLists == "" {
-		t.Skip("give -lists DIR, with OFAC's files in DIR/ofac and the UN's in DIR/un")
+	testtier.Full(t)
+	testtier.Sequential(t)
+	if _, err := os.Stat(realLists); err != nil {
+		t.Skipf("needs the evaluation data (cmd/eval/README.md): %v", err)
 	}
 	lists, entries := []match.List{readRealList(t, "ofac"), readRealList(t, "un")}, map[[2]string]*list.Entry{}
 	for _, l := range lists {

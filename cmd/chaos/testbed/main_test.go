@@ -124,14 +124,14 @@ func open(t *testing.T, machines int, needs ...testbed.Ability) *world {
 	w := &world{dir: filepath.Join(t.TempDir(), "lab")}
 	l, err := testbed.Open(t.Context(), testbed.Config{Dir: w.dir, Seed: 7})
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
-		t.Skip("SKIPPED:", err)
+		t.Skip(err)
 	}
 	ok(t, err)
 	t.Cleanup(func() { ok(t, l.Close()) })
 	w.Bed = l
 	for _, a := range needs {
 		if !l.Has(a) {
-			t.Skip("SKIPPED:", l.Abilities()[a])
+			t.Skip(l.Abilities()[a])
 		}
 	}
 	for range machines {

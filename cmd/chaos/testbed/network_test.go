@@ -102,7 +102,7 @@ func TestSlowLink(t *testing.T) {
 	}
 	const size, rate = 512 << 10, 256 << 10
 	if took := load(size); took > time.Second {
-		t.Skipf("SKIPPED: this machine is too busy: %v before it was slow", took)
+		t.Skipf("this machine is too busy: %v before it was slow", took)
 	}
 	slow, err := w.Slow(t.Context(), w.m[0], rate)
 	ok(t, err)

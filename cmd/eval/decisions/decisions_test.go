@@ -30,7 +30,7 @@ func write(t *testing.T, path string, data []byte) {
 // decision to count and to save.
 func TestRunOfOneCase(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it runs fifteen verifications")
+		t.Skip("left to make test-full, because it runs fifteen verifications")
 	}
 	data, failures := t.TempDir(), t.TempDir()
 	for name, sample := range map[string]string{"1_neutral": "obama", "1_smiling": "biden", "2_neutral": "biden", "2_smiling": "biden"} {

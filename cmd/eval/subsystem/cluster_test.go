@@ -91,7 +91,7 @@ func TestThreeOfEtcdAgreeUnderLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(program); err != nil {
-		t.Skip("etcd is not built: make bench-cluster")
+		t.Skip("left to make bench-cluster, which builds etcd and loads it in the same way")
 	}
 	loadThree(t, etcdStore{program})
 }
@@ -169,7 +169,7 @@ func TestClusterFigures(t *testing.T) {
 	s.Declare(clusterFigures()...)
 	few, many := procsTried()[0], procsTried()[len(procsTried())-1]
 	if few == many {
-		t.Skip("this machine has one setting")
+		t.Skip("needs hardware: more cores, so that two settings can be compared")
 	}
 	for _, n := range clientCounts() {
 		// In the second round, the machine is half as fast for both.

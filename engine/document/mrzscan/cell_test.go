@@ -10,7 +10,7 @@ import (
 
 func TestCellsAreIdenticalWithoutAVX2(t *testing.T) {
 	if !cpu.X86.HasAVX2 {
-		t.Skip("the CPU has no AVX2")
+		t.Skip("needs hardware: a CPU with AVX2")
 	}
 	defer func() { cpu.X86.HasAVX2 = true }()
 	r, face := rand.New(rand.NewPCG(1, 2)), &typefaces()[0]

@@ -18,7 +18,7 @@ func realFile(t *testing.T, name string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("../../../../../shared/data/lists/formats", name))
 	if err != nil {
-		t.Skipf("the evaluation data has no real list files: %v", err)
+		t.Skipf("needs the evaluation data (cmd/eval/README.md): %v", err)
 	}
 	return b
 }
