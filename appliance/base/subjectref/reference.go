@@ -28,25 +28,25 @@ const normalisedVersion = 4
 
 // BlindIndexes returns the blind indexes under which a reference may be stored. A new reference uses the
 // first.
-func BlindIndexes(v *state.View, t *keys.Tenant, reference string) ([][]byte, error) {
-	own, others := formsOf(v, reference)
-	return indexesOf(t, slices.Concat(own, others))
+func BlindIndexes(v *state.View, t *keys.Tenant, reference string) (all [][]byte, err error) {
+	for _, form := range formsOf(v, reference) {
+		b, err := t.BlindIndex("subject_ref", []byte(form))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, b)
+	}
+	return all, nil
 }
 
-// Resolve returns the subjects to whom a new session may belong, and the index for a new subject. If there is one subject
-// with a byte order mark and one without, each stays with the reference that created it.
-func Resolve(v *state.View, t *keys.Tenant, tenant, reference string) (known []*command.Subject, index []byte, err error) {
-	own, others := formsOf(v, reference)
-	indexes, err := indexesOf(t, slices.Concat(own, others))
-	if err != nil {
-		return nil, nil, err
+// IsAmbiguous reports whether the subjects of one reference are several people, which they are until staff have linked them.
+// A session is compared with only one of them, so the rules must not approve it.
+func IsAmbiguous(v *state.View, subjects []*command.Subject) bool {
+	if len(subjects) < 2 {
+		return false
 	}
-
-	known, err = Find(v, tenant, indexes[:len(own)])
-	if err == nil && len(known) == 0 {
-		known, err = Find(v, tenant, indexes[len(own):])
-	}
-	return known, indexes[0], err
+	linked := v.LinkedSubjects(subjects[0].Tenant, subjects[0].Id)
+	return slices.ContainsFunc(subjects[1:], func(other *command.Subject) bool { return !slices.Contains(linked, other.Id) })
 }
 
 // Text returns a reference without the traces of a file's encoding, or unchanged if it has none.
@@ -64,30 +64,19 @@ func Text(reference string) string {
 	return text
 }
 
-// formsOf returns the forms of a reference as it was given, and those that differ from them by a byte order mark.
-func formsOf(v *state.View, reference string) (own, others []string) {
+// formsOf returns the forms of a reference as it was given, and then those that differ from them by a byte order mark.
+func formsOf(v *state.View, reference string) []string {
 	if v.Version() < normalisedVersion {
-		return []string{reference}, nil
+		return []string{reference}
 	}
 
 	text := Text(reference)
 	plain := unicodeForms(text)
 	marked := []string{textfile.Mark + plain[0]}
 	if text == reference {
-		return plain, marked
+		return slices.Concat(plain, marked)
 	}
-	return append(marked, unicodeForms(reference)...), plain
-}
-
-func indexesOf(t *keys.Tenant, forms []string) (all [][]byte, err error) {
-	for _, form := range forms {
-		b, err := t.BlindIndex("subject_ref", []byte(form))
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, b)
-	}
-	return all, nil
+	return slices.Concat(marked, unicodeForms(reference), plain)
 }
 
 // unicodeForms returns the forms of a reference: trimmed and composed (NFC), verbatim, and decomposed (NFD)

@@ -58,6 +58,7 @@ func writeCommonFlags(p *page) {
 
 A text file, or text on stdin, may be UTF-8 or UTF-16, with or without a byte order mark, and with any line ends. This holds for
 secrets, references, profiles, PEM, rules and the configuration. [Tables](list-formats.md) may also be Windows-1252.
+UTF-16 needs its mark unless it begins with two Latin characters.
 
 Rules and settings in UTF-8 are stored byte for byte, so the audit log has the file's hash. UTF-16 is converted first.
 

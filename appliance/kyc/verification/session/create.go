@@ -86,10 +86,17 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	}
 	u := &command.Subject{Id: id.New(id.Subject, now, s.store.Rand), Tenant: c.Tenant, CreatedNs: now.UnixNano()}
 	var known []*command.Subject
+	var isAmbiguous bool
 	var k *keys.Subject
 	if r.Reference != "" {
-		err := s.store.State.View(func(v *state.View) (err error) {
-			known, u.Reference, err = subjectref.Resolve(v, t, c.Tenant, r.Reference)
+		err := s.store.State.View(func(v *state.View) error {
+			index, err := subjectref.BlindIndexes(v, t, r.Reference)
+			if err != nil {
+				return err
+			}
+			u.Reference = index[0]
+			known, err = subjectref.Find(v, c.Tenant, index)
+			isAmbiguous = subjectref.IsAmbiguous(v, known)
 			return err
 		})
 		if err != nil {
@@ -127,9 +134,19 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 		}
 	}
 	row := &command.Session{
-		Id: newID, Tenant: c.Tenant, Kind: r.Kind, Batch: r.Batch, Consent: r.Consent,
-		CreatedBy: c.Client, CreatedNs: now.UnixNano(), ExpiresNs: now.Add(TTL).UnixNano(), TtlNs: int64(TTL),
-		Retakes: r.Retakes, Ticket: r.Ticket, Attended: r.Attended, Ambiguous: len(known) > 1,
+		Id:        newID,
+		Tenant:    c.Tenant,
+		Kind:      r.Kind,
+		Batch:     r.Batch,
+		Consent:   r.Consent,
+		CreatedBy: c.Client,
+		CreatedNs: now.UnixNano(),
+		ExpiresNs: now.Add(TTL).UnixNano(),
+		TtlNs:     int64(TTL),
+		Retakes:   r.Retakes,
+		Ticket:    r.Ticket,
+		Attended:  r.Attended,
+		Ambiguous: isAmbiguous,
 	}
 	if row.ChipNonce, err = s.newNonce(); err != nil {
 		return nil, err

@@ -68,11 +68,32 @@ func TestStoredTwinsKeepTheirReferences(t *testing.T) {
 		assert.Len(t, found, 2, "a search for %q shows both, so that an erasure misses neither", reference)
 	}
 
-	customer := b.Onboard("\ufeffK1", banktest.Emeka)
-	assert.Equal(t, marked, customer.Subject, "the subject with the mark")
+	assert.Equal(t, marked, b.Create(state.KindIdentity, "\ufeffK1").Subject, "the subject with the mark")
 	assert.Equal(t, plain, b.Create(state.KindIdentity, "K1").Subject, "the subject without it")
-	assert.Equal(t, state.Approved, b.Reauthenticate("\ufeffK1", banktest.Emeka.Selfie()).State, "the re-authentication")
+}
 
-	require.NoError(t, b.Erase(customer))
-	assert.Equal(t, plain, b.Create(state.KindIdentity, "\ufeffK1").Subject, "the subject that is left")
+// A node of 0.6.0 can still make a twin during an upgrade.
+func TestAnEmptyTwinDoesNotHideTheCustomer(t *testing.T) {
+	t.Parallel()
+	b := banktest.New(t)
+	b.Onboard("\ufeffK1", banktest.Emeka)
+	storeVerbatim(t, b, "K1")
+
+	stranger := b.Verify("K1", banktest.Rafael.Passport(), banktest.Rafael.Selfie())
+	assert.Equal(t, state.InReview, stranger.State, "a stranger under the twin's spelling")
+
+	require.NoError(t, b.Erase(stranger))
+	assert.Equal(t, state.Approved, b.Reauthenticate("K1", banktest.Emeka.Selfie()).State, "the customer, once the twin is erased")
+}
+
+func TestLinkedTwinsAreOneCustomer(t *testing.T) {
+	t.Parallel()
+	b := banktest.New(t)
+	b.Onboard("\ufeffK1", banktest.Emeka)
+	storeVerbatim(t, b, "K1")
+
+	b.Approve(b.Officer, b.Verify("K1", banktest.Emeka.Passport(), banktest.Emeka.Selfie()), "same_on_file")
+	for _, reference := range []string{"K1", "\ufeffK1"} {
+		assert.Equal(t, state.Approved, b.Reauthenticate(reference, banktest.Emeka.Selfie()).State, "the re-authentication as %q", reference)
+	}
 }

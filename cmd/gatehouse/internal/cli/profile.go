@@ -113,6 +113,9 @@ func (n *NodeFlags) LoadProfile() (p Profile, err error) {
 		if p.Key = strings.TrimSpace(string(key)); p.Key == "" {
 			return p, Refusef(n.KeyFile, "the file contains no key; put the API key on its first line")
 		}
+		if strings.ContainsRune(p.Key, 0) {
+			return p, Refusef(n.KeyFile, "the file is not text; save the API key as UTF-8")
+		}
 	}
 	return p, nil
 }
