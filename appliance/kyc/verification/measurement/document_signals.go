@@ -18,8 +18,8 @@ func (v *verification) addDocumentSignals(l *signalList, spent map[string]float6
 	took := spent["document"]
 	reading := v.document.MRZ
 	found := l.addFact(ruleset.MRZ, reading != nil, took)
-	if v.document.InvalidMRZ != nil {
-		found.Note = "lines like those of an MRZ were read, but they are invalid"
+	if reading == nil && v.document.InvalidMRZ != nil {
+		found.Note = "the lines that were read are not a valid MRZ"
 	}
 	l.addFact(ruleset.DocumentSharp, !v.isBlurred(), 0)
 	l.addFact(ruleset.Complete, !v.isCardSideMissing(), 0)

@@ -152,10 +152,7 @@ func (r documentResult) describe() string {
 			w.WriteString("  the picture also shows another document\n")
 		}
 		writeLines(&w, m.Faults())
-		if r.InvalidMRZ != nil {
-			w.WriteString("  the lines may be invalid instead; without assuming a format, they are:\n")
-			describeInvalidMRZ(&w, r.InvalidMRZ)
-		}
+		addInvalidReading(&w, r.InvalidMRZ)
 		for _, p := range m.Repairs {
 			w.Printf("  repaired line %d position %d: %s → %s (%s)\n", p.Line+1, p.Pos+1, p.From, p.To, p.Why)
 		}
@@ -205,6 +202,14 @@ func describeMissingMRZ(d *document.Document) string {
 	return "no machine-readable zone"
 }
 
+// addInvalidReading adds an invalid MRZ, if there is one, below another account of the same lines.
+func addInvalidReading(w *cli.Text, invalid *mrz.Invalid) {
+	if invalid != nil {
+		w.WriteString("  the lines may be invalid instead; without assuming a format, they are:\n")
+		describeInvalidMRZ(w, invalid)
+	}
+}
+
 func describeInvalidMRZ(w *cli.Text, invalid *mrz.Invalid) {
 	writeLines(w, invalid.Lines)
 	if f := invalid.Fields; f != nil {
@@ -215,7 +220,12 @@ func describeInvalidMRZ(w *cli.Text, invalid *mrz.Invalid) {
 }
 
 func describeHolder(f *mrz.Fields) string {
-	return fmt.Sprintf("%s, %s; born %s, %s; expires %s", f.Surname, f.GivenNames, f.Birth, cmp.Or(f.Sex, "sex not given"), f.Expiry)
+	name := strings.Trim(f.Surname+", "+f.GivenNames, ", ")
+	return cmp.Or(name, "name not read") + "; " + describeDatesAndSex(f)
+}
+
+func describeDatesAndSex(f *mrz.Fields) string {
+	return fmt.Sprintf("born %s, %s; expires %s", f.Birth, cmp.Or(f.Sex, "sex not given"), f.Expiry)
 }
 
 func writeLines(w *cli.Text, lines []string) {

@@ -45,7 +45,7 @@ func (v *VerifyFiles) summarise(r *measurement.Result) string {
 	describeScope(&w, r)
 	writeWrapped(&w, "  assurance: ", r.Assurance.String())
 
-	describeDocument(&w, r.Document)
+	summariseDocument(&w, r.Document)
 	if v.signals {
 		describeChecks(&w, r)
 	} else {
@@ -53,7 +53,7 @@ func (v *VerifyFiles) summarise(r *measurement.Result) string {
 	}
 
 	w.WriteString("\n")
-	writeWrapped(&w, "Next: ", nextStep(r))
+	writeWrapped(&w, "Next: ", v.nextStep(r))
 	if !v.signals {
 		w.WriteString("      --signals shows every check.\n")
 	}
@@ -71,12 +71,15 @@ func nameDecision(r *measurement.Result) string {
 	return strings.ToUpper(string(r.Decision))
 }
 
-// listReasons returns one text for each reason code.
+// listReasons returns one text for each reason code. It leaves out the advice to take a picture that a node would not ask for.
 func listReasons(r *measurement.Result) (texts []string) {
 	listed := map[string]bool{}
 	for _, reason := range r.Reasons {
 		if r.Document.InvalidMRZ != nil && (reason.Signal == ruleset.MRZ || reason.Signal == ruleset.Visible) {
 			reason.Text = "the machine-readable zone is invalid, misread or not wholly in view"
+		}
+		if reason.Class == ruleset.Retake && !r.AsksForRetake() {
+			reason.Text, _, _ = strings.Cut(reason.Text, "; take ")
 		}
 		if !listed[reason.Code] {
 			texts = append(texts, reason.Text)
@@ -87,10 +90,21 @@ func listReasons(r *measurement.Result) (texts []string) {
 }
 
 // nextStep says what would change the decision, or what to try after an approval.
-func nextStep(r *measurement.Result) string {
+func (v *VerifyFiles) nextStep(r *measurement.Result) string {
+	// The rules do not reject on the date of a doubtful picture, but a better picture would only confirm it.
+	readsAsExpired := slices.ContainsFunc(r.Signals, func(s engine.Signal) bool { return s.Name == ruleset.Unexpired && s.Status == engine.Failed })
+	if readsAsExpired && r.Decision == ruleset.Review {
+		return "use a valid document; this one has expired. If its date was misread, " + v.stepForReasons(r)
+	}
+	return v.stepForReasons(r)
+}
+
+func (v *VerifyFiles) stepForReasons(r *measurement.Result) string {
 	hasReason := func(code string) bool {
 		return slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool { return reason.Code == code })
 	}
+	lacksSide := hasReason("document.back_missing") || hasReason("document.front_missing")
+
 	switch {
 	case r.Decision == ruleset.Accepted && isOnlyDocument(r):
 		return "to verify its holder too, replace --kind document with --selfie FILE."
@@ -102,7 +116,9 @@ func nextStep(r *measurement.Result) string {
 		return "use a valid document; another picture of this one would not help."
 	case r.Decision == ruleset.Rejected:
 		return "use a selfie and frames that all show the holder."
-	case hasReason("document.back_missing"), hasReason("document.front_missing"):
+	case lacksSide && v.Back != "":
+		return "use one clear picture of the front and one of the back; only one side was found in the two pictures."
+	case lacksSide:
 		return "add the card's other side with --document-back FILE."
 	case r.Document.InvalidMRZ != nil, hasReason("document.check_digits"):
 		return "compare the lines above with the document. If they differ, take another picture; if not, its MRZ is invalid, as on many specimens."
@@ -141,14 +157,39 @@ func describeScope(w *cli.Text, r *measurement.Result) {
 	}
 }
 
+// describeDocument keeps the lines of release 0.6.0, and adds what is wrong with an MRZ below them.
 func describeDocument(w *cli.Text, d *document.Document) {
+	switch {
+	case d.MRZ != nil:
+		fields := &d.MRZ.Fields
+		describeTypeAndNumber(w, d)
+		w.Printf("  %s, %s; %s\n", fields.Surname, fields.GivenNames, describeDatesAndSex(fields))
+		writeLines(w, d.MRZ.Lines)
+		writeLines(w, d.MRZ.Faults())
+		addInvalidReading(w, d.InvalidMRZ)
+	case len(d.Fields) > 0:
+		printed := *d
+		printed.InvalidMRZ = nil
+		w.Printf("\nDocument: %s, no machine-readable zone\n", d.Type)
+		describeWithoutMRZ(w, &printed)
+		addInvalidReading(w, d.InvalidMRZ)
+	default:
+		summariseDocument(w, d)
+	}
+}
+
+func describeTypeAndNumber(w *cli.Text, d *document.Document) {
+	w.Printf("\nDocument: %s of %s, number %s\n", d.Type, d.MRZ.Fields.Issuer, cmp.Or(d.MRZ.Fields.Number, "not read"))
+}
+
+func summariseDocument(w *cli.Text, d *document.Document) {
 	switch {
 	case d.MRZ != nil && d.InvalidMRZ != nil: // Its type and fields come from a format that does not fit.
 		w.WriteString("\nDocument: invalid machine-readable zone\n")
 		describeInvalidMRZ(w, d.InvalidMRZ)
 	case d.MRZ != nil:
-		fields := &d.MRZ.Fields
-		w.Printf("\nDocument: %s of %s, number %s\n  %s\n", d.Type, fields.Issuer, cmp.Or(fields.Number, "not read"), describeHolder(fields))
+		describeTypeAndNumber(w, d)
+		w.Printf("  %s\n", describeHolder(&d.MRZ.Fields))
 		writeLines(w, d.MRZ.Lines)
 		writeLines(w, d.MRZ.Faults())
 	case len(d.Fields) > 0, d.InvalidMRZ != nil:

@@ -10,6 +10,8 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine/document"
+	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/state"
@@ -63,4 +65,35 @@ func TestDocumentAloneOnATerminalAndInAPipe(t *testing.T) {
 	assert.Contains(t, (&VerifyFiles{signals: true}).summarise(result), ruleset.MRZValid, "with --signals")
 	assert.Contains(t, piped, "Decision: ACCEPTED\n  only the document was judged", "in a pipe")
 	assert.Contains(t, piped, ruleset.MRZValid, "in a pipe")
+}
+
+func TestInvalidMRZOnlyAddsToAPipe(t *testing.T) {
+	withMRZ := simulateResult(t, state.KindDocument, "")
+	withoutMRZ := simulateResult(t, state.KindDocument, "")
+	withoutMRZ.Document = &document.Document{Type: "passport", Fields: map[string]document.Field{"surname": {Value: "CARMEN"}}}
+
+	for _, result := range []*measurement.Result{withMRZ, withoutMRZ} {
+		released := strings.Split(describeVerification(result), "\n")
+		result.Document.InvalidMRZ = &mrz.Invalid{Fields: &mrz.Fields{Surname: "CARMEN"}}
+		piped := describeVerification(result)
+
+		assert.Subset(t, strings.Split(piped, "\n"), released, "lines with an invalid MRZ")
+		assert.Contains(t, piped, "reads as CARMEN; born", "a holder without given names")
+	}
+}
+
+func TestNextStepFitsTheResult(t *testing.T) {
+	one, both := &VerifyFiles{}, &VerifyFiles{Back: "back.jpg"}
+	oneSide := simulateResult(t, state.KindDocument, "document.back_missing")
+	assert.Contains(t, one.nextStep(oneSide), "add the card's other side", "with one picture")
+	assert.Contains(t, both.nextStep(oneSide), "only one side was found", "with two pictures")
+
+	expired := simulateResult(t, state.KindDocument, "document.expired")
+	oneSide.Signals = expired.Signals
+	assert.Contains(t, one.nextStep(oneSide), "this one has expired", "with one side of an expired card")
+
+	blurred := simulateResult(t, state.KindDocument, "document.blurred")
+	expired.Reasons = append(expired.Reasons, blurred.Reasons...)
+	assert.Contains(t, one.summarise(blurred), "blurred; take another one", "reason of a retake")
+	assert.Contains(t, one.summarise(expired), "blurred\n", "reason beside a rejection")
 }
