@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -455,4 +456,9 @@ func (c rgb) darken() string {
 		}
 	}
 	return fmt.Sprintf("#%02x%02x%02x", int(c[0]*255), int(c[1]*255), int(c[2]*255))
+}
+
+// MaxReauthentications returns how many re-authentications of one customer may fail in a row.
+func (s *Settings) MaxReauthentications() uint32 {
+	return uint32(cmp.Or(s.Reauthentication.MaxAttempts, state.DefaultMaxReauthentications))
 }

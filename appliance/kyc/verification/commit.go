@@ -24,11 +24,16 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 	if err := p.store.State.View(func(s *state.View) error { askForBack = s.SupportsExpectedIdentity(); return nil }); err != nil {
 		return err
 	}
+	attempts, err := p.AttemptsLeft(v.session)
+	if err != nil {
+		return err
+	}
+
 	again := neededRetakes(v.session, v.result, askForBack)
 	if code := reasonForOtherDocument(v.session, v.result); code != "" && v.caller.Test != state.SpecimenTenant && p.store.SupportsSetAside() {
 		again[state.SlotFront] = code
 	}
-	if len(again) > 0 {
+	if len(again) > 0 && attempts > 0 {
 		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started), v.result.Chip.SuspectsClone())
 	} else {
 		err = p.complete(ctx, v)

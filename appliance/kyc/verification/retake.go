@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -42,6 +43,23 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 		}
 	}
 	return again
+}
+
+// AttemptsLeft returns how many more submissions of a session the customer's limit allows, or math.MaxInt if it does not apply.
+func (p *Pipeline) AttemptsLeft(row *command.Session) (int, error) {
+	if !state.IsReauthentication(row) || state.AwaitsRetake(row) {
+		return math.MaxInt, nil
+	}
+
+	active, err := p.policies.Active(row.Tenant)
+	if err != nil {
+		return 0, err
+	}
+	used, err := state.Read(p.store.State, func(v *state.View) (uint32, error) { return v.Reauthentications(row.Tenant, row.Subject) })
+	if err != nil {
+		return 0, err
+	}
+	return max(0, int(active.Settings.MaxReauthentications())-int(used)), nil
 }
 
 // reasonForOtherDocument returns why the customer of a capture link should replace the document, or "" if they need not or may
@@ -86,6 +104,15 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 		slot = frames[refused.Index]
 	}
 	reason := cmp.Or(picture.Code(refused.Err), "picture_unusable")
+
+	attempts, err := p.AttemptsLeft(row)
+	if err != nil {
+		return err
+	}
+	if attempts == 0 { // as after a slot's last try: a reviewer would have nothing to look at
+		return p.fail(ctx, c, row.Id, row.Attempt, reason+":"+slot)
+	}
+
 	if row.Retakes && records.TriesLeft(row, slot) > 0 {
 		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}, 0, false))
 	}
@@ -93,7 +120,7 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 	if records.TriesLeft(row, slot) == 0 { // no tries left, so the session fails
 		e.Action, e.Result = string(audit.SessionFail), string(audit.Failed)
 	}
-	_, err := p.store.Propose(ctx, c, command.Type_RETURN,
+	_, err = p.store.Propose(ctx, c, command.Type_RETURN,
 		&command.Return{Session: row.Id, Attempt: row.Attempt, Slot: slot, Reason: reason + ":" + slot}, nil, e)
 	if err == nil && e.Action == string(audit.SessionFail) {
 		p.countFinished(row.Tenant, state.Failed)

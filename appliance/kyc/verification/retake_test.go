@@ -56,3 +56,34 @@ func TestNoRetakeBeforeCompliance(t *testing.T) {
 	s := b.Verify("", emeka.Passport().With("document.blurred"), emeka.Selfie())
 	assert.Equal(t, state.InReview, s.State, "state of a blocked face with a blurred document")
 }
+
+func TestRetakesEndWithTheCustomersAttempts(t *testing.T) {
+	b := banktest.New(t)
+	b.Onboard("K-1", emeka)
+	doubtful := emeka.Selfie().With("liveness.doubtful")
+
+	for _, promises := range [][]int{{2, 1}, {1}} { // five attempts
+		s := b.Reauthenticate("K-1", doubtful)
+		for _, tries := range promises {
+			wanted := b.Get(b.Operator, s).Wanted
+			require.Len(t, wanted, 1, "retakes")
+			assert.Equal(t, tries, wanted[0].TriesLeft, "tries left")
+			s = b.Submit(s, doubtful)
+		}
+		assert.Equal(t, state.InReview, s.State, "state after the last try")
+		assert.NotEmpty(t, s.Case, "case after the last try")
+	}
+
+	_, err := b.TryCreate(session.Request{Kind: state.KindReauthentication, Reference: "K-1"})
+	_ = kyctest.RequireProblem(t, err, problem.TooManyAttempts) // its text does not matter
+}
+
+func TestUnusableLastAttemptFails(t *testing.T) {
+	b := banktest.New(t)
+	b.SetSettings("reauthentication: {max_attempts: 1}")
+	b.Onboard("K-1", emeka)
+
+	s := b.Reauthenticate("K-1", emeka.Selfie().With("picture_unusable"))
+	assert.Equal(t, state.Failed, s.State, "state with an unusable picture")
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "state of the next session")
+}

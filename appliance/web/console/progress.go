@@ -89,7 +89,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 			p.Reasons = d.Reasons
 		}
 	}
-	wanted, retakes := wantedSlots(s), session.Retakes(s.Session)
+	wanted, retakes := wantedSlots(s), s.Wanted
 	mayAddBack := p.Collecting && s.Ticket != nil && slices.Contains(wanted, state.SlotFront) && !hasEvidence(s.Session, state.SlotBack)
 	for _, slot := range evidenceSlots() {
 		required := slices.Contains(wanted, slot.slot)

@@ -123,7 +123,7 @@ func (s *Server) sessionsPage(r *request, rows []*command.Session, next *string,
 	references, err := s.Sessions.References(r.ctx, r.who, rows...)
 	said := s.responseOptionsFor(r)
 	return &api.Sessions{Next: next, Sessions: convertAll(rows, func(row *command.Session) api.Session {
-		out := sessionResponse(&session.Session{Session: row}, said)
+		out := sessionResponse(&session.Session{Session: row, Wanted: s.Sessions.WantedRetakes(row)}, said)
 		out.SubjectRef = opt.Of(references[row.Id])
 		return out
 	})}, err

@@ -62,7 +62,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	out.Metadata = opt.If(api.Metadata(x.Metadata), len(x.Metadata) > 0)
 	addChip(&out, x.Session)
 	out.Capture = captureProgress(x.Session)
-	out.Retakes = opt.Slice(convertAll(session.Retakes(x.Session), func(r session.Retake) api.Retake { return retakeResponse(r, said) }))
+	out.Retakes = opt.Slice(convertAll(x.Wanted, func(r session.Retake) api.Retake { return retakeResponse(r, said) }))
 	if state.IsMonitoring(x.Session) {
 		out.Case, out.Review = opt.Of(x.Case), reviewResponse(x.Votes)
 	}

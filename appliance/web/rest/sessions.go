@@ -220,7 +220,7 @@ func (s *Server) putEvidence(r *request, id string, slot api.Slot, params api.Pu
 		return nil, err
 	}
 	out := evidenceResponse(e)
-	if again := session.RetakeOf(e); again != nil {
+	if again := s.Sessions.WantedRetakeOf(r.who.Tenant, id, e); again != nil {
 		out.Retake = opt.Of(retakeResponse(*again, s.responseOptionsFor(r)))
 	}
 	return &out, nil

@@ -98,7 +98,7 @@ func (s *Service) maxReauthentications(tenant string) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	return uint32(cmp.Or(p.Settings.Reauthentication.MaxAttempts, state.DefaultMaxReauthentications)), nil
+	return p.Settings.MaxReauthentications(), nil
 }
 
 // Unlock gives a customer all attempts at re-authentication back.

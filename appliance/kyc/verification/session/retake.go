@@ -16,8 +16,8 @@ type Retake struct {
 	TriesLeft  int
 }
 
-// RetakeOf returns the retake that evidence needs, or nil.
-func RetakeOf(e *command.Evidence) *Retake {
+// retakeOf returns the retake that evidence needs, or nil.
+func retakeOf(e *command.Evidence) *Retake {
 	if e.Refused == "" {
 		return nil
 	}
@@ -34,11 +34,38 @@ func Retakes(row *command.Session) (all []Retake) {
 		all = append(all, Retake{state.SlotBack, row.BackMissing, int(state.MaxTries(state.SlotBack))})
 	}
 	for _, e := range records.SortedEvidence(row.Evidence) {
-		if r := RetakeOf(e); r != nil {
+		if r := retakeOf(e); r != nil {
 			all = append(all, *r)
 		}
 	}
 	return all
+}
+
+// WantedRetakes is like Retakes, but promises no try that the customer's limit on re-authentications would refuse.
+func (s *Service) WantedRetakes(row *command.Session) []Retake {
+	all := Retakes(row)
+	for i := range all {
+		s.limitTries(row, &all[i])
+	}
+	return all
+}
+
+// WantedRetakeOf returns the retake that uploaded evidence needs, or nil. It counts the tries as WantedRetakes does.
+func (s *Service) WantedRetakeOf(tenant, session string, e *command.Evidence) *Retake {
+	retake := retakeOf(e)
+	if retake == nil {
+		return nil
+	}
+	if row, err := s.store.Session(tenant, session); err == nil { // the submission meets the same error
+		s.limitTries(row, retake)
+	}
+	return retake
+}
+
+func (s *Service) limitTries(row *command.Session, retake *Retake) {
+	if attempts, err := s.pipeline.AttemptsLeft(row); err == nil { // the submission meets the same error
+		retake.TriesLeft = min(retake.TriesLeft, attempts)
+	}
 }
 
 // AwaitsRetake reports whether a session is waiting for another picture rather than for a worker.

@@ -29,6 +29,8 @@ type Session struct {
 	// CheckReference means that the document names somebody other than the customer with this reference. Whoever typed
 	// the reference may learn that much, but not whose it is.
 	CheckReference bool
+	// Wanted holds the retakes that the session waits for, with the tries that the customer's limit leaves.
+	Wanted []Retake
 }
 
 // Get returns a session's current state.
@@ -51,7 +53,7 @@ func (s *Service) Get(ctx context.Context, c access.Caller, session string) (*Se
 }
 
 func (s *Service) loadSession(row *command.Session) (*Session, error) {
-	out := &Session{Session: row, Processing: row.State == state.Submitted && s.jobs.Running(row.Id)}
+	out := &Session{Session: row, Processing: row.State == state.Submitted && s.jobs.Running(row.Id), Wanted: s.WantedRetakes(row)}
 	if row.State == state.Erased || row.Outcome == "" && len(row.Metadata) == 0 {
 		return out, nil
 	}
