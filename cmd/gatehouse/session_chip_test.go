@@ -40,8 +40,14 @@ func TestSessionWithChip(t *testing.T) {
 	verify := slices.Concat([]string{"session", "verify", "--document", write(pictures, "document.jpg", p.Document),
 		"--selfie", write(pictures, "selfie.jpg", p.Selfie), "--chip", dir, "--wait", "30s", "--idempotency-key", "visit",
 		"--consent-given-at", "2025-01-24T09:00:00Z"}, consentFlags)
-	first := runJSON[session](t, s, "branch", verify...)
-	if again := runJSON[session](t, s, "branch", verify...); again.ID != first.ID {
+	runVerify := func() session {
+		o := s.runAs(t, "branch", append(verify, "--json")...)
+		require.Zero(t, o.code, "exit code: %+v", o)
+		assert.Contains(t, o.stderr, "answered the nonce in its place", "warning")
+		return decodeOne[session](t, o.stdout)
+	}
+	first := runVerify()
+	if again := runVerify(); again.ID != first.ID {
 		t.Errorf("the same key gives %s and %s", first.ID, again.ID)
 	}
 	if !runJSON[session](t, s, "branch", "session", "get", first.ID, "--wait", "30s").Decision.Assurance.CloningExcluded {

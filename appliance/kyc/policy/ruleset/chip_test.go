@@ -67,3 +67,19 @@ func TestUnansweredChipDoesNotReplaceThePrint(t *testing.T) {
 		}
 	}
 }
+
+func TestIncompleteProofRepeatsNoRule(t *testing.T) {
+	passport := ruleset.Attributes{Age: new(35), DocumentType: "passport", Issuer: "AUT"}
+	policy := &ruleset.Policy{
+		Rules:  checked(t, "format: 1\nname: bank\nversion: 1\nextends: default\nwithout: [document.print.confirmed.failed]\n"),
+		Proofs: ruleset.Proofs{{By: ruleset.ByChip, Type: "passport"}},
+	}
+	blankSheet := withStatus(failing(ruleset.PrintConfirmed), engine.Passed, ruleset.Chip)
+	blankSheet = withStatus(blankSheet, engine.Unavailable, ruleset.ChipOriginal)
+
+	var got []string
+	for _, reason := range decided(t, policy.RulesFor(state.KindIdentity, passport), blankSheet).Reasons {
+		got = append(got, reason.Rule+" "+reason.Code)
+	}
+	assert.Equal(t, []string{"duty.proof document.unconfirmed", "duty.proof.chip document.unproven"}, got, "rules and codes")
+}

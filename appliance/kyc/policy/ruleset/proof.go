@@ -130,6 +130,7 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 	if slices.ContainsFunc(held, retakesDocument) {
 		return held
 	}
+	rule := proofDuty
 	add := func(signal string, e explanation) {
 		if slices.ContainsFunc(held, func(h Reason) bool { return h.Signal == signal }) {
 			return
@@ -138,7 +139,7 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 		if signal == MachineReadable { // it explains the other reasons
 			at = 0
 		}
-		held = slices.Insert(held, at, r.newReason(e, proofDuty, signal, Review))
+		held = slices.Insert(held, at, r.newReason(e, rule, signal, Review))
 	}
 	f := collectSignals(signals)
 	switch {
@@ -151,6 +152,9 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 	}
 	code := findSignal(signals, CodeAuthentic)
 	for _, p := range r.proofs {
+		if slices.ContainsFunc(held, func(h Reason) bool { return h.Rule == proofDuty }) { // a decision names each rule once
+			rule = proofDuty + "." + p.By
+		}
 		switch gap := findSignal(signals, r.findGap(p.By, f)); {
 		case p.By == BySignedCode && code.Note == CodeNotSent:
 			add(Complete, explanation{Reason: "document.back_missing", Class: Retake, Text: code.Note})

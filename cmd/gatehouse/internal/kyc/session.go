@@ -281,6 +281,9 @@ func (o *sessionOptions) runVerify(ctx context.Context, c *cli.Call, args []stri
 		}
 		return done, err
 	}, describeSession)
+	if err == nil && read.hasAnswered {
+		c.Warn("this is a specimen chip, so the command answered the nonce in its place; saved files of a real chip cannot answer")
+	}
 	if err != nil || c.Node.Version1 { // 0.2.0 exits with 0 if a picture is returned
 		return err
 	}

@@ -20,6 +20,8 @@ type chipDir struct {
 	files chip.Files
 	// specimen is the issuer of a specimen chip, which answers any nonce in the chip's place. It is nil for a real chip.
 	specimen *testissuer.Issuer
+	// hasAnswered means that put has answered a nonce in the specimen's place.
+	hasAnswered bool
 }
 
 func readChipDir(dir string) (*chipDir, error) {
@@ -61,6 +63,7 @@ func (d *chipDir) put(ctx context.Context, n *client.Client, s *api.Session) (*a
 		if reading.Response, err = d.specimen.Answer(d.files, nonce); err != nil {
 			return nil, err
 		}
+		d.hasAnswered = true
 	}
 	return n.PutChip(ctx, s.Id, reading)
 }
