@@ -271,7 +271,7 @@ func (r *Registry) ensureLoaded(ctx context.Context, ref *command.ModelPack) (*P
 	switch {
 	case err == nil:
 		s.pack, s.problem, r.set = &Pack{Engine: e, Ref: ref}, "", nil
-		r.Log.Info("a model pack is loaded", "pack", ref.Name)
+		r.Log.Info("a model pack is loaded", "pack", ref.Name, "starter", e.Pack().IsStarter())
 		return s.pack, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()

@@ -271,3 +271,13 @@ func TestRetirementDuringALoadIsNoError(t *testing.T) {
 	stop()
 	assert.NotContains(t, log.String(), "ERROR")
 }
+
+func TestLogSaysWhetherAPackIsStarter(t *testing.T) {
+	_, config := configure(t)
+	var log bytes.Buffer
+	config.Log = slog.New(slog.NewTextHandler(&log, nil))
+
+	_, stop := start(t, config)
+	stop()
+	assert.Contains(t, log.String(), fmt.Sprintf("starter=%t", config.Engine.Pack().IsStarter()), "log")
+}
