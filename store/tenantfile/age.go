@@ -83,8 +83,11 @@ func Encrypt(w io.Writer, recipients []string) (io.WriteCloser, error) {
 	return age.Encrypt(w, all...)
 }
 
+// ErrNoSecretKey is a fault of the identity file, and not of the export.
+var ErrNoSecretKey = errors.New("the identity file holds no valid secret key: give the file that gatehouse tenant keygen or age-keygen wrote")
+
 // Decrypt returns the tar stream inside an export, given the content of an age identity file. Errors:
-// ErrNotExport, ErrIdentity, ErrIncomplete.
+// ErrNoSecretKey, ErrNotExport, ErrIdentity, ErrIncomplete.
 func Decrypt(export, identityFile io.Reader) (io.Reader, error) {
 	text, err := io.ReadAll(io.LimitReader(identityFile, maxIdentityFile))
 	if err != nil {
@@ -96,7 +99,7 @@ func Decrypt(export, identityFile io.Reader) (io.Reader, error) {
 
 	identities, err := age.ParseIdentities(bytes.NewReader(decoded))
 	if err != nil { // its text may quote a part of the key
-		return nil, errors.New("the identity file holds no valid secret key: give the file that gatehouse tenant keygen or age-keygen wrote")
+		return nil, ErrNoSecretKey
 	}
 	source := &errorRecorder{r: export}
 	in := bufio.NewReader(source)

@@ -263,7 +263,7 @@ func (s *exportSource) read(ctx context.Context, c *cli.Call, args []string, do 
 	}
 	r, err := s.open(&watchedReader{ctx: ctx, r: f, size: info.Size(), show: c.Progress("MiB")}, identity)
 	if err != nil {
-		return &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)}
+		return s.inputError(args[0], err)
 	}
 	defer r.Secrets.Clear()
 	if err = do(r); err == nil {
@@ -273,6 +273,14 @@ func (s *exportSource) read(ctx context.Context, c *cli.Call, args []string, do 
 		return &cli.InputError{File: args[0], Err: err}
 	}
 	return err
+}
+
+// inputError names the file that an error from open is about.
+func (s *exportSource) inputError(export string, err error) error {
+	if errors.Is(err, tenantfile.ErrNoSecretKey) {
+		return &cli.InputError{File: s.identity, Err: err}
+	}
+	return &cli.InputError{File: export, Err: cli.UnwrapPathError(err)}
 }
 
 func (s *exportSource) open(file io.Reader, identity []byte) (*tenantfile.Reader, error) {

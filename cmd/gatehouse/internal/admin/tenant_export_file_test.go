@@ -4,12 +4,15 @@ import (
 	"crypto/rand"
 	"errors"
 	"flag"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/tenantfile"
 )
 
 func TestSignedByMustBeAKey(t *testing.T) {
@@ -31,5 +34,16 @@ func TestSignedByMustBeAKey(t *testing.T) {
 		assert.ErrorIs(t, err, cli.ErrUsage, "%q", value)
 		assert.ErrorContains(t, err, want, "%q", value)
 		assert.NotContains(t, err.Error(), secret, "%q", value)
+	}
+}
+
+func TestRefusalNamesTheBadFile(t *testing.T) {
+	secret, _, err := tenantfile.GenerateIdentity(false)
+	require.NoError(t, err)
+
+	source := exportSource{identity: "receiver.key"}
+	for want, identity := range map[string][]byte{"receiver.key": []byte("no key"), "bank.tar.age": secret} {
+		_, err := source.open(strings.NewReader("no export"), identity)
+		assert.ErrorContains(t, source.inputError("bank.tar.age", err), want, "the file to blame")
 	}
 }

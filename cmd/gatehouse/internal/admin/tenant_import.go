@@ -99,7 +99,7 @@ func (o *tenantImportOptions) runImport(ctx context.Context, c *cli.Call, args [
 		tenant, err = verifyExport(verified)
 	}
 	if err != nil {
-		return cmp.Or[error](ctx.Err(), &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)})
+		return cmp.Or(ctx.Err(), o.source.inputError(args[0], err))
 	}
 	o.source.warnOfUncheckedSigner(c, verified)
 	open := func() io.Reader {

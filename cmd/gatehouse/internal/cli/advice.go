@@ -31,11 +31,26 @@ func ErrorText(err error) string {
 	return text
 }
 
+// UpgradeAdvice is for a request that the node does not know.
+const UpgradeAdvice = "the node may run an older release than this program: upgrade all nodes ('gatehouse help upgrade'), " +
+	"then run 'gatehouse cluster finalise'"
+
+// ownAdvice returns the advice that replaces the node's, in text and in JSON, or "".
+func ownAdvice(p *client.Problem) string {
+	switch p.Type {
+	case problemUnauthorized:
+		return credentialAdvice
+	case "urn:gatehouse:problem:no-such-route":
+		return UpgradeAdvice
+	}
+	return ""
+}
+
 // commandLineAdvice rewords the node's advice for the command line. It returns "" if the advice only refers
 // to the API specification.
 func commandLineAdvice(p *client.Problem) string {
-	if p.Type == problemUnauthorized {
-		return credentialAdvice
+	if advice := ownAdvice(p); advice != "" {
+		return advice
 	}
 	retry := "try again later"
 	if p.RetryAfter > 0 {

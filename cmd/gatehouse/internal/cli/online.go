@@ -54,8 +54,8 @@ func DescribeOnline(err error) NodeProblem {
 		p.Type, p.Title, p.Detail = from.Type, OneLine(from.Title), OneLine(from.Detail)
 		p.Status, p.Field, p.Limit, p.Next, p.RequestID = from.Status, from.Field, from.Limit, from.Next, from.RequestID
 		p.Exit = ExitCodeForStatus(from.Status)
-		if from.Type == problemUnauthorized {
-			p.Next = credentialAdvice
+		if advice := ownAdvice(from); advice != "" {
+			p.Next = advice
 		}
 	case errors.Is(err, ErrSignedOut):
 		p.Title, p.Exit = "not signed in", ExitDenied

@@ -208,7 +208,7 @@ shows a different CA, the cluster will reject this node: see 'gatehouse help clu
 // that it does not know.
 func adviseUpgrade(err error, kind problem.Kind) error {
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Type == "urn:gatehouse:problem:"+string(kind) {
-		p.Next = "the node runs an earlier release: upgrade all nodes ('gatehouse help upgrade'), then run 'gatehouse cluster finalise'"
+		p.Next = cli.UpgradeAdvice
 	}
 	return err
 }

@@ -61,7 +61,7 @@ func runClusterCA(ctx context.Context, _ *cli.Call, n *client.Client, _ []string
 		err = &client.Problem{Status: problem.ClusterState.Status(), Title: "No CA", Detail: "the nodes have self-signed certificates",
 			Next: "run 'gatehouse cluster ca create'"}
 	}
-	return ca, adviseUpgrade(err, problem.NoRoute)
+	return ca, err
 }
 
 func describeCA(ca *api.ClusterCA) string {
@@ -73,7 +73,7 @@ func runCreateCA(ctx context.Context, c *cli.Call, n *client.Client, _ []string)
 	if err == nil {
 		followCA(c, ca)
 	}
-	return ca, adviseUpgrade(err, problem.NoRoute)
+	return ca, err
 }
 
 // followCA keeps the caller's own profile working.
@@ -95,7 +95,7 @@ func (o *switchOptions) run(ctx context.Context, c *cli.Call, _ []string) error 
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.ClusterCA, error) {
 		ca, err := n.ClusterCA(ctx)
 		if err != nil {
-			return nil, adviseUpgrade(err, problem.NoRoute)
+			return nil, err
 		}
 		followCA(c, ca) // before the switch, so that a lost answer cannot lock the caller out
 		return n.ChangeClusterCA(ctx, api.ClusterCAChange{Step: "switch"})

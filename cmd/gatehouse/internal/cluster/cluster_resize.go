@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
@@ -61,8 +60,7 @@ func (o *clusterResizeOptions) run(ctx context.Context, c *cli.Call, args []stri
 		}
 	}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Sizing, error) {
-		s, err := resize(ctx, n, args, change)
-		return s, adviseUpgrade(err, problem.NoRoute)
+		return resize(ctx, n, args, change)
 	}, describeSizing)
 }
 
