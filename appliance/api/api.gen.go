@@ -3773,8 +3773,14 @@ type Objection struct {
 
 // PendingApproval defines model for PendingApproval.
 type PendingApproval struct {
+	// Body The JSON body of that call. Present if there is no `command`
+	Body *string `json:"body,omitempty"`
+
 	// Command The command line that approves it, if there is one. Fill in the words in capitals
 	Command *string `json:"command,omitempty"`
+
+	// Confirm What to confirm first, such as a tenant's name, a receiver's key or a file's hash
+	Confirm *[]string `json:"confirm,omitempty"`
 
 	// ExpiresAt Absent if it does not expire, like a vote on a case
 	ExpiresAt *time.Time `json:"expires_at,omitempty"`
@@ -3782,7 +3788,7 @@ type PendingApproval struct {
 	// Kind Such as `rules`, `list_undo`, `second_review` or `time_reset`. Later releases add kinds
 	Kind string `json:"kind"`
 
-	// MayApprove Your roles may approve it, and it is not your own. The approval also checks that you are independent of the proposer
+	// MayApprove Your roles may approve it, and you can be the second person now
 	MayApprove bool `json:"may_approve"`
 
 	// Object The id or name of the change, list, case or other thing to approve
@@ -3801,6 +3807,9 @@ type PendingApproval struct {
 	// Route The method and path of the call that approves it
 	Route string `json:"route"`
 	Title string `json:"title"`
+
+	// WhyNot Why `may_approve` is false, for people to read
+	WhyNot *string `json:"why_not,omitempty"`
 }
 
 // PendingApprovals defines model for PendingApprovals.

@@ -6588,8 +6588,11 @@ components:
         proposed_at: {type: string, format: date-time, description: "For a secret vote, when the case was opened"}
         expires_at: {type: string, format: date-time, description: "Absent if it does not expire, like a vote on a case"}
         own: {type: boolean, description: You have proposed it}
-        may_approve: {type: boolean, description: "Your roles may approve it, and it is not your own. The approval also checks that you are independent of the proposer"}
+        may_approve: {type: boolean, description: "Your roles may approve it, and you can be the second person now"}
+        why_not: {type: string, description: "Why `may_approve` is false, for people to read"}
+        confirm: {type: array, items: {type: string}, description: "What to confirm first, such as a tenant's name, a receiver's key or a file's hash"}
         route: {type: string, description: The method and path of the call that approves it}
+        body: {type: string, description: "The JSON body of that call. Present if there is no `command`"}
         command: {type: string, description: "The command line that approves it, if there is one. Fill in the words in capitals"}
     TimeReset:
       type: object

@@ -59,6 +59,10 @@ func (a *applier) requireSecondPerson(kind ProposalKind, proposals ...*command.P
 // checkFourEyes is requireSecondPerson without the writes. It returns the credential that recently created both
 // the actor and a proposer, or "" if there is none.
 func (a *applier) checkFourEyes(kind ProposalKind, proposals []*command.Proposal) (creator string, err error) {
+	return a.checkFourEyesAt(kind, proposals, a.monotonicTime())
+}
+
+func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Proposal, ns int64) (creator string, err error) {
 	actor := a.Actor.GetId()
 	if slices.ContainsFunc(proposals, func(p *command.Proposal) bool { return p.By.GetId() == actor }) {
 		return "", refuse(kind.Spec().ownApproval)
@@ -74,7 +78,7 @@ func (a *applier) checkFourEyes(kind ProposalKind, proposals []*command.Proposal
 	if err != nil {
 		return "", err
 	}
-	since := a.monotonicTime() - int64(coolingOffPeriod(settings))
+	since := ns - int64(coolingOffPeriod(settings))
 	ours, unproven, err := a.personsBehind(actor, since)
 	if err != nil {
 		return "", err
@@ -103,11 +107,29 @@ func (a *applier) checkFourEyes(kind ProposalKind, proposals []*command.Proposal
 
 // CheckApprover returns why a client or user cannot be the second approver of a proposal now, or "". It ignores roles.
 func (v *View) CheckApprover(kind ProposalKind, tenant, id string, p *command.Proposal) (Refusal, error) {
+	return v.CheckApproverOf(Pending{Kind: kind, Home: tenant, Proposal: p}, id, v.Time())
+}
+
+// CheckApproverOf is CheckApprover for a listed proposal, at the node's time nowNs.
+func (v *View) CheckApproverOf(p Pending, id string, nowNs int64) (Refusal, error) {
+	for _, vote := range p.votes {
+		if left, err := hasProposerLeft(v, p.Home, vote); err != nil || left { // the next vote voids them all
+			return "", err
+		}
+	}
+	proposals := p.votes
+	if proposals == nil {
+		proposals = []*command.Proposal{p.Proposal}
+	}
+	if p.Kind != ProposedTimeReset { // approvesReset goes by the clocks, because the state's time is wrong
+		nowNs = max(nowNs, v.Time())
+	}
+
 	a := &applier{
 		tx:      tx{tableReader: v.tableReader, corrected: true},
-		Command: &command.Command{Tenant: tenant, ProposedAtNs: v.Time(), Actor: &command.Actor{Id: id}},
+		Command: &command.Command{Tenant: p.Home, ProposedAtNs: nowNs, Actor: &command.Actor{Id: id}},
 	}
-	_, err := a.checkFourEyes(kind, []*command.Proposal{p})
+	_, err := a.checkFourEyesAt(p.Kind, proposals, nowNs)
 	if r := (refusalError{}); errors.As(err, &r) {
 		return r.code, nil
 	}

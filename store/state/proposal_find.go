@@ -319,10 +319,13 @@ func pendingVote(_ scanner, c *command.Case) ([]Pending, error) {
 		if vote.Secret { // its time could give the voter away
 			p := pendingInCase(ProposedDecision, c, &command.Proposal{By: vote.By, AtNs: c.OpenedNs})
 			p.Secret = true
+			p.votes = votesAsProposals(c)
 			return []Pending{p}, nil
 		}
 		if IsFirstApproval(vote) {
-			return []Pending{pendingInCase(ProposedAcceptance, c, &command.Proposal{By: vote.By, AtNs: vote.AtNs})}, nil
+			p := pendingInCase(ProposedAcceptance, c, &command.Proposal{By: vote.By, AtNs: vote.AtNs})
+			p.votes = votesAsProposals(c)
+			return []Pending{p}, nil
 		}
 	}
 	return nil, nil

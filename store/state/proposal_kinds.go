@@ -47,6 +47,7 @@ type ProposalSpec struct {
 	Propose []string // empty if Approve also proposes
 	Read    string   // whoever may call it sees the proposal
 	Approve string
+	Body    string // of the call to Approve; a kind without a command must give it
 	Role    string // that the approver needs, if not every caller of Approve may approve
 
 	command     string        // that approves it, if there is one; the proposal supplies {args}
@@ -158,6 +159,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "listCases",
 			Approve:     "detachSession",
+			Body:        `{"step":"approve"}`,
 			Role:        "compliance",
 			ownApproval: OwnChange,
 			find:        pendingDeletions,
@@ -170,6 +172,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			TTL:         ProposalTTL,
 			Read:        "deleteUser",
 			Approve:     "deleteUser",
+			Body:        `{"step":"approve"}`,
 			ownApproval: OwnChange,
 			find:        pendingDeletions,
 			sweep:       sweptWithPrevious,
@@ -243,7 +246,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Propose:     []string{"requestTenantAction"},
 			Read:        "listTenants",
 			Approve:     "approveTenantAction",
-			command:     "gatehouse tenant approve {args} --yes",
+			command:     "gatehouse tenant approve {args}", // without --yes, it names the tenant and asks for that
 			earlyTTL:    ProposalTTL,
 			ownApproval: OwnChange,
 			find:        pendingTenantRequests,

@@ -150,3 +150,32 @@ func TestDeadlinesBeforeVersion6(t *testing.T) {
 		assert.Equal(t, 24*time.Hour, v.ProposalTTL(state.ProposedListUndo), "the time for a list's undo")
 	})
 }
+
+func TestApproverOfASecretVote(t *testing.T) {
+	w := twoColleagues(t)
+	w.inReview("ses_1", &command.Triage{Second: true})
+	w.now += day
+	w.issue("cli_x", "cli_voter")
+	w.issue("cli_y", "cli_early")
+	w.ok(w.claim("ses_1", "cli_voter"))
+	w.ok(w.vote("ses_1", "cli_voter", state.Approved))
+	w.now += day / 2
+	w.issue("cli_y", "cli_late")
+
+	w.view(func(v *state.View) {
+		row, err := v.Case("ten_a", "ses_1")
+		require.NoError(t, err)
+		waiting, err := v.CaseProposals(state.ProposedDecision, row, w.now)
+		require.NoError(t, err)
+		refusalOf := func(id string, nowNs int64) state.Refusal {
+			refusal, err := v.CheckApproverOf(waiting[0], id, nowNs)
+			require.NoError(t, err)
+			return refusal
+		}
+
+		assert.Empty(t, refusalOf("cli_early", w.now), "a credential from between the opening and the vote")
+		assert.Equal(t, state.ApproverTooNew, refusalOf("cli_late", w.now), "a credential from after the vote")
+		assert.Equal(t, state.ApproverRelated, refusalOf("cli_x", w.now), "the voter's creator")
+		assert.Empty(t, refusalOf("cli_x", w.now+day), "the voter's creator, after a day without commands")
+	})
+}

@@ -23,6 +23,7 @@ type Pending struct {
 	SinceNs, ExpiresNs int64
 
 	args   string                          // of the kind's command, if they are not just Object
+	votes  []*command.Proposal             // of a case; the approver must be independent of every voter
 	isOver func(nowNs int64) (bool, error) // for a kind that can end in more ways than lapseOf knows
 
 	// A kind that is swept says how it is dropped, with the applier set to Home, and what the audit event names.

@@ -48,13 +48,16 @@ func (v *requestContext) showApprovals() error {
 			At:       timeFromNs(r.SinceNs),
 			Expires:  opt.Value(opt.Time(r.ExpiresNs)),
 			Own:      r.Own,
+			Confirm:  r.ToConfirm(),
 			LinkText: "View",
 		}
 		if r.By != "" {
 			a.By = cmp.Or(v.Staff.ActorName(r.Home, r.By), r.By)
 		}
-		if r.MayDecide && !r.Own {
+		if r.MayApprove() {
 			a.LinkText = "Review"
+		} else if !r.Own {
+			a.WhyNot = toSentence(r.WhyNot)
 		}
 		if r.Session != "" {
 			v.describeCaseRequest(&a, &r)
@@ -64,7 +67,7 @@ func (v *requestContext) showApprovals() error {
 		if err := v.describeChangeRequest(&a, &r); err != nil {
 			return err
 		}
-		if a.Own || !r.MayDecide {
+		if !r.MayApprove() {
 			a.Approve = nil
 		}
 		if !r.MayDecide {
@@ -172,11 +175,11 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 	case state.ProposedImport:
 		files := r.Row.(*command.CustomerImport)
 		a.Icon, a.Link = "list", "/console/customers"
-		a.Text = fmt.Sprintf("%d customers with %d pictures. Check the files first.", files.Rows, files.Pictures)
+		a.Text = fmt.Sprintf("%s with %s. Check the files first.", plural(files.Rows, "customer"), plural(files.Pictures, "picture"))
 		a.Command = r.Command()
 	case state.ProposedImportUndo:
 		a.Icon, a.Link = "erase", "/console/customers"
-		a.Text = fmt.Sprintf("Up to %d customers would be erased.", r.Row.(*command.CustomerImport).Rows)
+		a.Text = fmt.Sprintf("Up to %s would be erased.", plural(r.Row.(*command.CustomerImport).Rows, "customer"))
 		a.Command = r.Command()
 	case state.ProposedTenantDeletion, state.ProposedTenantExport:
 		describeTenantRequest(a, r)
@@ -213,4 +216,11 @@ func (v *requestContext) describePolicyRequest(a *ui.Approval, r *approval.Reque
 		return &ui.Action{Path: path + "/approval", Fields: fields}
 	}
 	a.Approve, a.Reject = resolve("yes"), resolve("no")
+}
+
+func plural(n uint64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }

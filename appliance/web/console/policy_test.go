@@ -147,13 +147,15 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	if page := anna.get(t, "/console/approvals").want(t, 200).has(t, "Your request").page; strings.Contains(page, `name="approve" value="yes"`) {
 		t.Errorf("Anna is offered to approve her own request:\n%s", page)
 	}
+	auditor.get(t, "/console/approvals").want(t, 200).has(t, "Your roles cannot approve it.")
 	if page := auditor.get(t, "/console/approvals").want(t, 200).has(t, "Settings: version 4").page; strings.Contains(page, `name="back"`) {
 		t.Errorf("an auditor is offered to decide:\n%s", page)
 	}
 	newUser(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
 	b = openTab(t, n, ben)
 	b.goTo("/console/approvals")
-	b.waitFor(`document.querySelector("#tab-Approvals .badge").textContent.startsWith("2") && document.body.innerText.includes("selfie, Second review on")`)
+	// The retention periods do not count, because their proposer has just invited Ben.
+	b.waitFor(`document.querySelector("#tab-Approvals .badge").textContent.startsWith("1") && document.body.innerText.includes("selfie, Second review on")`)
 	b.screenshot("approvals")
 	b.audit("approvals", displays()...)
 	b.submitAndWait(`[action="/console/settings/approval"] .primary`, `document.querySelectorAll(".approvals > li").length === 1`)

@@ -13,6 +13,10 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 	if err != nil {
 		return nil, err
 	}
+	if after != "" && !approval.IsPosition(after) {
+		return nil, badCursor()
+	}
+
 	waiting, err := s.Approvals.List(r.ctx, r.who)
 	if err != nil {
 		return nil, err
@@ -27,7 +31,7 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 
 	for _, one := range waiting {
 		spec := one.Kind.Spec()
-		page.Approvals = append(page.Approvals, api.PendingApproval{
+		shown := api.PendingApproval{
 			Kind:           spec.Name,
 			Title:          spec.Title,
 			Object:         opt.Of(one.Object),
@@ -36,10 +40,16 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 			ProposedAt:     timeFromNs(one.SinceNs),
 			ExpiresAt:      opt.Time(one.ExpiresNs),
 			Own:            one.Own,
-			MayApprove:     one.MayDecide && !one.Own,
+			MayApprove:     one.MayApprove(),
+			WhyNot:         opt.Of(one.WhyNot),
 			Route:          one.Route(),
+			Body:           opt.Of(spec.Body),
 			Command:        opt.Of(one.Command()),
-		})
+		}
+		if facts := one.ToConfirm(); len(facts) > 0 {
+			shown.Confirm = &facts
+		}
+		page.Approvals = append(page.Approvals, shown)
 	}
 	return page, nil
 }

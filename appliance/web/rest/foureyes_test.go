@@ -32,6 +32,14 @@ func TestFourEyesRefusalsSayWhy(t *testing.T) {
 	for says, second := range map[string]*appliancetest.Client{
 		"or the other way round": home.Admin, "refuse_same_creator": sibling, "created after the proposal": home.NewKey(t, access.Compliance),
 	} {
+		var waiting api.PendingApprovals
+		second.Do(t, "GET", "/v1/approvals", nil).Want(t, 200).JSON(t, &waiting)
+		require.Len(t, waiting.Approvals, 2, "proposals")
+		for _, listed := range waiting.Approvals {
+			require.False(t, listed.MayApprove, "may_approve of %s, refused with %q", listed.Kind, says)
+			assert.Contains(t, *listed.WhyNot, "you cannot be the second person", "why_not of %s", listed.Kind)
+		}
+
 		for path, body := range map[string]*appliancetest.Body{"/v1/settings/approval": loosen, "/v1/retention/approve": periods} {
 			if a := second.Do(t, "POST", path, body).Refused(t, "second-person"); !strings.Contains(string(a.Body), says) {
 				t.Errorf("%s: %s, want %q", path, a.Body, says)
@@ -66,6 +74,9 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 	one.Do(t, "GET", "/v1/approvals?cursor="+*first.Next, nil).Want(t, 200).JSON(t, &second)
 	require.Len(t, second.Approvals, 1, "the second page")
 	assert.False(t, second.Approvals[0].MayApprove, "whether the proposer may approve")
+	for _, cursor := range []string{"zz", "zzzz", (*first.Next)[:40]} {
+		one.Do(t, "GET", "/v1/approvals?cursor="+cursor, nil).Refused(t, "bad-value")
+	}
 
 	a = one.Do(t, "POST", "/v1/lists/watch/undo", version).Want(t, 200)
 	assert.Empty(t, a.Text(t, "undo"), "undo")

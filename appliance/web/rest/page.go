@@ -15,11 +15,15 @@ func decodeCursor(text *api.Cursor) (string, error) {
 	if text == nil {
 		return "", nil
 	}
-	b, err := base64.RawURLEncoding.DecodeString(*text)
+	b, err := base64.RawURLEncoding.Strict().DecodeString(*text)
 	if err != nil || len(b) == 0 || len(b) > 64 || strings.ContainsRune(string(b), 0) {
-		return "", problem.New(problem.BadValue, "the cursor does not come from an earlier page").WithField("cursor")
+		return "", badCursor()
 	}
 	return string(b), nil
+}
+
+func badCursor() error {
+	return problem.New(problem.BadValue, "the cursor does not come from an earlier page").WithField("cursor")
 }
 
 func parseLimit(n *api.Limit) (int, error) {

@@ -9,6 +9,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,11 +24,36 @@ type Request struct {
 	state.Pending
 	By  string // empty for a second review of somebody else, whose first vote is secret
 	Own bool
-	// MayDecide is true if the caller's roles may approve or reject it. Nobody can approve their own request.
+	// MayDecide is true if the caller's roles may approve or reject it.
 	MayDecide bool
+	WhyNot    string   // why the caller cannot approve it; empty if they can
 	Reasons   []string // of its case
 	// Position orders the requests by age. It does not change, and is short enough for a cursor.
 	Position string
+}
+
+var positionPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
+
+// IsPosition reports whether text has the form of a request's Position.
+func IsPosition(text string) bool { return positionPattern.MatchString(text) }
+
+// MayApprove reports whether the caller has the roles for it, and can be the second person now.
+func (r Request) MayApprove() bool { return r.WhyNot == "" }
+
+// ToConfirm returns what the approver must confirm, and cannot tell from the command that approves r.
+func (r Request) ToConfirm() (facts []string) {
+	switch r.Kind {
+	case state.ProposedTenantDeletion, state.ProposedTenantExport:
+		tenant := r.Row.(*command.Tenant)
+		facts = append(facts, "tenant: "+tenant.Name)
+		for _, key := range tenant.Requests[0].Recipients {
+			facts = append(facts, "receiver's key: "+key)
+		}
+	case state.ProposedImport, state.ProposedImportUndo:
+		row := r.Row.(*command.CustomerImport)
+		facts = append(facts, "import: "+row.Id, fmt.Sprintf("SHA-256 of the file: %x", row.FileSha256))
+	}
+	return facts
 }
 
 // Route returns the method and the path of the call that approves r.
@@ -62,7 +88,7 @@ func (s *Service) List(ctx context.Context, c access.Caller) ([]Request, error) 
 func (s *Service) Count(ctx context.Context, c access.Caller) (n int, partial bool, err error) {
 	found, err := s.collect(ctx, c, false)
 	for _, r := range found.all {
-		if r.MayDecide && !r.Own {
+		if r.MayApprove() {
 			n++
 		}
 	}
@@ -94,7 +120,9 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 			if err != nil {
 				return err
 			}
-			found.add(waiting, nil)
+			if err := found.add(waiting, nil); err != nil {
+				return err
+			}
 		}
 		return found.addCases(ctx, allCases)
 	})
@@ -106,24 +134,54 @@ func (c *collector) may(operation string) bool {
 	return c.caller.CanAccess(r) && !c.caller.IsSuspendedFrom(r)
 }
 
-func (c *collector) add(waiting []state.Pending, reasons []string) {
+func (c *collector) add(waiting []state.Pending, reasons []string) error {
 	for _, p := range waiting {
 		spec := p.Kind.Spec()
 		hasRole := spec.Role == "" || c.caller.HasRole(access.Role(spec.Role))
 		own := p.Proposal.By.GetId() == c.caller.Client
+		refusal, err := c.view.CheckApproverOf(p, c.caller.Client, c.nowNs)
+		if err != nil {
+			return err
+		}
 		if p.Secret && !own {
 			p.Proposal = nil
 		}
 
-		c.all = append(c.all, Request{
+		request := Request{
 			Pending:   p,
 			By:        p.Proposal.GetBy().GetId(),
 			Own:       own,
 			MayDecide: hasRole && c.may(spec.Approve),
 			Reasons:   reasons,
 			Position:  fmt.Sprintf("%016x%.8x", p.SinceNs, sha256.Sum256([]byte(spec.Name+" "+p.Object))),
-		})
+		}
+		request.WhyNot = whyNot(request, refusal)
+		c.all = append(c.all, request)
 	}
+	return nil
+}
+
+// whyNot words what keeps the caller from approving, given the answer of the four-eyes check.
+func whyNot(r Request, refusal state.Refusal) string {
+	const notSecond = "you cannot be the second person"
+	switch {
+	case r.Own:
+		return "it is yours, so another person must approve it"
+	case !r.MayDecide:
+		return "your roles cannot approve it"
+	case refusal == "":
+		return ""
+	case r.Secret: // the cause would point to the voter
+		return notSecond
+	case refusal == state.ApproverTooNew:
+		return notSecond + ": your credential was created after the proposal"
+	case refusal == state.ApproverRelated:
+		return notSecond + " within the cooling-off period: your credential created or reset the proposer's, " +
+			"or the other way round, or one stems from an emergency access"
+	case refusal == state.SameCreator:
+		return notSecond + " within the cooling-off period: one person created or reset both your credential and the proposer's"
+	}
+	return notSecond + ": you count as one of those who have asked for it"
 }
 
 // caseBatch is how many cases are decoded at a time, and how many of each queue Count reads.
@@ -164,7 +222,9 @@ func (c *collector) addCase(row *command.Case) error {
 		if err != nil {
 			return err
 		}
-		c.add(waiting, row.Reasons)
+		if err := c.add(waiting, row.Reasons); err != nil {
+			return err
+		}
 	}
 	return nil
 }

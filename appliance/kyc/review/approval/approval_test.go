@@ -90,3 +90,21 @@ func TestListedVoteStaysSecret(t *testing.T) {
 	assert.Zero(t, waiting[0].ExpiresNs, "the deadline")
 	assert.True(t, approvalsOf(t, bank, bank.Reviewer)[0].Own, "whether the voter sees it as their own")
 }
+
+func TestWaysToApproveAreComplete(t *testing.T) {
+	for _, kind := range state.ProposalKinds() {
+		spec := kind.Spec()
+		line := state.Pending{Kind: kind}.Command()
+		assert.NotContains(t, line, "--yes", "the command of %s must leave the confirmation to the approver", spec.Name)
+		if line == "" && spec.Approve != "" {
+			assert.NotEmpty(t, spec.Body, "the body of %s, which has no command", spec.Name)
+		}
+	}
+
+	tenant := &command.Tenant{Name: "North Bank", Requests: []*command.TenantRequest{{Recipients: []string{"age1x"}}}}
+	request := approval.Request{Pending: state.Pending{Kind: state.ProposedTenantExport, Row: tenant}}
+	assert.Equal(t, []string{"tenant: North Bank", "receiver's key: age1x"}, request.ToConfirm(), "facts of an export")
+
+	request.Pending = state.Pending{Kind: state.ProposedImport, Row: &command.CustomerImport{Id: "imp_1", FileSha256: []byte{0xab}}}
+	assert.Equal(t, []string{"import: imp_1", "SHA-256 of the file: ab"}, request.ToConfirm(), "facts of an import")
+}

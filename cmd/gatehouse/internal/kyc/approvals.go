@@ -63,12 +63,9 @@ func describePendingApproval(one *api.PendingApproval) string {
 	w.Field("proposed by", proposer)
 	w.Field("since", cli.FormatTime(one.ProposedAt))
 	w.OptionalTime("expires", one.ExpiresAt)
+	w.Each("confirm", cli.ValueOr(one.Confirm, nil))
 	w.Field("approve with", cli.ValueOr(one.Command, "the console, or "+one.Route))
-	switch {
-	case one.Own:
-		w.Field("note", "it is yours, so another person must approve it")
-	case !one.MayApprove:
-		w.Field("note", "your roles cannot approve it")
-	}
+	w.Optional("request body", one.Body)
+	w.Optional("note", one.WhyNot)
 	return w.String()
 }
