@@ -7,7 +7,7 @@ hangs=40m
 # More packages, and tests in each, run at once than there are cores, because the cluster tests mostly wait.
 atonce=$(($(nproc) + 1))
 # Collecting less often saves up to a third of a package's time. Debug information would double that of linking.
-gotest() { GOGC=300 go test -vet=off -ldflags='-s -w' -timeout $hangs -p $((atonce + 3)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
+gotest() { GOGC=300 go test -vet=off -ldflags='-s -w' -timeout $hangs -p $((atonce + 1)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
 # The random seed of the chaos tests differs on every run.
 seed=${SEED:-$(date +%s)}
 
@@ -79,7 +79,8 @@ test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	hangs=10m kept cat -short | report
+	# Quick tests spend more of their time waiting, so even more packages run at once.
+	hangs=10m kept cat -short -p $((atonce + 3)) | report
 	;;
 test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full

@@ -44,7 +44,7 @@ func buildRelease(t *testing.T, commit string, version uint32) *oldRelease {
 	earlier.ExtractSource(t, commit, dir, "go.mod", "go.sum", "store")
 	must(t, os.CopyFS(filepath.Join(dir, "store", "replay"), os.DirFS("testdata/replay")))
 	replay := filepath.Join(dir, "replay")
-	build := exec.Command("go", "build", "-trimpath", "-o", replay, "./store/replay")
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", replay, "./store/replay")
 	build.Dir = dir
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)

@@ -86,7 +86,7 @@ func startGateway(t testing.TB) (socket string) {
 	failOnError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	// Optimising the gateway would take longer than all tests that use it.
-	cmd := exec.Command("go", "run", "-gcflags=github.com/...=-N -l", ".", dir,
+	cmd := exec.Command("go", "run", "-gcflags=github.com/...=-N -l -dwarf=false", ".", dir,
 		string(Root), string(AppendOnly), string(HideOnly), string(NoListing), string(Pruner))
 	cmd.Dir = filepath.Join(strings.TrimSpace(string(source)), "server")
 	var stderr bytes.Buffer
