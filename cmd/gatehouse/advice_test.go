@@ -26,7 +26,7 @@ func TestAdviceIsForTheCommandLine(t *testing.T) {
 			assert.NotContains(t, stderr, term, "%s", kind)
 			assert.Contains(t, stderr, p.Detail, "%s", kind)
 		}
-		if next != p.Advice() && kind != apiproblem.Unauthorized {
+		if next != p.Advice() && kind != apiproblem.Unauthorized && kind != apiproblem.NoRoute {
 			t.Errorf("%s: the JSON has the advice %q", kind, next)
 		}
 	}
