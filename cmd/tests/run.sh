@@ -79,8 +79,7 @@ test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	# Quick tests spend more of their time waiting, so even more packages run at once.
-	hangs=10m kept cat -short -p $((atonce + 3)) | report
+	hangs=10m kept cat -short | report
 	;;
 test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full

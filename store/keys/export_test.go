@@ -66,3 +66,13 @@ func (s *Store) Page() []byte { return slices.Clone(s.page.mem()) }
 func (t *Tenant) Blind(label string, value []byte) ([]byte, error) {
 	return t.computeBlindIndex(label, value)
 }
+
+// AddCheapPassphrase adds a slot with the least cost that Argon2id allows, for tests that try many passphrases.
+func (s *Store) AddCheapPassphrase(p []byte) (Slot, error) {
+	slot, err := s.newSlot(Passphrase)
+	if err != nil {
+		return Slot{}, err
+	}
+	slot.Argon2id = &argon2Params{Time: 1, MemoryKiB: 8, Threads: 1, Salt: make([]byte, argonSalt)}
+	return s.addSlot(slot, slot.Argon2id.deriveKey(p))
+}

@@ -44,7 +44,7 @@ func (h *home) copied(t testing.TB) string {
 func TestAnotherRootKey(t *testing.T) {
 	h := create(t)
 	a, wrapped := h.tenant(t, "ten_a")
-	_, err := h.AddPassphrase([]byte(phrase))
+	_, err := h.AddCheapPassphrase([]byte(phrase))
 	must(t, err)
 	_, shares, err := h.AddShamir(2, 3)
 	must(t, err)

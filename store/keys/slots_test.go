@@ -155,7 +155,7 @@ func TestWrongPassphrase(t *testing.T) {
 		h.restart(t)
 		want(t, "without such a slot", h.UnsealPassphrase(ctx, []byte(phrase)), keys.ErrNoSlot)
 		must(t, h.UnsealFile())
-		_, err := h.AddPassphrase([]byte(phrase))
+		_, err := h.AddCheapPassphrase([]byte(phrase))
 		must(t, err)
 		h.restart(t)
 		err = h.UnsealPassphrase(ctx, []byte(phrase+" "))
@@ -302,7 +302,7 @@ func TestPassphraseThatWasStoredUndecoded(t *testing.T) {
 		"UTF-16": "\ufffd\ufffd" + strings.Join(strings.Split(phrase, ""), "\x00") + "\x00",
 	} {
 		h := create(t)
-		_, err := h.AddPassphrase([]byte(stored))
+		_, err := h.AddCheapPassphrase([]byte(stored))
 		require.NoError(t, err)
 
 		h.restart(t)
