@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/offline"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"

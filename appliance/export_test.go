@@ -7,9 +7,9 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/jobs"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/membership"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"

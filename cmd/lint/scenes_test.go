@@ -12,13 +12,13 @@ import (
 
 // A verifier with scenes believes whatever a file says, so no program may create one.
 func TestOnlyBanktestSimulatesScenes(t *testing.T) {
-	want := []string{"appliance/kyc/kyctest/banktest/bank.go", "appliance/kyc/verification/measurement/simulate_scene.go"}
+	want := []string{"appliance/kyc/kyctest/banktest/bank.go", "appliance/kyc/measurement/simulate_scene.go"}
 	assert.ElementsMatch(t, want, filesThatName(t, "WithScenes("), "files that declare or call WithScenes")
 }
 
 // A live session that chose its day could pass with an expired document. No part of a node may import the pilot.
 func TestOnlyThePilotJudgesAsOfAPastDay(t *testing.T) {
-	want := []string{"appliance/workstation/pilot/judge.go", "appliance/kyc/verification/measurement/past.go"}
+	want := []string{"appliance/workstation/pilot/judge.go", "appliance/kyc/measurement/past.go"}
 	assert.ElementsMatch(t, want, filesThatName(t, "WithPastDay"), "files that declare or call WithPastDay")
 }
 

@@ -10,8 +10,8 @@ import (
 
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

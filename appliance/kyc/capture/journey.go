@@ -5,7 +5,7 @@ import (
 	"net/url"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

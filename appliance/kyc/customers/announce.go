@@ -12,7 +12,7 @@ import (
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

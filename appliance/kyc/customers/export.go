@@ -17,8 +17,8 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

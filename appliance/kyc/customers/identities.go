@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

@@ -18,7 +18,7 @@ import (
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/id"
 )

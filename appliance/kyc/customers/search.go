@@ -9,7 +9,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/subjectref"
 	"gatehouse/appliance/kyc/customers/directory"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/state"
 )
 

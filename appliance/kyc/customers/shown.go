@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/face"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

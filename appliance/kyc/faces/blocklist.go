@@ -12,7 +12,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

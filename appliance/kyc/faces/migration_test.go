@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/face"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/command"

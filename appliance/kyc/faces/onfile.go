@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 
 	"gatehouse/appliance/kyc/models/packs"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"

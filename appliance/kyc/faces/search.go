@@ -9,8 +9,8 @@ import (
 	"maps"
 	"slices"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"

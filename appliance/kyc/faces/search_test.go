@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"

@@ -10,9 +10,9 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"

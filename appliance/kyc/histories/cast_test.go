@@ -5,7 +5,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/specimen"
 )
 

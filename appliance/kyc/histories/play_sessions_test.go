@@ -9,9 +9,9 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

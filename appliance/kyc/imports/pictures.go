@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/onnx"

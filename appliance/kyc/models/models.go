@@ -14,7 +14,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/models/packs"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -13,7 +13,7 @@ import (
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"

@@ -15,7 +15,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

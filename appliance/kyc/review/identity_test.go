@@ -10,9 +10,9 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"

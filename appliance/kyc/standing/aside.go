@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 )
 
 // ReasonSetAside is the reason of a session whose customer has replaced a document, if something speaks against that one.

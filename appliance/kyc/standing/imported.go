@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

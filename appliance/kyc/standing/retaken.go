@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

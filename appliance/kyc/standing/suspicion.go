@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

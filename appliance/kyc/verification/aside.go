@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/face"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

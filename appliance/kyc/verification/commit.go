@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

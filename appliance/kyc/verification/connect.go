@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/verification/connector"
-	"gatehouse/appliance/kyc/verification/measurement"
 )
 
 // connect asks the tenant's connectors that apply to the session's kind. While it waits, the job holds neither a worker

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

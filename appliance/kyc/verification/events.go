@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/store/audit"

@@ -6,9 +6,9 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

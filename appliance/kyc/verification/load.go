@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/jobs"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/jobs"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/face"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/command"

@@ -10,9 +10,9 @@ import (
 
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"

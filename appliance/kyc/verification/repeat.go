@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/engine/face"
 	"gatehouse/store/command"

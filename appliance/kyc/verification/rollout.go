@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/jobs"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster"
 	"gatehouse/store/state"
 )

@@ -5,10 +5,10 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine"
 	"gatehouse/store/audit"
 )

@@ -23,7 +23,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/offline/unpack"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/tenantmove"

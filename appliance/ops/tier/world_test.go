@@ -16,7 +16,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/cluster/replica"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/egress"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"

@@ -12,8 +12,8 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

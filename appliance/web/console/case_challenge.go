@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/review/wording"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"

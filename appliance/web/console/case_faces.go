@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review/wording"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

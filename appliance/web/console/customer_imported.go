@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review/wording"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"

@@ -18,10 +18,10 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/verification/records"
 )
 
 // stallTimeout is how long a client may leave one part of a long response unread.

@@ -7,9 +7,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -4,7 +4,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 )

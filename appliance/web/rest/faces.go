@@ -9,7 +9,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"

@@ -8,7 +8,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/kyc/policy/ruleset"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

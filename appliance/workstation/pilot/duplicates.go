@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 )

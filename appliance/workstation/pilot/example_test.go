@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
 )

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/verification/measurement"
 )
 
 // These are the causes for which a row is not judged.

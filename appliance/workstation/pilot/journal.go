@@ -15,7 +15,7 @@ import (
 	"sync"
 	"syscall"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/store/disk"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/verification/measurement"
 )
 
 // askedAgain is the outcome of a retake. The others are those of a list.History.

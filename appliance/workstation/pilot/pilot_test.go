@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/engine/specimen/forgery"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine"

@@ -12,7 +12,7 @@ import (
 	"path"
 	"slices"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/cmd/internal/assets"

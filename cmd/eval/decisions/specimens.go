@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 )
 
 const worldDir = "documents/world/"

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/engine"
 	"gatehouse/engine/picture/format"

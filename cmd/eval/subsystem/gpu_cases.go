@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"

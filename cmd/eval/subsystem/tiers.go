@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/cmd/eval/figure"

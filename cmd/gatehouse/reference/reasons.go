@@ -9,8 +9,8 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/records"
 
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/state"

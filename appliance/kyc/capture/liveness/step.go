@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/analysis"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/challenge"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"

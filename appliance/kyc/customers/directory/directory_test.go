@@ -13,7 +13,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/store/command"

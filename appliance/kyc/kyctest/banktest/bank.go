@@ -18,6 +18,7 @@ import (
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
@@ -25,7 +26,6 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/jobs"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
 )

@@ -16,9 +16,9 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
 	"gatehouse/engine/specimen"

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 )

@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/chip"
 )
 

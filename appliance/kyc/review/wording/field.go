@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/document"
 )
 

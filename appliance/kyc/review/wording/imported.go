@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/state"
 )
 

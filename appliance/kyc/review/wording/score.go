@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 )
 
 // bandRule is the rule that a reason names if it comes from the score's band.

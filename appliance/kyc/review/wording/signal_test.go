@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine"
 	"gatehouse/store/state"
 )

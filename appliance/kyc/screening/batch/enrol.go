@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"

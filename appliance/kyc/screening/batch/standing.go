@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -6,7 +6,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"

@@ -24,7 +24,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

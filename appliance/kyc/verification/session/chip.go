@@ -10,8 +10,8 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/analysis"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/picture"

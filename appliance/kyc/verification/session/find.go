@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/subjectref"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -6,8 +6,8 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/analysis"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/document"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"

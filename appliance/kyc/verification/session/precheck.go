@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/analysis"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"

@@ -8,7 +8,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/document"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"

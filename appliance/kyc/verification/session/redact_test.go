@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

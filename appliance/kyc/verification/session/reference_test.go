@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/id"

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/state"
 )
 

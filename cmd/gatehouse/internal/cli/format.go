@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 	"gatehouse/store/audit"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review/wording"
-	"gatehouse/appliance/kyc/verification/measurement"
-	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 )

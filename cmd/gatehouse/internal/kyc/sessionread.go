@@ -14,7 +14,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/state"
 )

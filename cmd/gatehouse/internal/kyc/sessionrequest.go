@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
 	"gatehouse/store/state"

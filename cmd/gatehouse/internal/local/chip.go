@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"

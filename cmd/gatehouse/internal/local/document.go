@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

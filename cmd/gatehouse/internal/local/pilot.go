@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/appliance/workstation/pilot"
 	"gatehouse/cmd/gatehouse/internal/cli"

@@ -6,8 +6,8 @@ import (
 	"flag"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/pack"
 	"gatehouse/store/state"

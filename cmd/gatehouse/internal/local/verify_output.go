@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 	"gatehouse/engine/document"

@@ -6,7 +6,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 )

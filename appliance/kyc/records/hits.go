@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/store/audit"

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

@@ -3,7 +3,7 @@ package measurement_test
 import (
 	"testing"
 
-	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 )

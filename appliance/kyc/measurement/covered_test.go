@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"

@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/records"
 )
 
 // While a node of an earlier release may have to read a result, it stays plain JSON.
