@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
@@ -133,7 +133,7 @@ func (s *Service) readVisit(row *command.Session) (v *visit, err error) {
 // mayShowAnother reports whether a session's pictures or document may be of somebody other than the customer, whose
 // identity is own. approved says whether the customer has an approved verification.
 func (v *visit) mayShowAnother(own records.Identity, approved bool) bool {
-	otherName := v.Name != "" && !measurement.PersonName{Surname: own.Name}.Matches(v.Name) && !strings.EqualFold(own.Name, v.Name)
+	otherName := v.Name != "" && !person.Name{Surname: own.Name}.Matches(v.Name) && !strings.EqualFold(own.Name, v.Name)
 	otherBirth := v.Birth != "" && own.Birth != "" && v.Birth != own.Birth
 	votes := state.Votes(v.review)
 	switch {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/screening/list"
@@ -198,9 +199,9 @@ func (a *attempt) examine(ctx context.Context) (err error) {
 	return cmp.Or(err, a.setApplicant(identity))
 }
 
-func (a *attempt) setApplicant(identity []measurement.Identity) (err error) {
+func (a *attempt) setApplicant(identity []person.Identity) (err error) {
 	record := cmp.Or(a.found.Record(), &command.Session{Tenant: a.caller.Tenant, Subject: a.found.Subject(), Kind: state.KindMonitoring})
-	a.applicant = &standing.Applicant{Session: record, Face: a.pictures.face, Identities: [][]measurement.Identity{identity}}
+	a.applicant = &standing.Applicant{Session: record, Face: a.pictures.face, Identities: [][]person.Identity{identity}}
 	a.applicant.Documents, err = a.Standing.DocumentIndex(a.caller.Tenant, a.pictures.document)
 	return err
 }

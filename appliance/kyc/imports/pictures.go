@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/engine/document"
@@ -39,7 +40,7 @@ func faceSource(hasPhotograph bool) string {
 
 // measure finds the face in a row's pictures. A photograph is preferred to a portrait. Pictures that contradict each other, or the
 // row's identity, have probably been mixed up.
-func (s *Service) measure(ctx context.Context, tenant string, files map[string][]byte, identity []measurement.Identity) (*pictures, error) {
+func (s *Service) measure(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (*pictures, error) {
 	set, err := s.Standing.Models.Current()
 	if err != nil {
 		return nil, err
@@ -65,7 +66,7 @@ func (s *Service) measure(ctx context.Context, tenant string, files map[string][
 			return p, err
 		}
 	}
-	if standing.CertainIdentity(scan.Document) != nil && measurement.Differ(identity, measurement.IdentityOf(scan.Document)) == measurement.OtherIdentity {
+	if standing.CertainIdentity(scan.Document) != nil && person.Differ(identity, measurement.IdentityOf(scan.Document)) == person.OtherIdentity {
 		p.leaveOut("the document has another name and date of birth than the row")
 	} else if chosen.Vector != nil {
 		second := s.secondTemplate(ctx, set, p)

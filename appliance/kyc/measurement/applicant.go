@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
@@ -137,20 +138,16 @@ func (e ExpectedIdentity) sameName(f *mrz.Fields) bool { return nameOf(f).Matche
 // isNameAsCut reports whether the caller expects the name exactly as the MRZ truncates it, as a system does that has
 // it from an MRZ reader.
 func (e ExpectedIdentity) isNameAsCut(r *mrz.Reading) bool {
-	return r != nil && r.Fields.NameTruncated && PersonName{Surname: r.Fields.Surname, GivenNames: r.Fields.GivenNames}.Matches(e.Name)
+	return r != nil && r.Fields.NameTruncated && person.Name{Surname: r.Fields.Surname, GivenNames: r.Fields.GivenNames}.Matches(e.Name)
 }
 
 func (e ExpectedIdentity) sameBirth(f *mrz.Fields) bool {
-	return f.Birth.ISO != "" && datesAgree(e.Birth, f.Birth.ISO)
+	return f.Birth.ISO != "" && person.DatesAgree(e.Birth, f.Birth.ISO)
 }
 
-func nameOf(f *mrz.Fields) PersonName {
-	return PersonName{Surname: f.Surname, GivenNames: f.GivenNames, Truncated: f.NameTruncated}
+func nameOf(f *mrz.Fields) person.Name {
+	return person.Name{Surname: f.Surname, GivenNames: f.GivenNames, Truncated: f.NameTruncated}
 }
-
-// datesAgree reports whether two ISO dates agree in the parts that both have. Some documents give only a year
-// of birth.
-func datesAgree(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 
 // PortraitTemplate returns the template of the document's portrait. It has no vector unless that is good enough to tell two
 // people apart.

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/document"
@@ -58,7 +59,7 @@ func SetAsideEvidence(row *command.Session) (all []*command.Evidence) {
 func (h *History) MayBeOfAnother(e *command.Evidence) bool {
 	return h != nil && slices.ContainsFunc(h.SetAside, func(d SetAside) bool {
 		return d.Front == DocumentOf(e) &&
-			measurement.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != measurement.SameIdentity
+			person.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != person.SameIdentity
 	})
 }
 

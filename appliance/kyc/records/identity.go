@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -174,8 +175,8 @@ func (h *History) markUnapproved(from int) {
 	approved := measurement.IdentityOf(h.Document)
 	for i := range h.Entered {
 		e := &h.Entered[i]
-		isOther := slices.ContainsFunc(approved, func(a measurement.Identity) bool {
-			return measurement.Differ(e.Forms(), []measurement.Identity{a}) == measurement.OtherIdentity
+		isOther := slices.ContainsFunc(approved, func(a person.Identity) bool {
+			return person.Differ(e.Forms(), []person.Identity{a}) == person.OtherIdentity
 		})
 		switch {
 		case e.step >= from:
@@ -189,4 +190,4 @@ func (h *History) markUnapproved(from int) {
 }
 
 // Forms returns the identity in the form in which it is compared.
-func (i Identity) Forms() []measurement.Identity { return measurement.IdentitiesOf(i.Query()) }
+func (i Identity) Forms() []person.Identity { return measurement.IdentitiesOf(i.Query()) }

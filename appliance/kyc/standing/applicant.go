@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/barcode/aadhaar"
@@ -28,7 +29,7 @@ type Applicant struct {
 	Found     *measurement.SearchResult
 	Documents [][]byte // as DocumentIndex returns them
 	// Identities holds what was read and what was typed. Each must agree with those on file.
-	Identities [][]measurement.Identity
+	Identities [][]person.Identity
 	// SetAside holds the documents that the customer has replaced.
 	SetAside []records.SetAside
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 )
@@ -61,33 +62,33 @@ func JudgeReplaced(r *measurement.Result, isBack bool) records.SetAside {
 }
 
 // differenceFrom compares a document with the applicant. An unsure reading counts only if a trusted MRZ has a wholly different identity.
-func (a *Applicant) differenceFrom(d records.SetAside) measurement.Difference {
-	worst := measurement.SameIdentity
+func (a *Applicant) differenceFrom(d records.SetAside) person.Difference {
+	worst := person.SameIdentity
 	for _, own := range a.Identities {
-		worst = max(worst, measurement.Differ(own, measurement.IdentityOf(d.Document)))
+		worst = max(worst, person.Differ(own, measurement.IdentityOf(d.Document)))
 	}
-	if d.Unsure && (worst != measurement.OtherIdentity || d.Document.MRZ == nil || !d.Document.MRZ.Trusted) {
-		return measurement.SameIdentity
+	if d.Unsure && (worst != person.OtherIdentity || d.Document.MRZ == nil || !d.Document.MRZ.Trusted) {
+		return person.SameIdentity
 	}
 	return worst
 }
 
 // checkSetAside objects if a document that was set aside is doubted, or has another identity than the applicant.
 func (s *Service) checkSetAside(_ context.Context, r *Assessment) error {
-	a, worst := r.applicant, measurement.SameIdentity
+	a, worst := r.applicant, person.SameIdentity
 	var doubts []string
 	for _, d := range a.SetAside {
 		doubts = append(doubts, d.Doubts...)
 		difference := a.differenceFrom(d)
 		worst = max(worst, difference)
-		if d.Session != "" && (len(d.Doubts) > 0 || difference != measurement.SameIdentity) {
+		if d.Session != "" && (len(d.Doubts) > 0 || difference != person.SameIdentity) {
 			doubts = append(doubts, "the pictures were sent in session "+d.Session)
 		}
 	}
 	switch worst {
-	case measurement.ChangedIdentity:
+	case person.ChangedIdentity:
 		doubts = append(doubts, "it has another name or date of birth")
-	case measurement.OtherIdentity:
+	case person.OtherIdentity:
 		doubts = append(doubts, "it has a wholly different identity")
 	}
 	if len(doubts) == 0 {
@@ -97,7 +98,7 @@ func (s *Service) checkSetAside(_ context.Context, r *Assessment) error {
 	r.conflict(Objection{
 		Reason: ReasonSetAside,
 		Text:   "the customer first sent another document: " + strings.Join(slices.Compact(doubts), "; "),
-		Second: worst == measurement.OtherIdentity,
+		Second: worst == person.OtherIdentity,
 		keys:   []string{fmt.Sprintf("aside/%s/%d", a.Session.Id, a.Session.Attempt)},
 	})
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -70,8 +71,8 @@ func (r *Assessment) conflict(o Objection) bool {
 
 // identityKeys returns the keys that say that people have replaced the identity of a session. Having changed a part of it does
 // not allow changing the rest.
-func identityKeys(session string, d measurement.Difference) []string {
-	if d == measurement.OtherIdentity {
+func identityKeys(session string, d person.Difference) []string {
+	if d == person.OtherIdentity {
 		return []string{"replaced/" + session, "changed/" + session}
 	}
 	return []string{"changed/" + session}
@@ -82,13 +83,13 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 	if err != nil {
 		return err
 	}
-	if r.applicant.replaces || retaken == measurement.OtherIdentity {
+	if r.applicant.replaces || retaken == person.OtherIdentity {
 		r.conflict(Objection{Reason: ReasonOtherIdentity, Text: "the new identity replaces both the name and the date of birth", Second: true})
 	}
 	if r.Basis == nil {
 		onFile = legacyIdentities(onFile)
 	}
-	differences, closest := make([]measurement.Difference, len(onFile)), measurement.OtherIdentity
+	differences, closest := make([]person.Difference, len(onFile)), person.OtherIdentity
 	for i, x := range onFile {
 		d, isNamed, err := s.difference(r.applicant, x)
 		if err != nil {
@@ -102,14 +103,14 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 		d := differences[i]
 		o := Objection{Reason: ReasonOtherIdentity, Text: "this reference is on file with another name or date of birth", Session: x.Id,
 			keys: identityKeys(x.Id, d)}
-		if d == measurement.OtherIdentity {
+		if d == person.OtherIdentity {
 			o.Text, o.Second = "this reference is on file with a wholly different identity", true
 		}
 		// People have replaced an identity with another that is on file, and not with whichever comes next.
 		if d == closest && !state.IsOnFile(r.applicant.Session) && r.isSettled(o) {
 			o.keys = nil
 		}
-		if d != measurement.SameIdentity && r.conflict(o) {
+		if d != person.SameIdentity && r.conflict(o) {
 			r.KnownIdentity.Session = cmp.Or(r.KnownIdentity.Session, x.Id)
 		}
 	}
@@ -117,7 +118,7 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 }
 
 // difference returns how far the applicant's identity is from that of a session on file, and whether that has one.
-func (s *Service) difference(a *Applicant, x *command.Session) (worst measurement.Difference, isNamed bool, err error) {
+func (s *Service) difference(a *Applicant, x *command.Session) (worst person.Difference, isNamed bool, err error) {
 	h, err := s.comparedHistory(x)
 	if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, keys.ErrErased) {
 		return worst, false, nil
@@ -135,14 +136,14 @@ func (s *Service) difference(a *Applicant, x *command.Session) (worst measuremen
 		forms = measurement.IdentitiesOf(h.Queries[0])
 	}
 	for _, own := range a.Identities {
-		d := measurement.Differ(own, forms)
-		if worst = max(worst, d); d == measurement.SameIdentity && !state.IsMonitoring(x) {
+		d := person.Differ(own, forms)
+		if worst = max(worst, d); d == person.SameIdentity && !state.IsMonitoring(x) {
 			continue
 		}
 		// A change must not add up to another person with an earlier one: typed, retaken or from a file. Related parties have no date of birth.
 		for _, q := range h.Queries {
-			if len(q.Births) > 0 && measurement.Differ(own, measurement.IdentitiesOf(q)) == measurement.OtherIdentity {
-				worst = measurement.OtherIdentity
+			if len(q.Births) > 0 && person.Differ(own, measurement.IdentitiesOf(q)) == person.OtherIdentity {
+				worst = person.OtherIdentity
 			}
 		}
 	}
@@ -312,7 +313,7 @@ func (s *Service) checkLateDuplicates(r *Assessment) error {
 		if err != nil && !records.IsUnreadable(err) {
 			return err
 		}
-		if !isNamed || d != measurement.SameIdentity {
+		if !isNamed || d != person.SameIdentity {
 			r.conflict(Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"})
 		}
 	}

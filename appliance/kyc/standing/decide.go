@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
@@ -99,7 +99,7 @@ func (s *Service) isKnownHolder(r *Assessment) (bool, error) {
 			if err != nil && !records.IsUnreadable(err) {
 				return false, err
 			}
-			if isNamed && d != measurement.OtherIdentity {
+			if isNamed && d != person.OtherIdentity {
 				return true, nil
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -32,7 +32,7 @@ func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConf
 		if err != nil {
 			return c, err
 		}
-		c.Identity = c.Identity || d == measurement.OtherIdentity && !r.isWeighed(identityKeys(x.Id, d)[0])
+		c.Identity = c.Identity || d == person.OtherIdentity && !r.isWeighed(identityKeys(x.Id, d)[0])
 	}
 	others := slices.DeleteFunc(slices.Clone(r.own[0].OnFile), func(x *command.Session) bool { return x.Id == a.Session.Id })
 	err = cmp.Or(s.checkPortrait(ctx, r, others), s.checkHolder(ctx, r))

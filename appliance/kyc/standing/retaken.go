@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -62,7 +63,7 @@ func (s *Service) checkRetakenPortrait(ctx context.Context, r *Assessment) error
 
 // differenceBeforeRetake compares the applicant with the earlier documents of a session that has got new pictures since its
 // approval. They stay on file until the new ones are approved.
-func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (worst measurement.Difference, err error) {
+func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (worst person.Difference, err error) {
 	if _, isRetaken, err := s.asApproved(x); !isRetaken {
 		return worst, err
 	}
@@ -77,7 +78,7 @@ func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (wors
 			return worst, err
 		}
 		for _, own := range a.Identities {
-			worst = max(worst, measurement.Differ(own, measurement.IdentityOf(d)))
+			worst = max(worst, person.Differ(own, measurement.IdentityOf(d)))
 		}
 	}
 	return worst, nil

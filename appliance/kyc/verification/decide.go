@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
@@ -55,7 +56,7 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 	if v.applicant == nil {
 		d := v.measured.Document()
-		v.applicant = &standing.Applicant{Session: v.session, Identities: [][]measurement.Identity{measurement.IdentityOf(d)}}
+		v.applicant = &standing.Applicant{Session: v.session, Identities: [][]person.Identity{measurement.IdentityOf(d)}}
 		if v.applicant.Documents, err = p.standing.DocumentIndex(v.session.Tenant, d); err != nil {
 			return err
 		}

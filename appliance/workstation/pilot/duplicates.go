@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 )
@@ -120,7 +120,7 @@ func (p *pilot) link(r *row, c gallery.Candidate) error {
 	if err != nil {
 		return err
 	}
-	r.sameFace = sameFace{first, c.Similarity, measurement.Differ(own.Identity, earlier.Identity) != measurement.SameIdentity}
+	r.sameFace = sameFace{first, c.Similarity, person.Differ(own.Identity, earlier.Identity) != person.SameIdentity}
 	return nil
 }
 

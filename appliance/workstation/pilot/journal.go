@@ -15,7 +15,7 @@ import (
 	"sync"
 	"syscall"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/store/disk"
 )
 
@@ -35,7 +35,7 @@ type digest = [sha256.Size]byte
 // record is what the working file holds of a verification.
 type record struct {
 	Verdict          verdict
-	Identity         []measurement.Identity
+	Identity         []person.Identity
 	Selfie, Portrait vector // empty unless the face can tell people apart
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 )
@@ -102,7 +103,7 @@ func (p *pilot) verify(ctx context.Context, in measurement.Evidence, day time.Ti
 		Portrait: encodeVector(m.PortraitTemplate().Vector),
 	}
 	if rec.Identity == nil && in.Expected.Name != "" {
-		rec.Identity = append(rec.Identity, measurement.NewIdentity(in.Expected.Name, in.Expected.Birth))
+		rec.Identity = append(rec.Identity, person.NewIdentity(in.Expected.Name, in.Expected.Birth))
 	}
 	return rec, nil
 }

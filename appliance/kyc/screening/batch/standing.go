@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
@@ -44,14 +45,14 @@ func (r *Run) openIdentities(c *row) error {
 // isOtherPerson reports whether a row would replace a person's whole identity, which takes two people. A company may be renamed.
 // A change is also compared with the earlier rows, which have a date of birth, so that two changes do not add up to another person.
 func isOtherPerson(row match.Query, kept []match.Query) bool {
-	differ := func(q match.Query) measurement.Difference {
-		return measurement.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(q))
+	differ := func(q match.Query) person.Difference {
+		return person.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(q))
 	}
 	if kept[0].Kind == list.Organisation || slices.Equal(row.Names, kept[0].Names) && slices.Equal(row.Births, kept[0].Births) {
 		return false
 	}
-	return differ(kept[0]) == measurement.OtherIdentity ||
-		slices.ContainsFunc(kept, func(q match.Query) bool { return len(q.Births) > 0 && differ(q) == measurement.OtherIdentity })
+	return differ(kept[0]) == person.OtherIdentity ||
+		slices.ContainsFunc(kept, func(q match.Query) bool { return len(q.Births) > 0 && differ(q) == person.OtherIdentity })
 }
 
 // stored returns the identities that a row leaves on file. The first one names the customer.
@@ -76,13 +77,13 @@ func (r *Run) findStanding(ctx context.Context, c *row) error {
 		return err
 	}
 	c.standing = matches.OpenAlerts()
-	person, err := r.s.standing.Of(r.caller.Tenant, c.subject.Id)
+	known, err := r.s.standing.Of(r.caller.Tenant, c.subject.Id)
 	if err != nil {
 		return err
 	}
 	var verified []string
-	c.hasFinding = person.MinRisk != ruleset.LowRisk
-	for _, s := range slices.Backward(person.Sessions) {
+	c.hasFinding = known.MinRisk != ruleset.LowRisk
+	for _, s := range slices.Backward(known.Sessions) {
 		names, err := r.inspectSession(ctx, c, s)
 		if isTransient(ctx, err) {
 			return err

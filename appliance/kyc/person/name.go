@@ -1,27 +1,27 @@
-package measurement
+package person
 
 import (
 	"slices"
 	"strings"
 )
 
-// PersonName is a name as an MRZ has it. Its comparisons tolerate only the variations that honest people and issuers
+// Name is a name as an MRZ has it. Its comparisons tolerate only the variations that honest people and issuers
 // introduce. Unlike screening, which must find every similar name, they must not confuse two members of a family.
-type PersonName struct {
+type Name struct {
 	Surname, GivenNames string
 	// Truncated means that the name fills its field, so its words may have been cut short.
 	Truncated bool
 }
 
 // IsSameName reports whether two MRZs name the same person.
-func IsSameName(a, b PersonName) bool {
+func IsSameName(a, b Name) bool {
 	return a.Matches(b.GivenNames+" "+b.Surname) || b.Matches(a.GivenNames+" "+a.Surname)
 }
 
 // Matches reports whether a full name, in any order and script, matches n. It must have the whole surname and
 // the first given name. Either name may lack middle names, but if each has a middle name that the other
 // lacks, they name two people.
-func (n PersonName) Matches(full string) bool {
+func (n Name) Matches(full string) bool {
 	m := matcher{left: split(full), truncated: n.Truncated}
 	surname, given := split(n.Surname), split(n.GivenNames)
 	if len(surname) == 0 {

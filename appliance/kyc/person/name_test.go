@@ -1,9 +1,9 @@
-package measurement_test
+package person_test
 
 import (
 	"testing"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 )
 
 func TestMatches(t *testing.T) {
@@ -48,7 +48,7 @@ func TestMatches(t *testing.T) {
 		{"...", "ERIKSSON", "ANNA", false, false},
 		{"Anna Eriksson", "", "", true, false},
 	} {
-		n := measurement.PersonName{Surname: c.surname, GivenNames: c.given, Truncated: c.truncated}
+		n := person.Name{Surname: c.surname, GivenNames: c.given, Truncated: c.truncated}
 		if got := n.Matches(c.typed); got != c.want {
 			t.Errorf("%+v matches %q: %t, want %t", n, c.typed, got, c.want)
 		}
@@ -57,12 +57,12 @@ func TestMatches(t *testing.T) {
 
 // A card truncates a name that a passport has room for, whichever comes first.
 func TestSame(t *testing.T) {
-	card := measurement.PersonName{Surname: "WOLFESCHLEGELSTEINHAUSEN", GivenNames: "MAXI", Truncated: true}
-	passport := measurement.PersonName{Surname: "WOLFESCHLEGELSTEINHAUSEN", GivenNames: "MAXIMILIANE"}
-	if !measurement.IsSameName(card, passport) || !measurement.IsSameName(passport, card) {
+	card := person.Name{Surname: "WOLFESCHLEGELSTEINHAUSEN", GivenNames: "MAXI", Truncated: true}
+	passport := person.Name{Surname: "WOLFESCHLEGELSTEINHAUSEN", GivenNames: "MAXIMILIANE"}
+	if !person.IsSameName(card, passport) || !person.IsSameName(passport, card) {
 		t.Error("a truncated name differs from the full one")
 	}
-	if measurement.IsSameName(passport, measurement.PersonName{Surname: "SCHMIDT", GivenNames: "MAXIMILIANE"}) {
+	if person.IsSameName(passport, person.Name{Surname: "SCHMIDT", GivenNames: "MAXIMILIANE"}) {
 		t.Error("another surname is the same")
 	}
 }
