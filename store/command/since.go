@@ -12,7 +12,7 @@ import (
 
 // Version is the newest command version that this release understands. A cluster only uses commands of its
 // active version, which all members understand.
-const Version = 7
+const Version = 8
 
 // addedInVersion maps each audit action (audit.Action) and field ("Session.batch") added after version 1 to
 // the version that introduced it. Every addition must be listed here, or in command.proto for a type, because
@@ -242,6 +242,21 @@ var addedInVersion = addActionVersions(map[any]uint32{
 
 	"Session.imported":          7,
 	"Tenant.importing_until_ns": 7,
+
+	"Complete.change":           8,
+	"DecideCase.changes":        8,
+	"DecideCase.change_sum":     8,
+	"DecideCase.earlier_holder": 8,
+	"Step.change_sum":           8,
+	"Step.earlier_holder":       8,
+	"MonitoredCustomer.change":  8,
+	"Marks.selfie":              8,
+	"ReopenCase.correction":     8,
+	"Finding.dismissal":         8,
+	"Finding.dismissed":         8,
+	"FollowUp.release":          8,
+	"FollowUp.basis":            8,
+	"Tenant.created_version":    8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

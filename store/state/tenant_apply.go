@@ -100,6 +100,9 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if t.Id == audit.System || a.get(tenants, key(t.Id)) != nil || isImporting(a, t.Id) {
 		return refuse(Exists)
 	}
+	if a.isVersionActive(sinceRecords) {
+		t.CreatedVersion = uint32(metaUint64(a, metaVersion))
+	}
 	if err := a.store(tenants, key(t.Id), t); err != nil {
 		return err
 	}
