@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -39,7 +40,11 @@ func (a *applier) concludeCase(c *command.Case, outcome string) error {
 
 // finishCase stores the outcome of a case that is in no queue, and notifies the webhooks.
 func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string) error {
-	if err := a.ruleOnCase(s, c, outcome); err != nil {
+	record := a.recordRejection
+	if outcome == Approved {
+		record = a.recordApproval
+	}
+	if err := cmp.Or(record(s, c), a.ruleOnCase(s, c, outcome)); err != nil {
 		return err
 	}
 	a.countDecision(s, c, outcome)

@@ -64,12 +64,17 @@ func (v *View) Followers(tenant, session string) (ids []string, err error) {
 // sessionsOfPerson returns the ids of the sessions of a subject and of the subjects linked to it.
 func sessionsOfPerson(r scanner, tenant, subject string) (ids []string) {
 	for _, one := range linkedSubjects(r, tenant, subject) {
-		prefix := append(key(tenant, one), 0)
-		r.scan(sessionsBySubject, prefix, nil, func(k, _ []byte) bool {
-			ids = append(ids, string(k[len(prefix):]))
-			return true
-		})
+		ids = append(ids, sessionsOfSubject(r, tenant, one)...)
 	}
+	return ids
+}
+
+func sessionsOfSubject(r scanner, tenant, subject string) (ids []string) {
+	prefix := append(key(tenant, subject), 0)
+	r.scan(sessionsBySubject, prefix, nil, func(k, _ []byte) bool {
+		ids = append(ids, string(k[len(prefix):]))
+		return true
+	})
 	return ids
 }
 
@@ -106,9 +111,9 @@ func isOnlyAboutHits(r scanner, c *command.Case) (bool, error) {
 	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
 }
 
-// IsApprovalUnderReview reports whether a session was approved, and has an undecided case now.
-func (v *View) IsApprovalUnderReview(s *command.Session) (bool, error) {
-	c, err := loadOptional[command.Case](v, cases, key(s.Tenant, s.Id))
+// isApprovalUnderReview reports whether a session was approved, and has an undecided case now.
+func isApprovalUnderReview(r scanner, s *command.Session) (bool, error) {
+	c, err := loadOptional[command.Case](r, cases, key(s.Tenant, s.Id))
 	if c == nil || c.State == CaseDecided {
 		return false, err
 	}
@@ -120,7 +125,7 @@ func (v *View) IsApprovalUnderReview(s *command.Session) (bool, error) {
 		}
 		last = step.Outcome
 	}
-	hits, err := loadRaisedHits(v, s.Tenant, s.Id)
+	hits, err := loadRaisedHits(r, s.Tenant, s.Id)
 	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
 }
 

@@ -45,6 +45,9 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if p.Outcome != Approved && p.Outcome != Rejected || p.Reason == "" {
 		return refuse(Malformed)
 	}
+	if !isHashOrEmpty(p.ChangeSum) || (p.EarlierHolder != "" && !slices.Contains(EarlierHolderAnswers(), p.EarlierHolder)) {
+		return refuse(Malformed)
+	}
 	if p.Location, err = a.acceptLocation(p.Location); err != nil {
 		return err
 	}
@@ -66,6 +69,9 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		accepting.second = p.Second
 	}
 	vote := a.addStep(c, &command.Step{Action: StepDecide, Outcome: p.Outcome, Reason: p.Reason, Note: p.Note, Location: p.Location, Weighed: p.Weighed})
+	if p.Outcome == Approved {
+		vote.ChangeSum, vote.EarlierHolder = p.ChangeSum, p.EarlierHolder
+	}
 	if accepting.needsTwo() {
 		vote.Diligence, vote.Index = p.Diligence, a.serial(a.Tenant)
 	}
@@ -79,6 +85,9 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	}
 	e.Reason = p.Reason
 	addFact(e, "vote", p.Outcome)
+	if vote.EarlierHolder != "" {
+		addFact(e, "earlier_holder", vote.EarlierHolder)
+	}
 	a.revealVotes(c)
 	if len(before) == 1 {
 		first, seen := before[0], &command.Event{Id: a.deriveEventID(1), Action: string(audit.ReviewConfirm), ObjectType: e.ObjectType, ObjectId: e.ObjectId,
@@ -109,10 +118,14 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if err := a.linkApprovedSubject(c, p, e); err != nil {
 		return err
 	}
+	earlier, err := a.acceptByVotes(c, p)
+	if err != nil {
+		return err
+	}
 	if err := a.concludeWithFollowers(c, p); err != nil {
 		return err
 	}
-	return a.undoLink(c, p)
+	return cmp.Or(a.settleEarlierHolders(c, earlier), a.undoLink(c, p))
 }
 
 // ReasonSameOnFile is the reviewer's reason that links the applicant to the customer whose face has matched.

@@ -165,7 +165,8 @@ func (c *checker) checkRowOwners() error {
 	for _, t := range []table{clients, subjects, references, sessions, sessionsBySubject, results, templates, enrolments, applicants, links, metadata, removals,
 		blocked, openings, heads, leaves, hashes, cosignatures, webhooks, outbox, abandonedEvents, backlogs, cases, queue, claims, queueCounts, users,
 		userNames, logins, signinBackoffs, providers, retentions, holds, policies, policyStatuses, quotas, usages, lists,
-		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps, customerImports, erasedReferences} {
+		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps, customerImports, erasedReferences,
+		persons} {
 		cursor := c.tables[t].bucket.Cursor()
 		for k, _ := cursor.First(); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
@@ -241,7 +242,7 @@ func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) erro
 		c.checkCases, c.checkClaims, c.checkQueues,
 		c.checkUsers, c.checkUserNames, c.checkLogins, c.checkSigninBackoffs, c.checkProvider, c.checkRetention, c.checkHolds, c.checkPolicies, c.checkUsage,
 		c.checkLists, c.checkTrust, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration,
-		c.checkFindings, c.checkSharers, c.checkRevisions} {
+		c.checkFindings, c.checkSharers, c.checkRevisions, c.checkRecords} {
 		if err := do(id); err != nil {
 			return err
 		}

@@ -35,7 +35,7 @@ func (v *View) NextChecksumStep() (*command.ChecksumRows, error) {
 
 // firstUncovered returns the first table that has rows without checksums, or nil.
 func (r *tableReader) firstUncovered() *storedTable {
-	for t := range tableCount {
+	for t := range firstLateTable {
 		if r.tables[t].coverage() != allRows {
 			return &r.tables[t]
 		}

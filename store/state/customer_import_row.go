@@ -162,7 +162,7 @@ func (a *applier) replaceImportedPictures(s *command.Session, p *command.ImportC
 		}
 	}
 	s.Imported.FaceNs = a.ProposedAtNs
-	if err := a.mark(s, &command.Marks{Documents: p.Documents}); err != nil {
+	if err := cmp.Or(a.mark(s, &command.Marks{Documents: p.Documents}), a.recordImportedFace(s, FaceImported)); err != nil {
 		return err
 	}
 	if hasCustomerFace(s) {
@@ -196,7 +196,7 @@ func (a *applier) forgetImportedFace(s *command.Session) error {
 	}
 	documents := s.Marks.GetDocuments()
 	s.Marks = &command.Marks{}
-	return errors.Join(a.unshareDocuments(s, documents), a.unenrolFace(s.Tenant, s.Id))
+	return errors.Join(a.unshareDocuments(s, documents), a.unenrolFace(s.Tenant, s.Id), a.recordImportedFace(s, ""))
 }
 
 // unshareDocuments takes the subject of s out of the index of some documents, unless another of its sessions has them.

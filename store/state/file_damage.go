@@ -43,7 +43,7 @@ func verifyRows(tx *bolt.Tx, may func(bytes int) error) error {
 	}
 	r, err := newRows(tx)
 	read := 0
-	for t := meta; t < tableCount && err == nil; t++ {
+	for t := meta; t < tableCount && err == nil && r.tables[t].bucket != nil; t++ {
 		r.scan(t, nil, nil, func(k, v []byte) bool {
 			for read += len(k) + len(v); read >= chunk && err == nil; read -= chunk {
 				err = may(chunk)

@@ -182,13 +182,20 @@ func (v *View) ScreenedThrough(s *command.Session) (*command.Session, error) {
 	if is, err := isRejectedCustomer(v, s); !is {
 		return nil, err
 	}
+	record, err := v.Record(s.Tenant, s.Subject)
+	if err != nil {
+		return nil, err
+	}
+	entry := record.Entry(s.Id)
+	namesCustomer := IsOnFile(s) || (entry != nil && entry.RevokedBy < twoPeople) // one person cannot take a name out of the screening
+
 	newest := s
 	for _, id := range v.SubjectSessionIDs(s.Tenant, s.Subject, math.MaxInt) {
 		other, err := v.Session(s.Tenant, id)
 		switch {
 		case err != nil:
 			return nil, err
-		case IsRescreened(other) && IsOnFile(other) && !IsOnFile(s): // s was somebody else's, or only an attempt
+		case IsRescreened(other) && IsOnFile(other) && !namesCustomer: // s was somebody else's, or only an attempt
 			return nil, nil
 		case IsRescreened(other) && (IsOnFile(other) || other.Past.GetRejected()):
 			return other, nil

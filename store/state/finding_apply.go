@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"slices"
@@ -26,11 +27,12 @@ const (
 
 // Reviewers' reasons that findings depend on.
 const (
-	ReasonOtherOnFile = "other_on_file"
-	ReasonOtherPerson = "other_person"
-	ReasonForged      = "document_forged"
-	ReasonNotValid    = "document_not_valid"
-	ReasonNotLive     = "not_live"
+	ReasonOtherOnFile    = "other_on_file"
+	ReasonOtherPerson    = "other_person"
+	ReasonForged         = "document_forged"
+	ReasonNotValid       = "document_not_valid"
+	ReasonNotLive        = "not_live"
+	ReasonNotEstablished = "not_established"
 )
 
 // IsFraud reports whether a reviewer's reason for a rejection confirms a finding. It is part of the state's hash.
@@ -40,7 +42,7 @@ func IsFraud(reason string) bool {
 
 // revokesIdentity reports whether a reviewer's reason says that the session has not shown who the customer is.
 func revokesIdentity(reason string) bool {
-	return slices.Contains([]string{ReasonOtherPerson, ReasonForged, ReasonNotLive, "several_identities", "not_established"}, reason)
+	return slices.Contains([]string{ReasonOtherPerson, ReasonForged, ReasonNotLive, "several_identities", ReasonNotEstablished}, reason)
 }
 
 // Stands reports whether f, which may be nil, is open or confirmed.
@@ -230,7 +232,11 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 		case len(votes) == 0: // its alerts were withdrawn
 			r.Approve(len(c.Steps), nil)
 		case outcome == Approved:
-			r.Approve(len(c.Steps), votes[len(votes)-1].Weighed)
+			weighed := slices.Clone(votes[len(votes)-1].Weighed)
+			if keepsRecords(a, s.Tenant) { // the record has the look-alikes
+				weighed = slices.DeleteFunc(weighed, func(k string) bool { return strings.HasPrefix(k, LookAlikeKey("")) })
+			}
+			r.Approve(len(c.Steps), weighed)
 		default:
 			r.Reject(s, votes, alerts.hasMatchAbout(s))
 		}
@@ -238,7 +244,7 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 }
 
 // weigh adds to an approval what the person's standing demands. It voids earlier votes if an approver has not seen all
-// that this one has.
+// that this one has, or has accepted another change to the record.
 func (a *applier) weigh(c *command.Case, p *command.DecideCase) error {
 	if !a.isVersionActive(sinceFindings) || p.Outcome != Approved {
 		return nil
@@ -252,7 +258,10 @@ func (a *applier) weigh(c *command.Case, p *command.DecideCase) error {
 		}
 		return vote.Outcome == Approved && (!IsFirstApproval(vote) || slices.ContainsFunc(p.Weighed, isNew))
 	}
-	if p.Second && slices.ContainsFunc(Votes(c), isBlind) {
+	isOfOtherChange := func(vote *command.Step) bool {
+		return len(vote.ChangeSum) > 0 && !bytes.Equal(vote.ChangeSum, p.ChangeSum)
+	}
+	if (p.Second && slices.ContainsFunc(Votes(c), isBlind)) || slices.ContainsFunc(Votes(c), isOfOtherChange) {
 		a.revealVotes(c)
 		a.addStep(c, &command.Step{Action: StepRevote})
 	}

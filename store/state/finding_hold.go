@@ -136,23 +136,6 @@ func (a *applier) holdForMatch(c *command.Case, category string) error {
 	return a.holdApproved(approved, c, &command.FollowUp{Reason: hitReason(category), Triage: c.Triage})
 }
 
-// holdLaterApprovals returns to review the verifications that were compared with the face of s, a stranger who was approved
-// by mistake. Otherwise one of them would stay the face on file.
-func (a *applier) holdLaterApprovals(s *command.Session) error {
-	if !s.Marks.GetOtherFace() || !s.Past.GetApproved() || !VerifiesPerson(s) {
-		return nil
-	}
-	replaced := false
-	later, err := a.clearedSessions(s.Subject, func(o *command.Session) bool {
-		replaced = replaced || o.Id > s.Id && o.Marks.GetOtherFace()
-		return o.Id > s.Id && VerifiesPerson(o) && !replaced
-	})
-	if err != nil {
-		return err
-	}
-	return a.holdApproved(later, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}})
-}
-
 // standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of
 // its own to decide, and clearing a rejected customer's alert must not approve them.
 func standsAlone(s *command.Session) bool { return IsReauthentication(s) || s.Past.GetRejected() }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
 	"gatehouse/store/audit"
@@ -78,7 +79,7 @@ func (a *applier) monitorCustomers(p *command.MonitorCustomers) error {
 		return err
 	}
 	for _, m := range p.Customers {
-		if !isValidName(m.Session) || !isValidName(m.Subject.GetId()) || len(m.Identity) == 0 {
+		if !isValidName(m.Session) || !isValidName(m.Subject.GetId()) || len(m.Identity) == 0 || !areIndexes(m.Numbers) {
 			return refuse(Malformed)
 		}
 		if err := a.monitorCustomer(t, m); err != nil {
@@ -138,7 +139,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	if err := a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
 		return err
 	}
-	return a.saveSession(s)
+	return cmp.Or(a.saveSession(s), a.recordFile(s, func(e *command.PersonEntry) { e.Numbers = m.Numbers }))
 }
 
 // ensureMonitoredSubject stores a subject that comes with a key. One that comes without must be on file.

@@ -20,7 +20,8 @@ var rolledBackMetaKeys = [][]byte{
 
 func isRolledBack(metaKey []byte) bool {
 	return bytes.HasPrefix(metaKey, recomputationKey("")) || bytes.HasPrefix(metaKey, trialKey("")) || bytes.HasPrefix(metaKey, fullRescreeningKey("")) ||
-		bytes.HasPrefix(metaKey, filingKey("")) || slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
+		bytes.HasPrefix(metaKey, filingKey("")) || bytes.HasPrefix(metaKey, recordingKey("")) ||
+		slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
 }
 
 const (

@@ -414,7 +414,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	if err != nil {
 		return err
 	}
-	if err := a.ruleOnCompletion(s, p); err != nil {
+	if err := cmp.Or(a.ruleOnCompletion(s, p), a.acceptByRules(s, p)); err != nil {
 		return err
 	}
 	return a.finishSession(s, p.Outcome)

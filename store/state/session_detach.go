@@ -75,7 +75,7 @@ func (a *applier) detach(s *command.Session) error {
 		}
 	}
 	if IsOnFile(s) {
-		if err := a.holdLaterApprovals(s); err != nil {
+		if err := cmp.Or(a.revokeEntries(s, twoPeople), a.holdLaterApprovals(s)); err != nil {
 			return err
 		}
 	}

@@ -12,42 +12,53 @@ import (
 // biometric comparison.
 const DefaultMaxReauthentications = 5
 
-// FaceSession returns the session whose face a person is re-authenticated against: the newest approved identity
-// verification that still has its template or, if no verification is on file, an imported record. Error: ErrNotFound.
+// FaceSession returns the session whose face a person is re-authenticated against. Error: ErrNotFound.
 func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
-	return findFaceSession(v, tenant, subject)
+	from, err := findFaceSession(v, tenant, subject)
+	if err != nil || keepsRecords(v, tenant) {
+		return from, err
+	}
+
+	// The state cannot refuse a retired face yet, but no new session gets one.
+	record, err := loadRecord(v, tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+	if e := record.Entry(from.Id); e != nil && !HasFace(e) {
+		return nil, ErrNotFound
+	}
+	return from, nil
 }
 
 func findFaceSession(r scanner, tenant, subject string) (*command.Session, error) {
-	for _, id := range slices.Backward(slices.Sorted(slices.Values(sessionsOfPerson(r, tenant, subject)))) {
-		if r.get(templates, key(tenant, id)) == nil {
+	if !keepsRecords(r, tenant) {
+		return findNewestApprovedFace(r, tenant, subject)
+	}
+	return findVouchedFace(r, tenant, subject, "")
+}
+
+// findVouchedFace returns the newest session that has the template of the face on file, and whose approval stands. If only is not
+// empty, no other session counts. Error: ErrNotFound.
+func findVouchedFace(r scanner, tenant, subject, only string) (*command.Session, error) {
+	record, err := loadRecord(r, tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, e := range record.Faces() {
+		k := key(tenant, e.Session)
+		if (only != "" && e.Session != only) || r.get(templates, k) == nil {
 			continue
 		}
-		if s, err := load[command.Session](r, sessions, key(tenant, id)); err != nil || s.State == Approved && VerifiesPerson(s) {
+		s, err := load[command.Session](r, sessions, k)
+		if err != nil {
+			return nil, corruptRowError(sessions, k, err)
+		}
+		if stands, err := vouchesForFace(r, s); stands || err != nil {
 			return s, err
 		}
 	}
-	return findImportedFace(r, tenant, subject)
-}
-
-// findImportedFace returns the record with a person's imported face. A verification ends its use even while that is under review,
-// because it may have shown that the imported face is somebody else's.
-func findImportedFace(r scanner, tenant, subject string) (found *command.Session, err error) {
-	for _, id := range sessionsOfPerson(r, tenant, subject) {
-		s, err := load[command.Session](r, sessions, key(tenant, id))
-		switch {
-		case err != nil:
-			return nil, err
-		case IsOnFile(s) && VerifiesPerson(s):
-			return nil, ErrNotFound
-		case s.State == Monitored && HasImportedFace(s) && r.get(templates, key(tenant, id)) != nil:
-			found = s
-		}
-	}
-	if found == nil {
-		return nil, ErrNotFound
-	}
-	return found, nil
+	return nil, ErrNotFound
 }
 
 // Reauthentications returns how many re-authentications a person has submitted since the last approval or unlock.
@@ -129,22 +140,30 @@ func (a *applier) settleAttempts(s *command.Session) error {
 	return a.store(subjects, key(u.Tenant, u.Id), u)
 }
 
-// requireApprovedFace refuses the approval of a re-authentication whose identity verification is not approved any more,
-// or whose imported face was withdrawn or replaced.
-func (a *applier) requireApprovedFace(s *command.Session) error {
+// requireApprovedFace refuses the approval of a re-authentication whose face is not on file any more, or has lost its approval.
+func (a *applier) requireApprovedFace(s *command.Session) (err error) {
 	if !IsReauthentication(s) {
 		return nil
 	}
-	from, err := loadOptional[command.Session](a, sessions, key(s.Tenant, s.FaceSession))
-	if err != nil || from.GetState() == Approved {
-		return err
+
+	var from *command.Session
+	if keepsRecords(a, s.Tenant) {
+		from, err = findVouchedFace(a, s.Tenant, s.Subject, s.FaceSession)
+	} else {
+		from, err = findApprovedFace(a, s)
 	}
-	from, err = findImportedFace(a, s.Tenant, s.Subject)
-	since := from.GetImported().GetFaceNs() // it lies ahead only after a reset of the time
-	if errors.Is(err, ErrNotFound) || err == nil && (from.Id != s.FaceSession || s.SubmittedNs < since && since <= a.monotonicTime()) {
+	if errors.Is(err, ErrNotFound) {
 		return refuse(NoFaceOnFile)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	since := from.Imported.GetFaceNs() // it lies ahead only after a reset of the time
+	if s.SubmittedNs < since && since <= a.monotonicTime() {
+		return refuse(NoFaceOnFile) // an import has replaced the face
+	}
+	return nil
 }
 
 // checkCompletionOfKind refuses a decision that does more than its kind of session may.

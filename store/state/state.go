@@ -198,32 +198,54 @@ func openFile(path string) (db *bolt.DB, err error) {
 // addTables creates the tables that were introduced after the file was made. They affect the hash only once
 // they have a row.
 func addTables(db *bolt.DB) error {
-	missing := false
+	var missing []table
 	err := db.View(func(tx *bolt.Tx) error {
-		// The file is new, or else damaged or of another format, which load reports. A file with checksums ends here
-		// too: it has had all tables, so a missing one is damage.
-		if m := tx.Bucket([]byte(meta.name())); m == nil || !bytes.Equal(m.Get(metaFormat), []byte{Format}) {
-			return nil
-		}
-		for t := members; t < tableCount; t++ {
-			missing = missing || tx.Bucket([]byte(t.name())) == nil
+		for t := firstAddableTable(tx); t < tableCount; t++ {
+			if tx.Bucket([]byte(t.name())) == nil {
+				missing = append(missing, t)
+			}
 		}
 		return nil
 	})
-	if err != nil || !missing {
+	if err != nil || len(missing) == 0 {
 		return err
 	}
+
 	// Keep the freelist, because a deferred inspection may rely on it.
 	db.NoFreelistSync = false
 	defer func() { db.NoFreelistSync = true }()
 	return db.Update(func(tx *bolt.Tx) error {
-		for t := members; t < tableCount; t++ {
-			if _, err := tx.CreateBucketIfNotExists([]byte(t.name())); err != nil {
+		for _, t := range missing {
+			if err := createTable(tx, t); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+}
+
+// firstAddableTable returns the first table that a file may lack without being damaged, or tableCount.
+func firstAddableTable(tx *bolt.Tx) table {
+	m := tx.Bucket([]byte(meta.name()))
+	switch {
+	case m == nil: // the file is new or damaged, which load reports
+		return tableCount
+	case bytes.Equal(m.Get(metaFormat), []byte{Format}): // it has no checksums
+		return members
+	}
+
+	if _, err := newRows(tx); err != nil {
+		return tableCount
+	}
+	return firstLateTable
+}
+
+func createTable(tx *bolt.Tx, t table) error {
+	b, err := tx.CreateBucket([]byte(t.name()))
+	if err != nil || t < firstLateTable {
+		return err
+	}
+	return (&storedTable{table: t, bucket: b}).storeHeader(allRows, nil)
 }
 
 func makeFile(path string) error {
@@ -237,7 +259,7 @@ func makeFile(path string) error {
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
 		for t := range tableCount {
-			if _, err := tx.CreateBucket([]byte(t.name())); err != nil {
+			if err := createTable(tx, t); err != nil {
 				return err
 			}
 		}

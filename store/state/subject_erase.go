@@ -85,6 +85,9 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}
+	if err := a.savePerson(u.Tenant, u.Id, nil); err != nil {
+		return err
+	}
 	if a.corrected { // judgements are not encrypted, so delete them first
 		a.deleteJudgements(u.Tenant, u.Id)
 	}
@@ -213,6 +216,9 @@ func (a *applier) deleteSessionData(s *command.Session) error {
 	}
 	a.cancelSimulatedReview(s)
 	a.unmark(s)
+	if err := a.forgetEntries(s); err != nil {
+		return err
+	}
 	if err := a.unenrolFace(s.Tenant, s.Id); err != nil {
 		return err
 	}

@@ -75,8 +75,12 @@ const (
 	followUps         // tenant, subject → revision at which the follow-up became due
 	customerImports   // tenant, import
 	erasedReferences  // tenant, day of the erasure ‖ blind index of the reference → nothing
+	persons           // tenant, subject
 	tableCount
 )
+
+// firstLateTable is the first table that files with checksums may lack, because it came after them. It has checksums from the start.
+const firstLateTable = persons
 
 // tableSpec is what the features that cross all tables must know about one.
 type tableSpec struct {
@@ -164,6 +168,7 @@ var tableSpecs = [tableCount]tableSpec{
 	followUps:         {"follow_ups", ownedByPrefix, rolledBack, omitted(aQueue)},
 	customerImports:   {"customer_imports", ownedByPrefix, takenFromNewest, perTenant(&command.CustomerImport{}, "customer-imports.jsonl")},
 	erasedReferences:  {"erased_references", ownedByPrefix, takenFromNewest, omitted(anIndex)},
+	persons:           {"persons", ownedByPrefix, rolledBack, perSubject(&command.Person{}, "record.json", "subject")},
 }
 
 func (t table) name() string { return tableSpecs[t].name }

@@ -109,6 +109,9 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if a.isVersionActive(sinceFindings) { // it has no earlier sessions
 		a.put(meta, filingKey(t.Id), nil)
 	}
+	if a.isVersionActive(sinceRecords) {
+		a.put(meta, recordingKey(t.Id), nil)
+	}
 	if err := a.createClient(t.Id, admin); err != nil {
 		return err
 	}

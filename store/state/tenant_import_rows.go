@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 	"google.golang.org/protobuf/proto"
@@ -56,6 +57,7 @@ var importedMessages = map[table]rowShape{
 	retentions: {1, &command.Retention{}}, holds: {3, &command.Hold{}}, policies: {3, &command.Policy{}}, policyStatuses: {2, &command.Standing{}},
 	lists: {2, &command.List{}}, judgements: {4, &command.Judgement{}}, identities: {2, &command.Identity{}}, raisedHits: {4, &command.Raised{}},
 	screeningRecords: {3, &command.ScreeningRecord{}}, findings: {3, &command.Finding{}}, customerImports: {2, &command.CustomerImport{}},
+	persons: {2, &command.Person{}},
 }
 
 // staysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
@@ -68,7 +70,8 @@ func staysBehind(t table, k []byte) bool {
 		kind := firstPart(k[min(8, len(k)):])
 		return kind == deadlineLogin || kind == deadlineBackoff
 	case meta:
-		return !bytes.HasPrefix(k, key(metaDecided, "")) && !bytes.HasPrefix(k, fullRescreeningKey("")) && !bytes.HasPrefix(k, filingKey(""))
+		moving := [][]byte{key(metaDecided, ""), fullRescreeningKey(""), filingKey(""), recordingKey("")}
+		return !slices.ContainsFunc(moving, func(prefix []byte) bool { return bytes.HasPrefix(k, prefix) })
 	}
 	return false
 }

@@ -169,6 +169,9 @@ func (a *applier) deleteUnusedSubject(tenant, id string) error {
 		return true
 	})
 	a.deleteJudgements(tenant, id)
+	if err := a.savePerson(tenant, id, nil); err != nil {
+		return err
+	}
 	if a.corrected && u.ErasedNs != 0 {
 		a.del(deadlines, erasureDeadlineKey(u))
 	}

@@ -59,7 +59,7 @@ func firstPart(k []byte) string {
 // tenantMetaPrefixes returns the prefixes of the keys in meta that go on with a tenant. The markers of parked tasks are
 // not among them: they lapse with the rows that they name.
 func tenantMetaPrefixes() [][]byte {
-	return [][]byte{key(metaDecided, ""), recomputationKey(""), removalsPrunedKey(""), fullRescreeningKey(""), trialKey(""), filingKey("")}
+	return [][]byte{key(metaDecided, ""), recomputationKey(""), removalsPrunedKey(""), fullRescreeningKey(""), trialKey(""), filingKey(""), recordingKey("")}
 }
 
 func metaKeyTenant(k []byte) string {

@@ -50,6 +50,9 @@ func newRows(tx *bolt.Tx) (*tableReader, error) {
 	r := &tableReader{}
 	for t := range tableCount {
 		b := tx.Bucket([]byte(t.name()))
+		if b == nil && t >= firstLateTable && metaUint64(r, metaVersion) < sinceRecords {
+			continue // the file is only being verified; opening it adds the table
+		}
 		if b == nil {
 			return nil, fmt.Errorf("%w: %w: table %s is missing", ErrUnusable, ErrDamaged, t.name())
 		}

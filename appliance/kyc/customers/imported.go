@@ -46,7 +46,8 @@ func (r *Record) firstImport() time.Time {
 // showsCustomer reports whether nothing suggests that the pictures of a monitoring record are of somebody else: their import stands,
 // and people have neither revoked them nor approved another face.
 func (r *Record) showsCustomer(record *command.Session) bool {
-	return state.GivesFace(record) && !slices.ContainsFunc(r.Standing.OnFile, func(x *command.Session) bool { return x.Marks.GetOtherFace() })
+	e := r.Standing.Record.Entry(record.Id)
+	return e != nil && state.HasFace(e)
 }
 
 // importExport is what an import has said about a customer, without what a data copy omits: ratings, reviews and suspicions.

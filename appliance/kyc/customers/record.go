@@ -14,12 +14,11 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/customers/directory"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/engine/document"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -40,7 +39,8 @@ func Statuses() []string {
 	return []string{Verified, UnderReview, Monitored, Rejected, Former, Unverified}
 }
 
-// Record is what the bank knows of a person today, across all their subjects and sessions. It is derived, not stored.
+// Record is what the bank knows of a person today, across all their subjects and sessions. It adds their
+// cases, findings and rating to the record of who they are.
 type Record struct {
 	records.Label // of the person's first subject
 	directory.Traits
@@ -100,10 +100,7 @@ func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod
 		}
 	}
 	slices.SortStableFunc(r.Notes, func(a, b Note) int { return a.At.Compare(b.At) })
-	if err := s.readSessions(r); err != nil {
-		return nil, err
-	}
-	if err := s.readImports(r); err != nil {
+	if err := cmp.Or(s.readIdentityOnFile(r), s.readMetadata(r), s.readImports(r)); err != nil {
 		return nil, err
 	}
 	r.schedule(periods)
@@ -181,85 +178,110 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 	return nil
 }
 
-// readSessions adds the identity, the document, the branch and the bank's metadata.
-func (s *Service) readSessions(r *Record) error {
-	named := slices.DeleteFunc(slices.Clone(r.Standing.Sessions), state.IsReauthentication)
-	newest := slices.IndexFunc(named, func(x *command.Session) bool { return x.State == state.Approved })
-	var approved *command.Session
-	if newest >= 0 {
-		approved = named[newest]
+// readIdentityOnFile adds the identity and the document from the person's record.
+func (s *Service) readIdentityOnFile(r *Record) error {
+	record, err := s.store.OpenRecord(r.first.Tenant, r.Standing.Record.Entries)
+	if err != nil {
+		return err
 	}
-	named = records.ByTrust(named)
+	if record.Current() == nil {
+		if record, err = s.newestAttempt(r); err != nil {
+			return err
+		}
+	}
+
+	if named := record.Current(); named != nil {
+		r.Identity, r.Source = records.IdentityIn(named), named.Session
+		r.Number = named.Document.Number
+		r.readDocument(record, named)
+		if named.Subject != r.Subject { // the reference must go with the name
+			if r.Reference, err = s.store.Reference(r.first.Tenant, named.Subject); err != nil {
+				return err
+			}
+		}
+	}
+
+	for _, x := range r.Standing.Sessions {
+		if x.Id == r.Source || (r.Source == "" && !state.IsReauthentication(x)) {
+			r.Branch = x.Branch
+			break
+		}
+	}
+	r.facts.Nationality, r.facts.Branch = r.Country, r.Branch
+	r.facts.PEP, r.facts.TrueMatch = r.PEP, r.TrueMatch
+	return nil
+}
+
+// newestAttempt returns a record with what an applicant has last shown, so that staff can find them. Nobody has accepted it.
+func (s *Service) newestAttempt(r *Record) (person.Record, error) {
+	for _, x := range r.Standing.Sessions {
+		if state.IsReauthentication(x) {
+			continue
+		}
+		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
+		if err != nil {
+			return nil, err
+		}
+		h, err := s.store.History(u, x.Tenant, x.Id)
+		if err != nil {
+			return nil, err
+		}
+
+		shown := h.Current()
+		if shown.Name == "" {
+			continue
+		}
+		facts := records.SessionFacts(nil, h.Document, &shown)
+		if state.IsMonitoring(x) {
+			facts = records.FileFacts(h.Queries)
+		}
+		return person.Record{{Facts: facts, Session: x.Id, Subject: x.Subject}}, nil
+	}
+	return nil, nil
+}
+
+// readDocument adds the nationalities, and the newest document whose approval stands or else that of the entry named.
+func (r *Record) readDocument(record person.Record, named *person.Entry) {
+	stands := func(e *person.Entry) bool {
+		return e.IsLive() && slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool { return x.Id == e.Session && x.State == state.Approved })
+	}
+	newest := cmp.Or(record.Newest(stands), named)
+	d := newest.Document
+
+	r.Number = cmp.Or(d.Number, r.Number)
+	r.Document = d.Type
+	r.facts.Issuer, r.facts.DocumentType = d.Issuer, d.Type
+	if expiry, err := time.Parse(time.DateOnly, d.Expiry); err == nil && expiry.Year() < 9999 { // that year means "never"
+		r.Expiry = expiry
+	}
+
+	r.Country = cmp.Or(slices.Concat(newest.Nationalities, named.Nationalities, []string{d.Issuer})...)
+	for _, code := range record.Nationalities() {
+		r.facts.Nationalities = append(r.facts.Nationalities, country.Code(code))
+	}
+}
+
+// readMetadata adds the bank's metadata of the sessions on file or, for an applicant, of all. The better source prevails.
+func (s *Service) readMetadata(r *Record) error {
+	sources := slices.DeleteFunc(slices.Concat(r.Standing.OnFile, r.Standing.Sessions), func(x *command.Session) bool { return !state.IsOnFile(x) })
+	if len(sources) == 0 {
+		sources = r.Standing.Sessions
+	}
+
 	r.facts.Metadata = map[string]string{}
-	for _, x := range named {
+	for i, x := range slices.Backward(sources) {
+		if len(x.Metadata) == 0 || state.IsReauthentication(x) || slices.Contains(sources[:i], x) {
+			continue
+		}
 		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
 		if err != nil {
 			return err
 		}
-		if len(x.Metadata) > 0 && (state.IsOnFile(x) || !state.IsOnFile(named[0])) {
-			metadata, err := records.OpenMetadata(u, x)
-			if err != nil {
-				return err
-			}
-			maps.Copy(metadata, r.facts.Metadata) // the better source prevails
-			r.facts.Metadata = metadata
-		}
-		if r.Source != "" {
-			continue
-		}
-		h, err := s.store.HistoryOnFile(u, x.Tenant, x.Id)
+		metadata, err := records.OpenMetadata(u, x)
 		if err != nil {
 			return err
 		}
-		if r.Identity = h.Current(); r.Name != "" {
-			r.Source, r.Branch, r.Number = x.Id, x.Branch, r.Identity.Number
-			if x.Subject != r.Subject { // the reference must go with the name
-				if r.Reference, err = s.store.Reference(x.Tenant, x.Subject); err != nil {
-					return err
-				}
-			}
-			if approved = cmp.Or(approved, x); len(h.Queries) > 0 && len(h.Queries[0].Nationalities) > 0 {
-				for _, stored := range h.Queries[0].Nationalities {
-					r.facts.Nationalities = append(r.facts.Nationalities, country.Parse(stored))
-				}
-				r.Country = string(r.facts.Nationalities[0])
-			}
-		}
-	}
-	if r.Source == "" && len(named) > 0 {
-		r.Branch = named[0].Branch
-	}
-	if err := s.readDocument(r, approved); err != nil {
-		return err
-	}
-	r.facts.Nationality, r.facts.Branch, r.facts.PEP, r.facts.TrueMatch = r.Country, r.Branch, r.PEP, r.TrueMatch
-	return nil
-}
-
-// readDocument adds what a session's document says. x may be nil.
-func (s *Service) readDocument(r *Record, x *command.Session) error {
-	if x == nil || state.IsMonitoring(x) {
-		return nil
-	}
-	u, err := s.store.SubjectKey(x.Tenant, x.Subject)
-	if err != nil {
-		return err
-	}
-	h, err := s.store.HistoryOnFile(u, x.Tenant, x.Id)
-	if err != nil {
-		return err
-	}
-	d := cmp.Or(h.Document, &document.Document{})
-	r.facts.Attributes = measurement.Attributes(d, r.Since)
-	if r.facts.Nationality != "" { // a document's code is more exact than its two letters
-		r.facts.Nationalities = nil
-	}
-	r.Country, r.Document = cmp.Or(r.facts.Nationality, r.Country, r.facts.Issuer), r.facts.DocumentType
-	if f := d.UsableIdentity(); f != nil && x.Id != r.Source { // a newer document than the one that names the customer
-		r.Number = f.Number
-	}
-	if expiry, err := time.Parse(time.DateOnly, d.Values()["expiry"]); err == nil && expiry.Year() < 9999 { // that year means "never"
-		r.Expiry = expiry
+		maps.Copy(r.facts.Metadata, metadata)
 	}
 	return nil
 }

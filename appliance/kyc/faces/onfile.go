@@ -8,7 +8,6 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/face"
@@ -50,6 +49,11 @@ func Load(ctx context.Context, store *records.Store, row *command.Session, by *p
 	if f, err := StoredTemplate(store, row, by); f != nil || err != nil {
 		return f, err
 	}
+	return FromPictures(ctx, store, row, by)
+}
+
+// FromPictures is like Load, but ignores the stored template.
+func FromPictures(ctx context.Context, store *records.Store, row *command.Session, by *packs.Pack) (*OnFile, error) {
 	for _, from := range []struct{ slot, source string }{{state.SlotSelfie, "selfie"}, {state.SlotFront, "portrait"}, {state.SlotBack, "portrait"}} {
 		e := state.EvidenceIn(row, from.slot)
 		if e == nil || e.Refused != "" {

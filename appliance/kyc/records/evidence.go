@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -170,4 +171,22 @@ func ErasedError(row *command.Session) error {
 			WithAdvice("verify that person again, under their own reference")
 	}
 	return problem.New(problem.SubjectErased, "the person was erased")
+}
+
+// HasFile reports whether the evidence in a session's slot is the file with a SHA-256 digest.
+func (s *Store) HasFile(row *command.Session, slot string, digest []byte) (bool, error) {
+	e := state.EvidenceIn(row, slot)
+	if e == nil {
+		return false, nil
+	}
+	t, err := s.TenantKey(row.Tenant)
+	if err != nil {
+		return false, err
+	}
+
+	if state.IsMonitoring(row) { // an import names its files in hexadecimal
+		digest = hex.AppendEncode(nil, digest)
+	}
+	index, err := t.BlindIndex("evidence", slices.Concat([]byte(row.Id+slot), digest))
+	return err == nil && bytes.Equal(index, e.Request), err
 }

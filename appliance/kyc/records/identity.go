@@ -41,10 +41,6 @@ type EnteredIdentity struct {
 	Hits []screening.Hit `json:"hits,omitempty"`
 	By   string          `json:"-"`
 	At   time.Time       `json:"-"`
-	// Unapproved means that it was typed after the session's last approval, and Replaces that it would also replace the whole
-	// identity, which counts only once two people have approved it. Only Store.History sets them.
-	Unapproved bool `json:"-"`
-	Replaces   bool `json:"-"`
 
 	step int
 }
@@ -86,16 +82,9 @@ type History struct {
 	Reasons []string
 }
 
-// History collects the identities and stored hits of a session.
-func (s *Store) History(u *keys.Subject, tenant, session string) (*History, error) {
-	return s.readHistory(u, tenant, session, false)
-}
-
-func (s *Store) readHistory(u *keys.Subject, tenant, session string, onlyOnFile bool) (*History, error) {
-	var results []*command.Result
-	var c *command.Case
-	var x *command.Session
-	err := s.State.View(func(v *state.View) (err error) {
+// readResults returns a session with its case and its results, the oldest first. It may have none of them.
+func (s *Store) readResults(tenant, session string) (x *command.Session, c *command.Case, results []*command.Result, err error) {
+	err = s.State.View(func(v *state.View) (err error) {
 		if results, err = v.PreviousResults(tenant, session); err != nil {
 			return err
 		}
@@ -113,13 +102,14 @@ func (s *Store) readHistory(u *keys.Subject, tenant, session string, onlyOnFile 
 		}
 		return err
 	})
+	return x, c, results, err
+}
+
+// History collects the identities and stored hits of a session.
+func (s *Store) History(u *keys.Subject, tenant, session string) (*History, error) {
+	_, c, results, err := s.readResults(tenant, session)
 	if err != nil {
 		return nil, err
-	}
-	if before, isRetaken := BeforeRetake(x, c); isRetaken && onlyOnFile {
-		if results, err = resultsOf(u, x, results, before); err != nil {
-			return nil, err
-		}
 	}
 	h := &History{Reasons: c.GetReasons()}
 	if h.Entered, err = OpenIdentities(u, c); err != nil {
@@ -163,30 +153,7 @@ func (s *Store) readHistory(u *keys.Subject, tenant, session string, onlyOnFile 
 		h.Queries = screening.AddQuery(h.Queries, e.Query())
 		h.Screening = h.Screening.MergeEarlier(e.Hits...)
 	}
-	if past := x.GetPast(); past.GetApproved() {
-		h.markUnapproved(int(past.Steps))
-	}
 	return h, nil
-}
-
-// markUnapproved marks the identities that were typed from a step on. It compares each with all approved ones since the last
-// replacement, so that two small corrections cannot add up to another person.
-func (h *History) markUnapproved(from int) {
-	approved := measurement.IdentityOf(h.Document)
-	for i := range h.Entered {
-		e := &h.Entered[i]
-		isOther := slices.ContainsFunc(approved, func(a person.Identity) bool {
-			return person.Differ(e.Forms(), []person.Identity{a}) == person.OtherIdentity
-		})
-		switch {
-		case e.step >= from:
-			e.Unapproved, e.Replaces = true, isOther
-		case isOther:
-			approved = e.Forms()
-		default:
-			approved = append(approved, e.Forms()...)
-		}
-	}
 }
 
 // Forms returns the identity in the form in which it is compared.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
 )
 
@@ -149,6 +150,10 @@ func ShortReason(code string) string {
 		return "Shares a finding"
 	case "document.other_face":
 		return "Document with another face"
+	case standing.ReasonImportedDocument:
+		return "Document of another customer"
+	case standing.ReasonSelfieOnFile:
+		return "Selfie of another customer"
 	case "document.set_aside":
 		return "First document in doubt"
 	case "screening.pep":

@@ -76,6 +76,8 @@ type Decision struct {
 	Outcome, Reason, Note string
 	// Diligence records the enhanced due diligence that the approval of a true match needs.
 	Diligence string
+	// EarlierHolder says, for an approval that replaces a face or awards a document, what its earlier holder was. It may be empty.
+	EarlierHolder string
 }
 
 // voteEvent returns the audit event of a vote, with the time since the case last entered the queue.
@@ -97,6 +99,10 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	if d.Diligence = strings.TrimSpace(d.Diligence); !utf8.ValidString(d.Diligence) || utf8.RuneCountInString(d.Diligence) > maxDiligence {
 		return nil, problem.New(problem.BadValue, "due_diligence must have at most %d characters", maxDiligence).WithField("due_diligence")
 	}
+	if d.EarlierHolder != "" && (d.Outcome != state.Approved || !slices.Contains(state.EarlierHolderAnswers(), d.EarlierHolder)) {
+		return nil, problem.New(problem.BadValue, "earlier_holder must be same_person, mistake or impostor, and only an approval has one").
+			WithField("earlier_holder")
+	}
 	row, _, err := s.loadCase(c.Tenant, of)
 	if err != nil {
 		return nil, err
@@ -107,6 +113,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	for {
 		p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason, Location: command.NewLocation(s.store.Here())}
 		if d.Outcome == state.Approved {
+			p.EarlierHolder = d.EarlierHolder
 			if p.Followers, err = s.store.Followers(c.Tenant, row.Session); err != nil { // first, so that their hits are checked
 				return nil, err
 			}

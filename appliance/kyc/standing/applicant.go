@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
 	"slices"
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
@@ -32,11 +30,57 @@ type Applicant struct {
 	Identities [][]person.Identity
 	// SetAside holds the documents that the customer has replaced.
 	SetAside []records.SetAside
+	// SelfieDigest returns the SHA-256 of the selfie's file. It may be nil.
+	SelfieDigest func() []byte
 
-	with     []*command.Session                // other sessions that the same decision would approve
-	typed    int                               // how often typing has changed the identity
-	replaces bool                              // a typed identity replaces the one that the session was approved with
-	compared map[string]*measurement.KnownFace // by session, so that a repeated assessment decodes no picture
+	facts     person.Facts
+	read      []person.Identity // from the document
+	presented [][]byte          // the one of Documents that an approval would accept
+	numbers   [][]byte          // its indexes among the numbers of imported customers
+	with      []*proposed       // by other sessions that the same decision would approve first
+	typed     int               // how often typing has changed the identity
+	// compared holds the comparisons with faces on file, so that a repeated assessment decodes no picture.
+	compared map[comparedFace]*measurement.KnownFace
+}
+
+// NewApplicant returns the applicant of a session, with what its document says. d and typed may be nil.
+func (s *Service) NewApplicant(x *command.Session, d *document.Document, typed *records.Identity) (*Applicant, error) {
+	a := &Applicant{Session: x, facts: records.SessionFacts(x.Evidence, d, typed), read: measurement.IdentityOf(d)}
+	if typed != nil {
+		a.Identities = append(a.Identities, typed.Forms())
+	}
+	if typed == nil || (d != nil && d.MRZ != nil) { // typing corrects misread print, but hides no MRZ
+		a.Identities = append(a.Identities, a.read)
+	}
+
+	var err error
+	if a.presented, err = s.DocumentIndex(x.Tenant, d); err != nil || len(a.presented) == 0 {
+		return a, err
+	}
+	a.Documents = slices.Clone(a.presented)
+
+	t, err := s.Store.TenantKey(x.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	a.numbers, err = records.NumberIndexes(t, measurement.HolderQuery(d).Documents)
+	return a, err
+}
+
+// proposal returns what the applicant's session would add to a record. Its faces are not compared yet.
+func (a *Applicant) proposal() *person.Proposal {
+	p := &person.Proposal{Claims: a.Identities, Read: a.read}
+	p.Entry = person.Entry{
+		Facts:     a.facts,
+		Session:   a.Session.Id,
+		Subject:   a.Session.Subject,
+		Documents: a.presented,
+		Face:      person.Portrait,
+	}
+	if a.Face != nil && state.VerifiesPerson(a.Session) {
+		p.Face = person.Selfie
+	}
+	return p
 }
 
 // CertainIdentity returns a document's fields if its number tells it from all others. That is not so if an MRZ is hidden or not
@@ -88,27 +132,40 @@ func (s *Service) TemplateDocument(tenant string, d *document.Document) ([]byte,
 
 // applicantOf returns the applicant of a session that the rules have decided, or of a monitoring record.
 func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Applicant, err error) {
-	a := &Applicant{Session: x, Documents: x.Marks.GetDocuments()}
 	if state.IsMonitoring(x) {
+		a := &Applicant{Session: x, Documents: x.Marks.GetDocuments()}
 		if state.HasImportedFace(x) {
 			a.Face, err = s.Faces.SelfieOf(ctx, x)
 		}
 		return a, err
 	}
+
 	h, err := s.history(x)
 	if err != nil {
 		return nil, err
 	}
-	a.SetAside = h.SetAside
+	var typed *records.Identity
 	if n := len(h.Entered); n > 0 {
-		a.Identities = append(a.Identities, h.Entered[n-1].Forms())
-		a.typed = len(slices.CompactFunc(slices.Clone(h.Entered), func(e, f records.EnteredIdentity) bool { return e.Identity == f.Identity }))
-		a.replaces = slices.ContainsFunc(h.Entered, func(e records.EnteredIdentity) bool { return e.Replaces })
+		typed = &h.Entered[n-1].Identity
 	}
-	if len(h.Entered) == 0 || h.Document != nil && h.Document.MRZ != nil { // typing corrects misread print, but hides no MRZ
-		a.Identities = append(a.Identities, measurement.IdentityOf(h.Document))
+
+	a, err := s.NewApplicant(x, h.Document, typed)
+	if err != nil {
+		return nil, err
 	}
+	a.Documents, a.SetAside = x.Marks.GetDocuments(), h.SetAside
+	a.typed = len(slices.CompactFunc(h.Entered, func(e, f records.EnteredIdentity) bool { return e.Identity == f.Identity }))
 	a.Face, err = s.Faces.SelfieOf(ctx, x)
+	return a, err
+}
+
+// withPortrait returns an applicant in review who has no selfie with the portrait of their document, and any other as it is.
+func (s *Service) withPortrait(ctx context.Context, a *Applicant) (_ *Applicant, err error) {
+	if a.Face != nil || a.Session.State != state.InReview {
+		return a, nil
+	}
+	a = new(*a)
+	a.Face, err = s.portraitOf(ctx, a.Session)
 	return a, err
 }
 
@@ -138,52 +195,6 @@ func (s *Service) search(ctx context.Context, a *Applicant) error {
 		a.Found = &found.SearchResult
 	}
 	return err
-}
-
-// compare compares the applicant's face with that of another session. It returns nil if either is missing. If the other has no
-// template and fromPictures is set, it uses the selfie or the portrait. During a migration, the remaining pack compares a face
-// that the deciding one cannot.
-func (s *Service) compare(ctx context.Context, a *Applicant, x *command.Session, fromPictures bool) (*measurement.KnownFace, error) {
-	if k := a.compared[x.Id]; a.Face == nil || k != nil && fromPictures {
-		return k, nil
-	}
-	set, err := s.Models.Current()
-	if err != nil {
-		return nil, err
-	}
-	own, by, other := a.Face.Template, set.Active, set.Other
-	if other != nil && own.Model != by.Model() {
-		by, other = other, by
-	}
-	known, err := faces.StoredTemplate(s.Store, x, by)
-	if known == nil && err == nil && fromPictures {
-		if x, _, err = s.asApproved(x); err == nil {
-			known, err = s.loadFace(ctx, x, by)
-		}
-	}
-	if known == nil && err == nil && a.Face.Second != nil {
-		if known, err = faces.StoredTemplate(s.Store, x, other); known != nil {
-			own = a.Face.Second()
-		}
-	}
-	if known == nil || err != nil {
-		return nil, err
-	}
-	defer clear(known.Vector)
-	c, err1 := known.Pack.Faces.Compare(known.Template, own)
-	rules, err2 := s.Policies.For(x.Tenant, known.Pack.Calibration())
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, err
-	}
-	if threshold, isSet := rules.Thresholds[ruleset.Match]; isSet && c.Similarity >= threshold {
-		c.Match = true
-	}
-	k := &measurement.KnownFace{Session: x.Id, Comparison: &c, Threshold: c.Threshold, Source: known.Source}
-	if a.compared == nil {
-		a.compared = map[string]*measurement.KnownFace{}
-	}
-	a.compared[x.Id] = k
-	return k, nil
 }
 
 // matching returns the candidates of a search that share the face. In a small gallery, the search's threshold is below that of

@@ -45,12 +45,20 @@ type Assessment struct {
 	others          []*Standing // of those who have a similar face, or have presented the document
 	matching        []measurement.Candidate
 	isTest, isFiled bool
-	otherPortrait   bool // checkPortrait has found a mismatch
+	proposed        *proposed // nil if the approval would leave the record as it is
+	otherPortrait   bool      // a comparison with a portrait on either side has found a clear mismatch
+	isReplay        bool      // the selfie's file is another customer's
 }
 
 // Assess returns what stands against the approval of a session. It reads the rows of its person and of those who share its
 // face or document, and no others.
 func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err error) {
+	if a.Found == nil && a.Session.Kind == state.KindDocument { // no rule sees this search, so it gives no finding
+		if err := s.search(ctx, a); err != nil {
+			return nil, err
+		}
+	}
+
 	out := &Assessment{applicant: a}
 	if out.matching, err = s.matching(a.Found); err != nil {
 		return nil, err
@@ -58,7 +66,8 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 	if err := s.Store.State.View(out.read); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context, *Assessment) error{s.checkClearance, s.checkFindings, s.checkFile, s.checkSetAside, s.checkLegacy} {
+	steps := []func(context.Context, *Assessment) error{s.checkClearance, s.checkFindings, s.checkRecord, s.checkReplay, s.checkSetAside, s.checkLegacy}
+	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
 			return nil, err
 		}
@@ -84,8 +93,9 @@ func (r *Assessment) read(v *state.View) error {
 		for _, c := range r.matching {
 			subjects = append(subjects, c.Subject)
 		}
-		r.Basis = v.Basis(tenant, slices.Clone(subjects), a.Documents)
-		for _, d := range a.Documents {
+		indexes := slices.Concat(a.Documents, a.numbers)
+		r.Basis = v.Basis(tenant, slices.Clone(subjects), indexes)
+		for _, d := range indexes {
 			subjects = append(subjects, v.Sharers(tenant, d)...)
 		}
 	}
@@ -99,7 +109,7 @@ func (r *Assessment) read(v *state.View) error {
 		case i > 0 && errors.Is(err, state.ErrNotFound): // a load test's, deleted since the search
 			continue
 		case a.Session.State == "" && errors.Is(err, state.ErrNotFound): // an import is about to create the subject
-			p = &Standing{Subjects: []string{subject}}
+			p = &Standing{Subjects: []string{subject}, Record: &state.Record{}}
 			r.own = append(r.own, p)
 		case err != nil:
 			return err
@@ -118,6 +128,11 @@ func (r *Assessment) read(v *state.View) error {
 // isWeighed reports whether people have approved this person in view of something.
 func (r *Assessment) isWeighed(key string) bool {
 	return slices.ContainsFunc(r.own, func(p *Standing) bool { return p.weighed[key] })
+}
+
+// knowsLookAlike reports whether people have told this person apart from a subject with a similar face.
+func (r *Assessment) knowsLookAlike(subject string) bool {
+	return slices.ContainsFunc(r.own, func(p *Standing) bool { return p.knowsLookAlike(subject) })
 }
 
 // Has reports whether there is an objection with a reason.
@@ -153,7 +168,15 @@ func (s *Service) checkFindings(ctx context.Context, r *Assessment) error {
 			if err != nil {
 				return err
 			}
-			if len(o.keys) > 0 && !(o.Victim && state.IsReauthentication(r.applicant.Session)) {
+
+			isSpared := len(o.keys) == 0
+			if !isSpared && state.IsReauthentication(r.applicant.Session) {
+				if isSpared, err = s.sparesReauthentication(r, f); err != nil {
+					return err
+				}
+				isSpared = isSpared || o.Victim
+			}
+			if !isSpared {
 				r.Objections = append(r.Objections, o)
 			}
 		}
@@ -175,6 +198,11 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	if err != nil {
 		return o, err
 	}
+	// The two people who have put the customer in that session's place have weighed it.
+	if f.Kind == Fraud && sameFace == "" && f.Source != r.applicant.Session.Id && r.own[0].Record.HasDisplaced(f.row.Origin) {
+		return o, nil
+	}
+
 	// Only a judgement ends a person's own alert, unless no list has its entry any more.
 	isFinal := f.Kind == Alert && isOwn && !r.isDelisted(f) || f.Kind == Fraud && f.Source == r.applicant.Session.Id
 	for i, way := range []Way{ByReference, ByFace, ByDocument} {
@@ -217,7 +245,7 @@ func (s *Service) sharedFace(ctx context.Context, r *Assessment, f *Finding, isR
 			return x.Id, nil
 		}
 		if isRelated && state.NeedsSelfie(r.applicant.Session.Kind) {
-			if k, err := s.compare(ctx, r.applicant, x, false); err != nil || k != nil && k.Comparison.Match {
+			if k, err := s.compare(ctx, r.applicant, x, fromTemplate); err != nil || k != nil && k.Comparison.Match {
 				return x.Id, err
 			}
 		}
@@ -237,15 +265,15 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn
 	if f.isReplay() { // an approval that came later may be the replay that has worked
 		return state.IsReauthentication(a.Session) || slices.ContainsFunc(r.own[0].OnFile, func(x *command.Session) bool { return x.Id < f.row.Origin }), nil
 	}
-	if i := slices.IndexFunc(r.own[0].OnFile, state.GivesFace); a.Face == nil && i >= 0 {
-		onFile, err := s.Faces.SelfieOf(ctx, r.own[0].OnFile[i])
+	if known := r.own[0].faceOnFile(); a.Face == nil && known != nil {
+		onFile, err := s.Faces.SelfieOf(ctx, known)
 		if err != nil {
 			return false, err
 		}
 		a = &Applicant{Session: a.Session, Face: onFile}
 	}
 	if state.ShowsPresenter(f.session, f.row) {
-		if k, err := s.compare(ctx, a, f.session, false); k != nil || err != nil {
+		if k, err := s.compare(ctx, a, f.session, fromTemplate); k != nil || err != nil {
 			return err == nil && !k.Comparison.Match, err
 		}
 	}
@@ -282,11 +310,11 @@ func describe(f *Finding, ways []Way) string {
 // that people have told apart from them, and replays of their own face.
 func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.SearchResult {
 	isJudged := func(c measurement.Candidate) bool {
-		if r.isWeighed(state.LookAlikeKey(c.Subject)) || r.isWeighed((&Finding{key: c.ID}).keyOf(ByFace)) {
+		if r.knowsLookAlike(c.Subject) || r.isWeighed((&Finding{key: c.ID}).keyOf(ByFace)) {
 			return true
 		}
 		return slices.ContainsFunc(slices.Concat(r.own, r.others), func(p *Standing) bool {
-			isLookAlike := slices.ContainsFunc(r.own[0].Subjects, func(own string) bool { return p.weighed[state.LookAlikeKey(own)] })
+			isLookAlike := slices.ContainsFunc(r.own[0].Subjects, p.knowsLookAlike)
 			isReplay := slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Source == c.ID && f.isReplay() })
 			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isReplay)
 		})

@@ -10,7 +10,6 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine/document"
@@ -149,7 +148,7 @@ func (s *Service) replayResult(r *state.Ruling, f *command.Filing, x *command.Se
 func (s *Service) shownIn(c *command.Case, m *command.Marks, detail *storedDetail, p *Standing) (keys []string, err error) {
 	for _, earlier := range p.Sessions {
 		if m.OtherIdentity && earlier.Id < c.GetSession() {
-			keys = append(keys, identityKeys(earlier.Id, person.ChangedIdentity)...)
+			keys = append(keys, changedKey(earlier.Id))
 		}
 	}
 	if found := detail.Likeness; found != nil {

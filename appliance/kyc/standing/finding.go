@@ -125,8 +125,13 @@ func (p *Standing) addFraud(v *state.View) error {
 	return nil
 }
 
-// isOfStranger reports whether a suspicion concerns somebody who came under the reference of an earlier customer.
+// isOfStranger reports whether a suspicion concerns somebody who came under the reference of an earlier customer, or whom
+// the customer has displaced.
 func (p *Standing) isOfStranger(f *Finding) bool {
+	if p.Record.HasDisplaced(f.Source) {
+		return true
+	}
+
 	var isKnown, hasFace bool
 	for _, x := range p.OnFile {
 		if x.Id < f.Source {

@@ -28,7 +28,8 @@ func (s *Service) Run(ctx context.Context, leading func() bool) {
 		Step: func(ctx context.Context) (bool, error) { return false, s.Work(ctx) }}.Run(ctx)
 }
 
-// Work files the sessions of earlier versions, and does all follow-ups. One that fails stays due, and delays no other.
+// Work files the sessions of earlier versions, does all follow-ups, and stores the records. A follow-up that fails stays due, and
+// delays no other.
 func (s *Service) Work(ctx context.Context) error {
 	tenants, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Tenant, error) {
 		if !v.SupportsFindings() {
@@ -51,7 +52,7 @@ func (s *Service) workOn(ctx context.Context, tenant string) (failed error) {
 	for from := ""; ctx.Err() == nil; {
 		due, err := s.nextFollowUp(tenant, from)
 		if due.Subject == "" {
-			return cmp.Or(failed, err)
+			return cmp.Or(failed, err, s.storeRecords(ctx, tenant))
 		}
 		failed, from = cmp.Or(failed, s.followUp(ctx, tenant, due)), due.Subject+"\x00"
 	}

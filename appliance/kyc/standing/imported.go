@@ -1,9 +1,7 @@
 package standing
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
@@ -24,20 +22,22 @@ func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConf
 	if err := s.Store.State.View(r.read); err != nil {
 		return c, err
 	}
-	for _, x := range r.own[0].OnFile {
-		if x.Id == a.Session.Id {
-			continue
-		}
-		d, _, err := s.difference(a, x)
-		if err != nil {
-			return c, err
-		}
-		c.Identity = c.Identity || d == person.OtherIdentity && !r.isWeighed(identityKeys(x.Id, d)[0])
+	record, err := s.Store.OpenRecord(a.Session.Tenant, r.own[0].Record.Entries)
+	if err != nil {
+		return c, err
 	}
-	others := slices.DeleteFunc(slices.Clone(r.own[0].OnFile), func(x *command.Session) bool { return x.Id == a.Session.Id })
-	err = cmp.Or(s.checkPortrait(ctx, r, others), s.checkHolder(ctx, r))
-	c.Face, c.Holder = r.Has(ReasonOtherFace), r.Has(ReasonOtherHolder)
-	return c, err
+	record = record.Without(a.Session.Id)
+
+	p := &person.Proposal{Entry: person.Entry{FromFile: true, Face: person.Imported}, Claims: a.Identities}
+	if _, err := s.compareFace(ctx, a, record, p); err != nil {
+		return c, err
+	}
+	if p.Holders, err = s.findHolders(ctx, r, a, record); err != nil {
+		return c, err
+	}
+
+	changes := person.Compare(record, p)
+	return ImportConflicts{Identity: changes.Has(person.WholeIdentity), Face: changes.Has(person.OtherFace), Holder: changes.Has(person.OtherHolder)}, nil
 }
 
 // AssessImport adds to a row's command the case that a shared finding calls for, and the revisions that this rests on. As with

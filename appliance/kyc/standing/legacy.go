@@ -3,31 +3,61 @@ package standing
 import (
 	"bytes"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// This file holds the guards of command version 6, which apply until a tenant's sessions are filed.
+// This file holds what earlier command versions need: the guards of version 6, which apply until a tenant's sessions are filed, and
+// the keys to which version 7 binds a vote.
 
-// isOnFile is state.IsOnFile, also for a session that has no past yet.
-func isOnFile(v *state.View, x *command.Session) (bool, error) {
-	if is := state.IsOnFile(x); is || x.Marks != nil || !isUndecided(x) || state.IsMonitoring(x) {
-		return is, nil
+// bindByKeys adds the keys of a verdict's changes to a vote, where their hash cannot bind it: before the state keeps records, beside
+// a vote from that time, and for a link.
+func (s *Service) bindByKeys(x *command.Session, v *Verdict, p *command.DecideCase) error {
+	c, err1 := s.caseOf(x)
+	keepsRecords, err2 := state.Read(s.Store.State, func(v *state.View) (bool, error) { return v.KeepsRecords(x.Tenant), nil })
+	isUnbound := func(vote *command.Step) bool { return vote.Outcome == state.Approved && len(vote.ChangeSum) == 0 }
+
+	if !keepsRecords || p.SameAs != "" || slices.ContainsFunc(state.Votes(c), isUnbound) {
+		v.weighed = append(v.weighed, v.changeKeys...)
 	}
-	return v.IsApprovalUnderReview(x)
+	return errors.Join(err1, err2)
 }
 
-// legacyIdentities returns the newest approved identity verification, if there is one.
-func legacyIdentities(onFile []*command.Session) []*command.Session {
-	if len(onFile) > 0 && onFile[0].State == state.Approved && state.VerifiesPerson(onFile[0]) {
-		return onFile[:1]
+// changeKeys returns the keys in Past.weighed with which version 7 says that people have accepted the changes of a session.
+func (r *Assessment) changeKeys() (keys []string) {
+	x := r.applicant.Session
+	if n := r.applicant.typed; n > 0 {
+		keys = append(keys, fmt.Sprintf("typed/%s/%d", x.Id, n))
 	}
-	return nil
+	if r.proposed == nil {
+		return keys
+	}
+
+	for _, c := range r.proposed.changes() {
+		one := person.Changes{c}
+		switch {
+		case c.Against == x.Id:
+		case c.Kind == person.NameOrBirth:
+			keys = append(keys, changedKey(c.Against))
+		case c.Kind == person.WholeIdentity:
+			keys = append(keys, changedKey(c.Against), "replaced/"+c.Against)
+		case one.ReplacesFace():
+			keys = append(keys, fmt.Sprintf("%s%s/%d/%s", state.WeighedFace, x.Id, x.Attempt, c.Against))
+		case c.Kind == person.OtherHolder:
+			keys = append(keys, "holder/"+c.Against)
+		}
+	}
+	return keys
 }
+
+func changedKey(session string) string { return "changed/" + session }
 
 // checkLegacy objects to the face of another person who is a true match.
 func (s *Service) checkLegacy(_ context.Context, r *Assessment) error {

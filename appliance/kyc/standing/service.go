@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
@@ -25,7 +26,7 @@ type Service struct {
 	Models    packs.Source
 	Galleries *faces.Manager
 	Faces     Selfies
-	// LoadFace, if not nil, replaces faces.Load, which runs models.
+	// LoadFace, if not nil, replaces faces.FromPictures, which runs models.
 	LoadFace func(context.Context, *command.Session) (*faces.OnFile, error)
 }
 
@@ -43,7 +44,7 @@ func (s *Service) loadFace(ctx context.Context, x *command.Session, by *packs.Pa
 	if s.LoadFace != nil {
 		return s.LoadFace(ctx, x)
 	}
-	return faces.Load(ctx, s.Store, x, by)
+	return faces.FromPictures(ctx, s.Store, x, by)
 }
 
 // caseOf returns a session's case, or nil.

@@ -1,5 +1,5 @@
-// Package standing decides about people rather than sessions. Of computes a person's standing from their findings and their
-// history. Service.Assess adds the standing of everybody who shares a face or a document with a session, and says what stands
+// Package standing decides about people rather than sessions. Of computes a person's standing from their record and their
+// findings. Service.Assess adds the standing of everybody who shares a face or a document with a session, and says what stands
 // against its approval. Every way to an approval asks it. DESIGN.md has the reasons.
 //
 // It checks no permissions, and records no access.
@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -32,7 +31,8 @@ type Standing struct {
 	Status   string
 	Subjects []string
 	Sessions []*command.Session // the newest first
-	// OnFile holds the sessions that say who the person is, the best source of their identity and face first.
+	// Record says who the person is. OnFile holds the sessions of its entries that still do, the face on file first.
+	Record *state.Record
 	OnFile []*command.Session
 	// Findings holds all that stand under the person's references, also those of somebody who has abused one.
 	Findings []*Finding
@@ -65,19 +65,38 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 			p.weighed[k] = true
 		}
 	}
-	for _, x := range records.ByTrust(p.Sessions) {
-		is, err := isOnFile(v, x)
-		if err != nil {
-			return nil, err
-		}
-		if is {
-			p.OnFile = append(p.OnFile, x)
-		}
+	if p.Record, err = v.Record(tenant, subject); err != nil {
+		return nil, err
 	}
+	p.findOnFile()
 	if u.ErasedNs != 0 || first.ErasedNs != 0 || !v.SupportsFindings() {
 		return p, nil
 	}
 	return p, errors.Join(p.addAlerts(v, u), p.addFraud(v), p.addBlocked(v, u))
+}
+
+func (p *Standing) findOnFile() {
+	entries := slices.Clone(p.Record.Entries)
+	slices.Reverse(entries)
+	for _, e := range slices.Concat(p.Record.Faces(), entries) {
+		counts := e.FromFile || (state.IsLive(e) && e.ReplacedAs == "")
+		if x := p.session(e.Session); counts && x != nil && !slices.Contains(p.OnFile, x) {
+			p.OnFile = append(p.OnFile, x)
+		}
+	}
+}
+
+// faceOnFile returns the session with the person's face, or nil.
+func (p *Standing) faceOnFile() *command.Session {
+	if known := p.Record.Faces(); len(known) > 0 {
+		return p.session(known[0].Session)
+	}
+	return nil
+}
+
+// knowsLookAlike reports whether people have told the person apart from a subject with a similar face.
+func (p *Standing) knowsLookAlike(subject string) bool {
+	return slices.ContainsFunc(p.Record.Entries, func(e *command.PersonEntry) bool { return state.IsLive(e) && slices.Contains(e.LookAlikes, subject) })
 }
 
 func statusOf(first *command.Subject, sessions []*command.Session) string {

@@ -46,7 +46,7 @@ type checks struct {
 	session *command.Session
 	// otherHolder means that the document is on file with another face, and sameHolder that the applicant is under another reference.
 	otherHolder, sameHolder bool
-	otherPortrait           bool // as in Assessment
+	otherPortrait, isReplay bool // as in Assessment
 	setAside                []records.SetAside
 }
 
@@ -63,6 +63,7 @@ func (c checks) passed(name string) bool { return c.signal(name).Status == engin
 func (c checks) marks(documents [][]byte) *command.Marks {
 	m := &command.Marks{Documents: documents, OtherIdentity: c.failed(ruleset.SameIdentity), OtherHolder: c.otherHolder}
 	m.Replayed = slices.ContainsFunc([]string{ruleset.NoAttack, ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
+	m.Replayed = m.Replayed || c.isReplay
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
 	hasUsableFace := c.passed(ruleset.NoAttack) || c.failed(ruleset.Liveness) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
 	if !m.Live && !m.Replayed && hasUsableFace {

@@ -3,14 +3,14 @@ package verification
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"slices"
+	"sync"
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -55,10 +55,11 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 // assess asks what the bank knows about whoever has come.
 func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 	if v.applicant == nil {
-		d := v.measured.Document()
-		v.applicant = &standing.Applicant{Session: v.session, Identities: [][]person.Identity{measurement.IdentityOf(d)}}
-		if v.applicant.Documents, err = p.standing.DocumentIndex(v.session.Tenant, d); err != nil {
+		if v.applicant, err = p.standing.NewApplicant(v.session, v.measured.Document(), nil); err != nil {
 			return err
+		}
+		if v.evidence != nil && v.evidence.Selfie != nil {
+			v.applicant.SelfieDigest = sync.OnceValue(func() []byte { return new(sha256.Sum256(v.evidence.Selfie))[:] })
 		}
 		v.applicant.SetAside = v.setAside
 		for _, earlier := range v.setAside {

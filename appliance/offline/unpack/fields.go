@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -56,6 +57,8 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 		return sealed(field, asJSON, records.DuePlace(r.subject))
 	case "Note.sealed":
 		return sealed("note", asJSON, records.Place("subjects", "note", r.subject))
+	case "PersonEntry.sealed":
+		return sealed("facts", asJSON, records.FactsPlace(message.(*command.PersonEntry).Session))
 	case "Blocked.sealed":
 		return sealed("reason", asText, records.Place("blocked", "reason", message.(*command.Blocked).Id))
 	case "Hold.reason":
@@ -112,7 +115,7 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 		"Challenge.running", "Step.openings",
 		// Blind indexes mean nothing without their key.
 		"Subject.reference", "Session.pairs", "Evidence.request", "Marks.documents", "Template.document",
-		"User.login", "User.external", "ListVersion.sum", "ListContent.sum",
+		"User.login", "User.external", "ListVersion.sum", "ListContent.sum", "PersonEntry.documents", "PersonEntry.numbers", "Step.change_sum",
 		// These only tell the cluster what has changed, or where to go on.
 		"Raised.sum", "Judgement.sum", "ScreeningRecord.sum", "Policy.sum", "Policy.proofs_sum", "Policy.risk_sum",
 		"RiskPeriod.sum", "TenantDeletion.from":

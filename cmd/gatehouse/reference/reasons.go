@@ -93,6 +93,8 @@ func standingReasons() []ruleset.Description {
 		describe(state.ReasonSharedFinding, "the session has the reference, the face or the document of a finding, or follows a revocation; "+
 			"if the finding is confirmed, an approval takes two members of compliance"),
 		describe(standing.ReasonOtherHolder, "the document is on file with another face; an approval takes two people"),
+		describe(standing.ReasonImportedDocument, "an imported customer has the document's number; if they have another face, an approval takes two people"),
+		describe(standing.ReasonSelfieOnFile, "the selfie is the same file as another customer's"),
 		describe(standing.ReasonSetAside, "the customer first sent a document that is suspicious or has another identity"),
 	}
 }

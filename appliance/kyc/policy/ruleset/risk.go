@@ -64,7 +64,7 @@ type Risk struct {
 
 // RiskFacts is what a rating can depend on.
 type RiskFacts struct {
-	Nationalities []country.Code // from a file of customers; a rule applies if it does for one of them
+	Nationalities []country.Code // all that the customer has had; a rule applies if it does for one of them
 
 	Attributes // without the age, with which a rating would change although nothing has happened
 	Branch     string

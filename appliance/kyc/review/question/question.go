@@ -130,11 +130,11 @@ func TopicOf(code string) Topic {
 		return Blocklist
 	case is(state.ReasonSharedFinding):
 		return Finding
-	case is("subject", "document.other_face"):
+	case is("subject", "document.other_face", "document.on_file"):
 		return Customer
 	case is("duplicate"):
 		return Duplicate
-	case is("liveness", "presence", "duty.liveness", "selfie.document", "selfie.grey", "selfie.not_human"):
+	case is("liveness", "presence", "duty.liveness", "selfie.document", "selfie.on_file", "selfie.grey", "selfie.not_human"):
 		return Live
 	case is("match", "selfie", "duty.identity") || strings.HasSuffix(code, ".other_person"):
 		return Person

@@ -103,6 +103,8 @@ func Step(action, outcome, reason string) string {
 		return text + ": this approval had been taken back, and a rollback of the cluster has lost the reason"
 	case state.StepReasonFinding:
 		return text + ": the customer shares a finding"
+	case state.StepReasonReplaced:
+		return text + ": two people have approved another holder of the reference or the document"
 	case state.RecordTrueMatch:
 		return text + ": the customer is a true match in another session"
 	}

@@ -73,6 +73,9 @@ func (e *enrolment) addRow(ctx context.Context, c *row) error {
 	}
 	// A customer stays in one command with the alerts, unless they are too large for any.
 	m := &command.MonitoredCustomer{Subject: subject, Session: c.record.Id, Identity: c.sealed}
+	if m.Numbers, err = records.NumberIndexes(e.tenant, c.stored()[0].Documents); err != nil {
+		return err
+	}
 	size := proto.Size(m)
 	for _, a := range alerts {
 		size += proto.Size(a.Raised) + proto.Size(a.Event)

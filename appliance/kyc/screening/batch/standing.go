@@ -7,8 +7,8 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -33,26 +33,35 @@ func (r *Run) openIdentities(c *row) error {
 	own := rowQueries(c.Customer)
 	c.queries, c.lostName = keepEarlier(own, c.kept)
 	c.ownQueries = len(own)
-	if len(c.kept) == 0 || c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record) || !isOtherPerson(own[0], c.kept) {
+	if len(c.kept) == 0 || (slices.Equal(own[0].Names, c.kept[0].Names) && slices.Equal(own[0].Births, c.kept[0].Births)) {
 		return nil
 	}
-	return r.s.store.State.View(func(v *state.View) error {
-		c.keepsIdentity = v.SupportsFindings()
+
+	var err error
+	c.keepsIdentity, err = r.isOtherPerson(c, own[0])
+	if records.IsUnreadable(err) {
+		c.damaged = true
 		return nil
-	})
+	}
+	return err
 }
 
-// isOtherPerson reports whether a row would replace a person's whole identity, which takes two people. A company may be renamed.
-// A change is also compared with the earlier rows, which have a date of birth, so that two changes do not add up to another person.
-func isOtherPerson(row match.Query, kept []match.Query) bool {
-	differ := func(q match.Query) person.Difference {
-		return person.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(q))
+// isOtherPerson reports whether a row would change the customer's record more than the one person who sends a file may.
+func (r *Run) isOtherPerson(c *row, own match.Query) (bool, error) {
+	isChecked, err := state.Read(r.s.store.State, func(v *state.View) (bool, error) { return v.SupportsFindings(), nil })
+	if !isChecked {
+		return false, err
 	}
-	if kept[0].Kind == list.Organisation || slices.Equal(row.Names, kept[0].Names) && slices.Equal(row.Births, kept[0].Births) {
-		return false
+	record, err := r.s.store.Person(r.caller.Tenant, c.subject.Id)
+	if err != nil {
+		return false, err
 	}
-	return differ(kept[0]) == person.OtherIdentity ||
-		slices.ContainsFunc(kept, func(q match.Query) bool { return len(q.Births) > 0 && differ(q) == person.OtherIdentity })
+
+	if c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record) { // so the bank corrects a wrong row
+		record = record.Without(c.record.Id)
+	}
+	p := &person.Proposal{Entry: person.Entry{FromFile: true}, Claims: [][]person.Identity{measurement.IdentitiesOf(own)}}
+	return person.Compare(record, p).Approvers() > person.OnePerson, nil
 }
 
 // stored returns the identities that a row leaves on file. The first one names the customer.

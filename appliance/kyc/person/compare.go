@@ -1,0 +1,206 @@
+package person
+
+import "slices"
+
+// Likeness is the result of comparing two faces.
+type Likeness int
+
+// Results of a comparison.
+const (
+	NotCompared Likeness = iota // one of the faces is not kept
+	Same
+	Doubtful
+	Different
+	Unreadable // a picture is kept, but cannot be read at present
+)
+
+// Proposal is what a session, or a row of a file, would add to a record.
+type Proposal struct {
+	Entry
+	// Claims holds the identities that were typed, read or imported. Each must agree with the record.
+	Claims [][]Identity
+	// Read is the one among them that a document proves, if there is one.
+	Read []Identity
+
+	// Likeness is how its face compares with ComparedWith, the first of the record's faces that is still kept.
+	Likeness     Likeness
+	ComparedWith *Entry
+	// Holders holds the other people who are on file with its documents.
+	Holders []Holder
+}
+
+// Holder is an entry of another person that has a proposal's document.
+type Holder struct {
+	*Entry
+	Likeness Likeness
+	ByNumber bool // only a number in the bank's file says so
+}
+
+// Change is one difference between a proposal and a record.
+type Change struct {
+	Kind    Kind
+	Against string // the session to compare with
+}
+
+// Changes holds all differences of a proposal.
+type Changes []Change
+
+// Compare returns what accepting a proposal would change. Every way onto a record asks it.
+func Compare(r Record, p *Proposal) Changes {
+	return slices.Concat(compareIdentity(r, p), compareFace(r, p), compareHolders(p))
+}
+
+// Has reports whether a session is on the record with these pictures and this typed identity. It then proposes nothing, so that
+// approving it again neither renames the customer nor revives a face.
+func (r Record) Has(e *Entry) bool {
+	own := r.Newest(func(known *Entry) bool { return known.Session == e.Session })
+	if own == nil || !own.IsLive() {
+		return false
+	}
+	isNew := func(picture string) bool { return !slices.Contains(own.Pictures, picture) }
+	return own.Typed == e.Typed && !slices.ContainsFunc(e.Pictures, isNew)
+}
+
+func compareIdentity(r Record, p *Proposal) Changes {
+	current := r.Current()
+	if current == nil || (current.Organisation && p.FromFile) { // a company may be renamed
+		return nil
+	}
+
+	for _, anchor := range r.anchors() {
+		if max(p.differ(anchor.Spellings), p.differ(anchor.First)) == OtherIdentity {
+			return Changes{{WholeIdentity, anchor.Session}}
+		}
+	}
+
+	switch difference := p.differ(current.Spellings); {
+	case difference == OtherIdentity:
+		return Changes{{WholeIdentity, current.Session}}
+	case difference == ChangedIdentity:
+		return Changes{{NameOrBirth, current.Session}}
+	case !current.IsLive():
+		return Changes{{RevokedIdentity, current.Session}}
+	}
+	return nil
+}
+
+// differ returns the largest difference between the proposal's claims and an identity.
+func (p *Proposal) differ(from []Identity) (worst Difference) {
+	for _, claim := range p.Claims {
+		worst = max(worst, Differ(claim, from))
+	}
+	return worst
+}
+
+func compareFace(r Record, p *Proposal) Changes {
+	faces := r.Faces()
+	last := r.Newest(func(e *Entry) bool { return e.Face != NoFace })
+
+	switch {
+	case p.differsFromFace():
+		return Changes{{OtherFace, p.ComparedWith.Session}}
+	case p.FromFile: // two people vouch for an import's pictures
+		return nil
+	case len(faces) == 0 && last != nil:
+		return Changes{{RetiredFace, last.Session}}
+	case p.Face != Selfie || len(r) == 0:
+		return nil
+	}
+
+	had := r.Newest(func(e *Entry) bool { return e.Face == Selfie || e.Face == Imported })
+	switch {
+	case had == nil:
+		return compareFirstFace(r, p)
+	case p.Likeness == Same && p.ComparedWith.Face != Portrait:
+		return nil
+	case faces[0].Face == Portrait:
+		return Changes{{RetiredFace, had.Session}}
+	}
+	return Changes{{ExpiredFace, faces[0].Session}}
+}
+
+// differsFromFace reports whether the comparison speaks against the proposal. A portrait or an archive's picture may be ten years
+// old, so only a clear mismatch counts if one of them is on either side, except that a selfie must match an imported face.
+func (p *Proposal) differsFromFace() bool {
+	if p.Likeness == Doubtful {
+		return p.Face == Selfie && p.ComparedWith.Face != Portrait
+	}
+	return p.Likeness == Different || p.Likeness == Unreadable
+}
+
+func compareFirstFace(r Record, p *Proposal) Changes {
+	current := r.Current()
+	isProven := current == nil || (len(p.Read) > 0 && Differ(p.Read, current.Spellings) == SameIdentity)
+	if isProven || p.Likeness == Same {
+		return Changes{{Kind: FirstFace}}
+	}
+	return Changes{{UnprovenFace, current.Session}}
+}
+
+func compareHolders(p *Proposal) (all Changes) {
+	for _, h := range p.Holders {
+		switch {
+		case h.Likeness == Same:
+		case !h.ByNumber && h.Likeness != NotCompared:
+			all = append(all, Change{OtherHolder, h.Session})
+		case !h.ByNumber, p.differ(h.Spellings) == OtherIdentity: // countries issue the same numbers
+		case h.Likeness == Different:
+			all = append(all, Change{ImportedHolder, h.Session})
+		default:
+			all = append(all, Change{ImportedDocument, h.Session})
+		}
+	}
+	return all
+}
+
+// Approvers returns who may accept all of the changes.
+func (all Changes) Approvers() (most Approvers) {
+	for _, c := range all {
+		most = max(most, c.Kind.Approvers())
+	}
+	return most
+}
+
+// Has reports whether one of the changes is of one of the kinds.
+func (all Changes) Has(kinds ...Kind) bool {
+	return slices.ContainsFunc(all, func(c Change) bool { return slices.Contains(kinds, c.Kind) })
+}
+
+// ReplacesFace reports whether accepting the changes retires the record's faces.
+func (all Changes) ReplacesFace() bool {
+	return slices.ContainsFunc(all, func(c Change) bool { return c.Kind.replacesFace() })
+}
+
+// ChangesIdentity reports whether accepting the changes gives the customer their name anew.
+func (all Changes) ChangesIdentity() bool {
+	return all.Has(NameOrBirth, RevokedIdentity, WholeIdentity)
+}
+
+// EarlierHolders returns the sessions of other people from whom accepting the changes takes a document.
+func (all Changes) EarlierHolders() (sessions []string) {
+	for _, c := range all {
+		if c.Kind.takesDocument() {
+			sessions = append(sessions, c.Against)
+		}
+	}
+	return sessions
+}
+
+// Accept returns the entry that a proposal becomes if its changes are accepted.
+func Accept(r Record, p *Proposal, changes Changes) *Entry {
+	e := p.Entry
+	current := r.Current()
+	e.Names = current == nil || changes.ChangesIdentity()
+
+	if !e.Names && current.Corrected && e.Typed == "" && len(e.Spellings) > 0 { // the document is misread again
+		e.Name, e.Birth = current.Name, current.Birth
+		e.Spellings = current.Spellings
+		e.Corrected = true
+	}
+
+	// Later faces must not be compared with a portrait that nobody could match.
+	if e.Face == Portrait && len(r.Faces()) > 0 && p.Likeness != Same && !changes.ReplacesFace() {
+		e.Face = NoFace
+	}
+	return &e
+}

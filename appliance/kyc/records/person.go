@@ -1,0 +1,193 @@
+package records
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/document"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// FactsPlace returns the location that the facts of a session's entries are bound to.
+func FactsPlace(session string) keys.FieldLocation { return Place("persons", "facts", session) }
+
+// Person returns the record of the person to whom a subject belongs.
+func (s *Store) Person(tenant, subject string) (person.Record, error) {
+	stored, err := state.Read(s.State, func(v *state.View) (*state.Record, error) { return v.Record(tenant, subject) })
+	if err != nil {
+		return nil, err
+	}
+	return s.OpenRecord(tenant, stored.Entries)
+}
+
+// OpenRecord decrypts the entries of a record. It leaves out those of a subject who has just been erased.
+func (s *Store) OpenRecord(tenant string, stored []*command.PersonEntry) (record person.Record, err error) {
+	subjectKeys := map[string]*keys.Subject{}
+	for _, row := range stored {
+		if subjectKeys[row.Subject] == nil {
+			subjectKeys[row.Subject], err = s.SubjectKey(tenant, row.Subject)
+		}
+		if errors.Is(err, keys.ErrErased) || errors.Is(err, problem.New(problem.SubjectErased, "")) {
+			err = nil
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		facts, err := s.openFacts(subjectKeys[row.Subject], tenant, row)
+		if err != nil {
+			return nil, err
+		}
+		record = append(record, &person.Entry{
+			Facts:      facts,
+			Session:    row.Session,
+			Subject:    row.Subject,
+			FromFile:   row.FromFile,
+			AcceptedBy: person.Approvers(row.People),
+			Names:      row.Names,
+			Documents:  row.Documents,
+			Numbers:    row.Numbers,
+			TakenFrom:  row.TakenFrom,
+			Face:       person.Face(row.Face),
+			Replaced:   row.ReplacedAs != "",
+			RevokedBy:  person.Approvers(row.RevokedBy),
+		})
+	}
+	return record, nil
+}
+
+func (s *Store) openFacts(u *keys.Subject, tenant string, row *command.PersonEntry) (facts person.Facts, err error) {
+	switch {
+	case row.FromFile:
+		queries, err := s.MonitoredIdentities(u, tenant, row.Session)
+		return FileFacts(queries), err
+	case len(row.Sealed) == 0:
+		return s.deriveFacts(u, tenant, row.Session)
+	}
+
+	if err := OpenJSON(u, FactsPlace(row.Session), row.Sealed, &facts); err != nil {
+		return facts, DamagedError(err, "the record of subject "+row.Subject)
+	}
+	return facts, nil
+}
+
+// SessionFacts returns what a session says about its customer. d and typed may be nil.
+func SessionFacts(evidence []*command.Evidence, d *document.Document, typed *Identity) person.Facts {
+	facts := person.Facts{Spellings: measurement.IdentityOf(d), Pictures: pictureIDs(evidence)}
+	holder := measurement.HolderQuery(d)
+	var shown Identity
+	if len(holder.Names) > 0 {
+		shown = identityOf(holder)
+	}
+
+	if typed != nil {
+		shown = *typed
+		facts.Typed = strings.Join([]string{typed.Name, typed.Birth, typed.Number}, "\n")
+		facts.Corrected = true
+		if person.Differ(typed.Forms(), facts.Spellings) == person.OtherIdentity {
+			facts.Spellings = nil
+		}
+		facts.Spellings = append(typed.Forms(), facts.Spellings...)
+	}
+	facts.Name, facts.Birth = shown.Name, shown.Birth
+
+	attributes := measurement.Attributes(d, time.Time{})
+	facts.Document = person.Document{Type: attributes.DocumentType, Issuer: attributes.Issuer, Number: shown.Number}
+	if d != nil {
+		facts.Document.Expiry = d.Values()["expiry"]
+	}
+	facts.Nationalities = addNationalities(nil, holder)
+	if attributes.Nationality != "" { // a document's code is more exact than its two letters
+		facts.Nationalities = []string{attributes.Nationality}
+	}
+	return facts
+}
+
+// pictureIDs returns the newest evidence in each slot that can show the person.
+func pictureIDs(evidence []*command.Evidence) (ids []string) {
+	for _, slot := range []string{state.SlotFront, state.SlotBack, state.SlotSelfie} {
+		for _, e := range slices.Backward(evidence) {
+			if e.Slot == slot {
+				ids = append(ids, e.Id)
+				break
+			}
+		}
+	}
+	return ids
+}
+
+// FileFacts returns what the bank's files say about a customer. The first query names them. The others are the earlier rows, but
+// also related parties and refused rows, which have another identity.
+func FileFacts(queries []match.Query) (facts person.Facts) {
+	if len(queries) == 0 {
+		return facts
+	}
+
+	row := identityOf(queries[0])
+	facts.Name, facts.Birth = row.Name, row.Birth
+	facts.Document.Number = row.Number
+	facts.Spellings = measurement.IdentitiesOf(queries[0])
+	facts.Organisation = queries[0].Kind == list.Organisation
+
+	for _, q := range queries {
+		forms := measurement.IdentitiesOf(q)
+		if person.Differ(forms, facts.Spellings) == person.OtherIdentity {
+			continue
+		}
+		facts.Nationalities = addNationalities(facts.Nationalities, q)
+		if len(q.Births) > 0 {
+			facts.First = forms
+		}
+	}
+	return facts
+}
+
+func addNationalities(all []string, q match.Query) []string {
+	for _, stored := range q.Nationalities {
+		if code := string(country.Parse(stored)); !slices.Contains(all, code) {
+			all = append(all, code)
+		}
+	}
+	return all
+}
+
+const (
+	// minNumber is the length below which a document's number is taken for a placeholder.
+	minNumber = 5
+	// maxNumbers limits the numbers that are indexed for one customer.
+	maxNumbers = 8
+)
+
+// NumberIndexes returns the blind indexes of documents' numbers. A file names neither the issuer nor the type.
+func NumberIndexes(t *keys.Tenant, numbers []string) (all [][]byte, err error) {
+	for _, number := range numbers[:min(len(numbers), maxNumbers)] {
+		plain := strings.Map(func(r rune) rune {
+			if unicode.IsLetter(r) || unicode.IsDigit(r) {
+				return unicode.ToUpper(r)
+			}
+			return -1
+		}, number)
+		if len(plain) < minNumber {
+			continue
+		}
+
+		index, err := t.BlindIndex("document", []byte("number "+plain))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, index)
+	}
+	return all, nil
+}

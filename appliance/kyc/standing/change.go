@@ -1,0 +1,252 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// This file compares a session with its person's record. Package person says what differs, and who may accept that.
+
+// Reasons of the changes to a record that the rules may not accept.
+const (
+	ReasonOtherIdentity    = "subject.changed"
+	ReasonOtherFace        = "subject.other_face"
+	ReasonNotCompared      = "subject.not_compared"
+	ReasonOtherHolder      = "document.other_face"
+	ReasonImportedDocument = "document.on_file"
+)
+
+// objectionTo returns the objection that a change to a record gives.
+func objectionTo(c person.Change) Objection {
+	o := Objection{Session: c.Against, Second: c.Kind.Approvers() == person.TwoPeople}
+	switch c.Kind {
+	case person.NameOrBirth:
+		o.Reason, o.Text = ReasonOtherIdentity, "this reference is on file with another name or date of birth"
+	case person.WholeIdentity:
+		o.Reason, o.Text = ReasonOtherIdentity, "this reference is on file with a wholly different identity"
+	case person.RevokedIdentity:
+		o.Reason, o.Text = state.ReasonSharedFinding, "the approval that gave this customer their name was revoked"
+	case person.OtherFace:
+		o.Reason, o.Text = ReasonOtherFace, "this reference is on file with another face"
+	case person.UnprovenFace:
+		o.Reason, o.Text = ReasonNotCompared, "the customer has no face on file, and the document does not prove their identity"
+	case person.ExpiredFace:
+		o.Reason, o.Text = ReasonNotCompared, "the customer's face is not kept any more, so nothing shows that this is the same person"
+	case person.RetiredFace:
+		o.Reason, o.Text = state.ReasonSharedFinding, "this customer's face is retired, so compare the applicant with the earlier session"
+	case person.OtherHolder:
+		o.Reason, o.Text = ReasonOtherHolder, "this document is on file with another face"
+	case person.ImportedHolder:
+		o.Reason, o.Text = ReasonImportedDocument, "an imported customer has this document's number, and another face"
+	case person.ImportedDocument:
+		o.Reason, o.Text = ReasonImportedDocument, "an imported customer has this document's number"
+	}
+	return o
+}
+
+// proposed is what the approval of a session would do to its person's record.
+type proposed struct {
+	entry *person.Entry
+	facts person.Facts // as the session has them
+	// own holds the changes to the applicant's record, and joined those to the record of a customer whom the approval joins to them.
+	own, joined person.Changes
+	replaced    []string // the sessions with a face on file that it would retire
+	restsOnLink bool
+}
+
+func (p *proposed) changes() person.Changes { return slices.Concat(p.own, p.joined) }
+
+// checkRecord objects to each change that a session would make to its person's record, unless the rules may accept it.
+func (s *Service) checkRecord(ctx context.Context, r *Assessment) (err error) {
+	a, x := r.applicant, r.applicant.Session
+	if state.IsReauthentication(x) || state.IsMonitoring(x) {
+		return nil
+	}
+	p := a.proposal()
+	if r.isTest { // tests send invented holders under one reference
+		r.proposed = &proposed{entry: &p.Entry, facts: p.Facts}
+		return nil
+	}
+
+	record, err := s.recordOf(r)
+	if err != nil {
+		return err
+	}
+	isJoining := len(r.own) > 1
+	if record.Has(&p.Entry) && !isJoining {
+		return nil
+	}
+
+	if a, err = s.withPortrait(ctx, a); err != nil {
+		return err
+	}
+	if p.Holders, err = s.findHolders(ctx, r, a, record); err != nil {
+		return err
+	}
+	if x.State == state.Submitted && state.IsOnFile(x) { // a reviewer has asked for these pictures, and each vote compares them
+		record = nil
+	}
+
+	out := &proposed{facts: p.Facts}
+	if out.own, err = s.compareWithRecord(ctx, r, a, record, p); err != nil {
+		return err
+	}
+	out.noteReplaced(record, out.own)
+	out.restsOnLink = !out.own.ChangesIdentity() && restsOnLink(record, p)
+	out.entry = person.Accept(record, p, out.own)
+
+	if isJoining {
+		if err := s.checkJoinedRecord(ctx, r, a, out, len(record) == 0); err != nil {
+			return err
+		}
+	}
+	r.proposed = out
+	r.objectToChanges(out.changes())
+	return nil
+}
+
+// recordOf opens the applicant's record, as it is once the sessions before theirs in the same decision are accepted.
+func (s *Service) recordOf(r *Assessment) (person.Record, error) {
+	x := r.applicant.Session
+	record, err := s.Store.OpenRecord(x.Tenant, r.own[0].Record.Entries)
+	if err != nil {
+		return nil, err
+	}
+	if x.Outcome == "" { // a trial of another model pack repeats the rules' decision
+		record = record.Without(x.Id)
+	}
+
+	for _, earlier := range r.applicant.with {
+		if earlier.changes().ReplacesFace() {
+			for _, e := range record.Faces() {
+				e.Replaced = true
+			}
+		}
+		record = append(record, new(*earlier.entry))
+	}
+	return record, nil
+}
+
+// checkJoinedRecord compares the applicant with the customer whom the approval would join to them. isNew means that they have no
+// record of their own.
+func (s *Service) checkJoinedRecord(ctx context.Context, r *Assessment, a *Applicant, out *proposed, isNew bool) error {
+	record, err := s.Store.OpenRecord(a.Session.Tenant, r.own[1].Record.Entries)
+	if err != nil {
+		return err
+	}
+
+	p := r.applicant.proposal()
+	if out.joined, err = s.compareWithRecord(ctx, r, a, record, p); err != nil {
+		return err
+	}
+	out.noteReplaced(record, out.joined)
+	if isNew {
+		out.entry = person.Accept(record, p, out.joined)
+	}
+	out.entry.Names = out.entry.Names || out.joined.ChangesIdentity()
+	return nil
+}
+
+func (p *proposed) noteReplaced(record person.Record, changes person.Changes) {
+	if faces := record.Faces(); changes.ReplacesFace() && len(faces) > 0 {
+		p.replaced = append(p.replaced, faces[0].Session)
+	}
+}
+
+// restsOnLink reports whether a proposal's identity is not that of its own subject, so that only a link lets it pass.
+func restsOnLink(record person.Record, p *person.Proposal) bool {
+	own := record.Where(func(e *person.Entry) bool { return e.Subject == p.Subject })
+	return len(own) < len(record) && person.Compare(own, &person.Proposal{Claims: p.Claims}).ChangesIdentity()
+}
+
+// compareWithRecord returns the changes of a proposal, and tells the rules how the applicant compares with the record.
+func (s *Service) compareWithRecord(ctx context.Context, r *Assessment, a *Applicant, record person.Record, p *person.Proposal) (person.Changes, error) {
+	known, err := s.compareFace(ctx, a, record, p)
+	if err != nil {
+		return nil, err
+	}
+	changes := person.Compare(record, p)
+
+	if current := record.Current(); current != nil && len(current.Spellings) > 0 {
+		r.KnownIdentity = cmp.Or(r.KnownIdentity, &measurement.KnownIdentity{})
+	}
+	for _, c := range changes {
+		if r.KnownIdentity != nil && (c.Kind == person.NameOrBirth || c.Kind == person.WholeIdentity) {
+			r.KnownIdentity.Session = c.Against
+		}
+	}
+
+	bySelfies := known != nil && p.Face == person.Selfie && p.ComparedWith.Face != person.Portrait
+	switch {
+	case bySelfies && (r.KnownFace == nil || p.Likeness != person.Same):
+		r.KnownFace = known
+	case !bySelfies && p.Face == person.Selfie && len(record) > 0:
+		r.KnownFace = cmp.Or(r.KnownFace, &measurement.KnownFace{Session: append(record.Faces(), record[len(record)-1])[0].Session})
+	}
+	if !bySelfies && p.Likeness == person.Different {
+		r.otherPortrait = true
+	}
+	return changes, nil
+}
+
+func (r *Assessment) objectToChanges(changes person.Changes) {
+	if r.Basis == nil { // before version 7, only the rules act on a change
+		return
+	}
+	for _, c := range changes {
+		if c.Kind.Approvers() != person.Rules {
+			r.Objections = append(r.Objections, objectionTo(c))
+		}
+	}
+}
+
+// sealChange returns a proposed change in the form of a command.
+func (s *Service) sealChange(tenant string, p *proposed) (*command.PersonChange, error) {
+	u, err := s.Store.SubjectKey(tenant, p.entry.Subject)
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := records.SealJSON(u, records.FactsPlace(p.entry.Session), p.entry.Facts)
+	if err != nil {
+		return nil, err
+	}
+
+	return &command.PersonChange{
+		Entry: &command.PersonEntry{
+			Session:     p.entry.Session,
+			Sealed:      sealed,
+			Documents:   p.entry.Documents,
+			Names:       p.entry.Names,
+			RestsOnLink: p.restsOnLink,
+			Face:        string(p.entry.Face),
+		},
+		ReplacesFace:   p.changes().ReplacesFace(),
+		EarlierHolders: p.changes().EarlierHolders(),
+	}, nil
+}
+
+// sumChanges returns the keyed hash that binds a vote to what it accepts. A link is the voter's own answer, and so no part of it.
+func (s *Service) sumChanges(tenant string, all []*proposed) ([]byte, error) {
+	accepted := []any{"changes"}
+	for _, p := range all {
+		accepted = append(accepted, p.entry.Session, p.facts, p.own)
+	}
+	encoded, err := json.Marshal(accepted)
+	if err != nil {
+		return nil, err
+	}
+
+	t, err := s.Store.TenantKey(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return t.BlindIndex("document", encoded)
+}

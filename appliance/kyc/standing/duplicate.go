@@ -1,0 +1,114 @@
+package standing
+
+import (
+	"context"
+	"slices"
+
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// reasonDuplicate is the reason that the rules give for a face that is on file as another customer.
+const reasonDuplicate = "duplicate.face"
+
+// ReasonSelfieOnFile is the reason of a session whose selfie is the very file that another customer has.
+const ReasonSelfieOnFile = "selfie.on_file"
+
+// checkReplay objects to a selfie file that is on file for another person. Whoever sent it may never have met them, so it counts
+// as a replay, to which no finding attaches. The same file has the same face, so the search has found that person.
+func (s *Service) checkReplay(_ context.Context, r *Assessment) error {
+	if r.isTest || r.applicant.SelfieDigest == nil {
+		return nil
+	}
+
+	for _, other := range r.others {
+		for _, x := range other.OnFile {
+			if !r.hasFaceOf(x) {
+				continue
+			}
+			isSame, err := s.Store.HasFile(x, state.SlotSelfie, r.applicant.SelfieDigest())
+			if err != nil {
+				return err
+			}
+			if isSame {
+				r.isReplay = true
+				r.conflict(Objection{Reason: ReasonSelfieOnFile, Session: x.Id, Text: "the selfie is the same file as another customer's"})
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// conflict adds an objection that is no finding, unless people have weighed its first key.
+func (r *Assessment) conflict(o Objection) {
+	isSettled := len(o.keys) > 0 && r.isWeighed(o.keys[0])
+	if !isSettled && r.Basis != nil { // before version 7, only the rules act on a conflict
+		r.Objections = append(r.Objections, o)
+	}
+}
+
+// checkLateDuplicates objects to each customer who has the face of a session in review under another identity, unless the case
+// is about a duplicate anyway. The rules cannot have seen a customer who was approved while the case waited.
+func (s *Service) checkLateDuplicates(r *Assessment) error {
+	x := r.applicant.Session
+	if state.IsOnFile(x) || slices.Contains(x.Reasons, reasonDuplicate) {
+		return nil
+	}
+
+	for _, other := range r.duplicates() {
+		d, err := s.differenceFrom(r.applicant, other)
+		if err != nil {
+			return err
+		}
+		if d != person.SameIdentity {
+			r.conflict(Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is now on file as another customer"})
+		}
+	}
+	return nil
+}
+
+// duplicates returns a session of each other person who is on file with the applicant's face, unless people have told them apart.
+func (r *Assessment) duplicates() (found []*command.Session) {
+	if r.isTest || !state.VerifiesPerson(r.applicant.Session) {
+		return nil
+	}
+	for _, p := range r.others {
+		if i := slices.IndexFunc(p.OnFile, r.hasFaceOf); i >= 0 && !r.knowsLookAlike(p.OnFile[i].Subject) {
+			found = append(found, p.OnFile[i])
+		}
+	}
+	return found
+}
+
+// isKnownHolder reports whether another reference is on file with the applicant's face and identity. The document may have been
+// renewed, and the name changed.
+func (s *Service) isKnownHolder(r *Assessment) (bool, error) {
+	for _, p := range r.others {
+		if i := slices.IndexFunc(p.OnFile, r.hasFaceOf); i >= 0 {
+			if d, err := s.differenceFrom(r.applicant, p.OnFile[i]); err != nil || d != person.OtherIdentity {
+				return err == nil, err
+			}
+		}
+	}
+	return false, nil
+}
+
+// differenceFrom returns how far the applicant is from the customer who has a session. One whose name cannot be read is another.
+func (s *Service) differenceFrom(a *Applicant, x *command.Session) (worst person.Difference, err error) {
+	record, err := s.Store.Person(x.Tenant, x.Subject)
+	if err != nil && !records.IsUnreadable(err) {
+		return worst, err
+	}
+	current := record.Current()
+	if current == nil || len(current.Spellings) == 0 {
+		return person.OtherIdentity, nil
+	}
+
+	for _, claim := range a.Identities {
+		worst = max(worst, person.Differ(claim, current.Spellings))
+	}
+	return worst, nil
+}

@@ -1,0 +1,148 @@
+package standing
+
+import (
+	"context"
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// This file is the leader's part of the migration to records. appliance/kyc/person/DESIGN.md describes it.
+
+// pagesPerRound limits one round of the migration, so that the follow-ups of all tenants get their turn.
+const pagesPerRound = 64
+
+// storeRecords continues the walk that gives a tenant's people their records.
+func (s *Service) storeRecords(ctx context.Context, tenant string) error {
+	for range pagesPerRound {
+		var isDue bool
+		page, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Subject, error) {
+			after, finished := v.Recording(tenant)
+			isDue = v.KeepsRecords(tenant) && !finished
+			if !isDue {
+				return nil, nil
+			}
+			return v.Subjects(tenant, after, state.MaxStoredRecords)
+		})
+		if !isDue || err != nil {
+			return err
+		}
+		if err := s.storePage(ctx, tenant, page); err != nil && !IsStale(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// storePage stores the records of as many of some subjects as fit into one command.
+func (s *Service) storePage(ctx context.Context, tenant string, page []*command.Subject) error {
+	p := &command.StoreRecords{Finished: len(page) < state.MaxStoredRecords}
+	size := 0
+	for _, u := range page {
+		if size > command.MaxSize/2 {
+			p.Finished = false
+			break
+		}
+		p.After = u.Id
+		if u.Person != "" || u.ErasedNs != 0 || !state.IsPerson(u) {
+			continue
+		}
+
+		stored, err := s.completeRecord(ctx, tenant, u.Id, func(e *command.PersonEntry) bool { return len(e.Sealed)+len(e.Numbers) == 0 })
+		if records.IsUnreadable(err) {
+			s.Store.Log.Error("a customer's record stays derived from their sessions", "subject", u.Id, "error", err)
+		} else if err != nil {
+			return err
+		} else if stored != nil {
+			p.Records = append(p.Records, stored)
+			size += proto.Size(stored)
+		}
+	}
+	return s.propose(ctx, tenant, command.Type_STORE_RECORDS, p)
+}
+
+// storeRecordOf stores one person's record ahead of the walk. A vote needs that, because the session that it approves again would
+// no longer show what was accepted before.
+func (s *Service) storeRecordOf(ctx context.Context, tenant, subject string) error {
+	for {
+		stored, err := s.completeRecord(ctx, tenant, subject, func(e *command.PersonEntry) bool { return len(e.Sealed) == 0 && !e.FromFile })
+		if stored != nil {
+			err = s.propose(ctx, tenant, command.Type_STORE_RECORDS, &command.StoreRecords{Records: []*command.StoredRecord{stored}})
+		}
+		if !IsStale(err) || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// completeRecord returns what a person's derived entries lack, and which of them contradict the others. It returns nil if no entry
+// is incomplete.
+func (s *Service) completeRecord(ctx context.Context, tenant, subject string, isIncomplete func(*command.PersonEntry) bool) (*command.StoredRecord, error) {
+	stored := &command.StoredRecord{Subject: subject}
+	p, err := state.Read(s.Store.State, func(v *state.View) (*Standing, error) {
+		if !v.KeepsRecords(tenant) {
+			return nil, nil
+		}
+		stored.Basis = v.Basis(tenant, []string{subject}, nil)
+		return Of(v, tenant, subject)
+	})
+	if p == nil || err != nil {
+		return nil, err
+	}
+
+	for _, e := range p.Record.Entries {
+		if !isIncomplete(e) {
+			continue
+		}
+		completed, err := s.completeEntry(tenant, e)
+		if err != nil {
+			return nil, err
+		}
+		stored.Entries = append(stored.Entries, completed)
+	}
+	if len(stored.Entries) == 0 {
+		return nil, nil
+	}
+
+	conflicts, err := s.conflictsOf(ctx, tenant, p)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range conflicts {
+		if c.isDisputed() {
+			stored.Disputed = append(stored.Disputed, c.entry.Session)
+			stored.Questioned = append(stored.Questioned, c.rivals...)
+		}
+	}
+	return stored, nil
+}
+
+// completeEntry returns the sealed facts of a derived entry or, for a file, the indexes of its numbers.
+func (s *Service) completeEntry(tenant string, e *command.PersonEntry) (*command.PersonEntry, error) {
+	out := &command.PersonEntry{Session: e.Session}
+	u, err := s.Store.SubjectKey(tenant, e.Subject)
+	if err != nil {
+		return nil, err
+	}
+
+	if e.FromFile {
+		rows, err1 := s.Store.MonitoredIdentities(u, tenant, e.Session)
+		t, err2 := s.Store.TenantKey(tenant)
+		if err := errors.Join(err1, err2); err != nil || len(rows) == 0 {
+			return out, err
+		}
+		out.Numbers, err = records.NumberIndexes(t, rows[0].Documents)
+		return out, err
+	}
+
+	opened, err := s.Store.OpenRecord(tenant, []*command.PersonEntry{e})
+	if err != nil || len(opened) == 0 {
+		return out, err
+	}
+	out.Sealed, err = records.SealJSON(u, records.FactsPlace(e.Session), opened[0].Facts)
+	return out, err
+}

@@ -1,0 +1,202 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"gatehouse/store/command"
+)
+
+// This file is the migration to records. What it derives is part of the state's hash from version 8 on, so it must never change.
+
+// WeighedFace begins the key in Past.weighed with which version 7 says that people have accepted another face. The session, its
+// attempt and the session whose face it replaces follow.
+const WeighedFace = "face/"
+
+// deriveRecord returns the record that the sessions of some linked subjects imply. Its entries have nothing sealed.
+func deriveRecord(r scanner, tenant string, subjects []string) (*Record, error) {
+	var sources []*command.Session
+	for _, subject := range subjects {
+		for _, id := range sessionsOfSubject(r, tenant, subject) {
+			s, err := load[command.Session](r, sessions, key(tenant, id))
+			if err != nil {
+				return nil, corruptRowError(sessions, key(tenant, id), err)
+			}
+			if is, err := wasAccepted(r, s); err != nil {
+				return nil, err
+			} else if is {
+				sources = append(sources, s)
+			}
+		}
+	}
+
+	record := &Record{}
+	for _, s := range inOrderOfAcceptance(sources) {
+		c, err := loadOptional[command.Case](r, cases, key(tenant, s.Id))
+		if err != nil {
+			return nil, err
+		}
+
+		steps := c.GetSteps()
+		if s.Past != nil {
+			steps = steps[:min(len(steps), int(s.Past.Steps))]
+		}
+		record.addDerived(s, steps, s.Past.GetWeighed())
+		if s.Past.GetRevoked() { // version 7 has reviewed what rested on it
+			record.Entry(s.Id).RevokedBy = max(1, countVotes(Votes(c), Rejected))
+		}
+	}
+	return record, nil
+}
+
+// wasAccepted reports whether a session was imported or approved at any time.
+func wasAccepted(r scanner, s *command.Session) (bool, error) {
+	switch {
+	case s.State == Erased || IsReauthentication(s):
+		return false, nil
+	case IsOnFile(s) || (s.Past.GetApproved() && !IsMonitoring(s)):
+		return true, nil
+	case s.Marks != nil || IsMonitoring(s) || !hasUndecidedCase(s):
+		return false, nil
+	}
+	return isApprovalUnderReview(r, s) // before version 7, a session has no past
+}
+
+// inOrderOfAcceptance sorts sessions by age, but puts one that has replaced a face behind the session that had it.
+func inOrderOfAcceptance(all []*command.Session) []*command.Session {
+	places := make(map[string]string, len(all))
+	for _, s := range all {
+		places[s.Id] = s.Id
+		for _, k := range s.Past.GetWeighed() {
+			if rest, is := strings.CutPrefix(k, WeighedFace+s.Id+"/"); is {
+				_, replaced, _ := strings.Cut(rest, "/")
+				places[s.Id] = max(places[s.Id], replaced+"/")
+			}
+		}
+	}
+
+	slices.SortFunc(all, func(a, b *command.Session) int {
+		return cmp.Or(cmp.Compare(places[a.Id], places[b.Id]), cmp.Compare(a.Id, b.Id))
+	})
+	return all
+}
+
+// addDerived adds the entry of a session whose proposer has compared it with no record. steps are those of its case until the last
+// approval, and weighed is what the approvers have seen.
+func (r *Record) addDerived(s *command.Session, steps []*command.Step, weighed []string) {
+	isTyped := slices.ContainsFunc(steps, func(step *command.Step) bool { return step.Action == StepIdentify })
+	e := &command.PersonEntry{
+		Documents:  s.Marks.GetDocuments(),
+		Names:      len(r.Entries) == 0 || isTyped || s.Marks.GetOtherIdentity(),
+		AtNs:       cmp.Or(s.SubmittedNs, s.CreatedNs),
+		People:     mostApprovals(steps),
+		LookAlikes: addLookAlikes(nil, weighed),
+	}
+
+	switch {
+	case IsMonitoring(s):
+		e.People = 1
+		if HasImportedFace(s) {
+			e.Face = FaceImported
+		}
+	case VerifiesPerson(s):
+		e.Face = FaceSelfie
+	default:
+		e.Face = FacePortrait
+	}
+	if s.State != Approved && len(e.Documents) > 1 { // nobody may have accepted the later ones
+		e.Documents = e.Documents[:1]
+	}
+
+	replaces := s.Marks.GetOtherFace() || slices.ContainsFunc(weighed, func(k string) bool { return strings.HasPrefix(k, WeighedFace+s.Id) })
+	for _, earlier := range r.Entries {
+		outranks := e.Face == FaceSelfie || earlier.Face == FacePortrait
+		if replaces && e.People == twoPeople && outranks && HasFace(earlier) {
+			earlier.ReplacedAs = earlierUnknown
+		}
+	}
+	r.add(s, e)
+}
+
+// mostApprovals returns the most people who have agreed on one approval of a case.
+func mostApprovals(steps []*command.Step) (people uint32) {
+	for i, step := range steps {
+		if step.Outcome == Approved {
+			people = max(people, countVotes(Votes(&command.Case{Steps: steps[:i+1]}), Approved))
+		}
+	}
+	return people
+}
+
+// recordingKey is the key in meta of the last subject that a tenant's migration to records has passed. Its value is empty once all
+// have their records.
+func recordingKey(tenant string) []byte { return key("recorded", tenant) }
+
+// Recording returns the progress of a tenant's migration to records.
+func (v *View) Recording(tenant string) (after string, finished bool) {
+	return string(v.get(meta, recordingKey(tenant))), isBackfillDone(v, recordingKey(tenant))
+}
+
+// MaxStoredRecords limits the people of one STORE_RECORDS.
+const MaxStoredRecords = 64
+
+// storeRecords is the rule of STORE_RECORDS.
+func (a *applier) storeRecords(p *command.StoreRecords) error {
+	if _, err := a.loadTenant(); err != nil {
+		return err
+	}
+	if len(p.Records) > MaxStoredRecords || len(p.After) > maxName || !keepsRecords(a, a.Tenant) {
+		return refuse(Malformed)
+	}
+
+	for _, stored := range p.Records { // first, because one person's dispute may change another's revision
+		if err := a.checkBases(stored.Basis); err != nil {
+			return err
+		}
+	}
+	for _, stored := range p.Records {
+		if err := a.storeRecord(stored); err != nil {
+			return err
+		}
+	}
+
+	switch k := recordingKey(a.Tenant); {
+	case p.Finished:
+		a.put(meta, k, nil)
+	case !isBackfillDone(a, k) && p.After > string(a.get(meta, k)):
+		a.put(meta, k, []byte(p.After))
+	}
+	return nil
+}
+
+func (a *applier) storeRecord(stored *command.StoredRecord) error {
+	record, err := loadRecord(a, a.Tenant, stored.Subject)
+	if err != nil {
+		return err
+	}
+
+	for _, from := range stored.Entries {
+		if !areIndexes(from.Numbers) {
+			return refuse(Malformed)
+		}
+		for _, e := range record.Entries {
+			switch {
+			case e.Session != from.Session:
+			case e.FromFile:
+				e.Numbers = from.Numbers
+			case len(e.Sealed) == 0:
+				e.Sealed = from.Sealed
+			}
+		}
+	}
+
+	var disputed []string
+	for _, id := range stored.Disputed {
+		if e := record.Entry(id); e != nil && !e.FromFile {
+			disputed = slices.Concat(disputed, record.revoke(id, 1), []string{id})
+		}
+	}
+	questioned := slices.DeleteFunc(stored.Questioned, func(id string) bool { return record.Entry(id) == nil })
+	return cmp.Or(a.saveRecord(record), a.question(disputed), a.question(questioned))
+}

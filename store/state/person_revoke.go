@@ -1,0 +1,216 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// This file has the ways off a person's record. None of them puts an older face or name back.
+
+// Answers to the question what the earlier holder of a reference or a document was.
+const (
+	EarlierSamePerson = "same_person"
+	EarlierMistake    = "mistake"
+	EarlierImpostor   = "impostor"
+	earlierUnknown    = "unknown"
+)
+
+// EarlierHolderAnswers returns what a voter can say about an earlier holder.
+func EarlierHolderAnswers() []string {
+	return []string{EarlierSamePerson, EarlierMistake, EarlierImpostor}
+}
+
+// StepReasonReplaced is the reason of the step that reopens the approval of an earlier holder.
+const StepReasonReplaced = "replaced"
+
+// earlierHolderOf returns the answer on which the approving votes agree, or earlierUnknown.
+func earlierHolderOf(votes []*command.Step) string {
+	var answers []string
+	for _, vote := range votes {
+		if vote.Outcome == Approved {
+			answers = append(answers, vote.EarlierHolder)
+		}
+	}
+
+	if answers = slices.Compact(answers); len(answers) != 1 {
+		return earlierUnknown
+	}
+	return cmp.Or(answers[0], earlierUnknown)
+}
+
+// recordRejection revokes what a session has brought, if its case has rejected it as fraud or error.
+func (a *applier) recordRejection(s *command.Session, c *command.Case) error {
+	votes := Votes(c)
+	if len(votes) == 0 || !revokesIdentity(votes[len(votes)-1].Reason) {
+		return nil
+	}
+	if !IsOnFile(s) && !s.Past.GetApproved() { // it has brought nothing
+		return nil
+	}
+	return a.revokeEntries(s, countVotes(votes, Rejected))
+}
+
+// revokeEntries revokes what a session has brought, and opens a case for the approvals that rest on its face.
+func (a *applier) revokeEntries(s *command.Session, people uint32) error {
+	var resting []string
+	if err := a.changeRecord(s, func(r *Record) { resting = r.revoke(s.Id, people) }); err != nil {
+		return err
+	}
+	return a.question(resting)
+}
+
+// question opens one case for those of a person's sessions that are approved.
+func (a *applier) question(ids []string) error {
+	var approved []*command.Session
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+		s, err := a.loadLiveSession(id)
+		if err != nil {
+			return err
+		}
+		if s != nil && IsCleared(s) && len(approved) < MaxHeld {
+			approved = append(approved, s)
+		}
+	}
+	if len(approved) == 0 {
+		return nil
+	}
+
+	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}
+	return a.holdApproved(approved, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage})
+}
+
+// dispute revokes what a session has brought and gives it a case, in which it must be accepted anew.
+func (a *applier) dispute(s *command.Session) error {
+	var resting []string
+	if !IsMonitoring(s) {
+		if err := a.changeRecord(s, func(r *Record) { resting = r.revoke(s.Id, 1) }); err != nil {
+			return err
+		}
+	}
+	return a.question(append(resting, s.Id))
+}
+
+// settleEarlierHolders applies what the voters of a case have said about the sessions that its approval has displaced.
+func (a *applier) settleEarlierHolders(c *command.Case, earlier []string) error {
+	answer := earlierHolderOf(Votes(c))
+	if answer == EarlierSamePerson {
+		return nil
+	}
+
+	own := linkedSubjects(a, c.Tenant, c.Subject)
+	for _, id := range earlier {
+		s, err := a.loadLiveSession(id)
+		if err != nil {
+			return err
+		}
+		if s == nil {
+			continue
+		}
+
+		isOwn := slices.Contains(own, s.Subject)
+		switch {
+		case answer != earlierUnknown && !IsMonitoring(s):
+			err = a.rejectEarlierHolder(s, c, answer, isOwn)
+		case !isOwn:
+			err = a.dispute(s)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rejectEarlierHolder rejects a session with the votes that have approved another holder. If it has an undecided case, that stays.
+func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answer string, isOwn bool) error {
+	if isOwn && s.Marks != nil {
+		s.Marks.OtherFace = true // so its alerts and findings are a stranger's
+	}
+	if hasUndecidedCase(s) {
+		return errors.Join(a.saveSession(s), a.revokeEntries(s, twoPeople))
+	}
+
+	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		c = &command.Case{
+			Tenant:   s.Tenant,
+			Session:  s.Id,
+			Subject:  s.Subject,
+			Triage:   proto.CloneOf(by.Triage),
+			Reasons:  []string{ReasonDoubted},
+			OpenedNs: by.OpenedNs,
+			DueNs:    by.DueNs,
+		}
+	}
+	c.Desk = QueueCompliance
+	c.Follows = ""
+	c.Separate = false
+
+	reason := ReasonNotEstablished
+	if answer == EarlierImpostor {
+		reason = ReasonOtherPerson
+	}
+	a.addStep(c, &command.Step{Action: StepReopen, Reason: StepReasonReplaced})
+	for _, vote := range Votes(by) {
+		if vote.Outcome == Approved {
+			c.Steps = append(c.Steps, &command.Step{Action: StepDecide, By: vote.By, AtNs: vote.AtNs, Outcome: Rejected, Reason: reason, Location: vote.Location})
+		}
+	}
+
+	e := a.followerEvent(audit.ReviewSettle, c, by)
+	e.Reason = reason
+	e.Facts["outcome"] = Rejected
+	a.Events = append(a.Events, e)
+	if err := errors.Join(a.demoteToApplicant(s), a.restoreDeadlines(s)); err != nil {
+		return err
+	}
+	return a.finishCase(c, s, Rejected)
+}
+
+// disputeLinkedEntries disputes what was accepted under a subject only because of a link that has just been undone.
+func (a *applier) disputeLinkedEntries(tenant, subject string) error {
+	if !keepsRecords(a, tenant) {
+		return nil
+	}
+	record, err := loadRecord(a, tenant, subject)
+	if err != nil {
+		return err
+	}
+
+	var disputed []string
+	tainted := map[string]bool{} // by subject: its later entries were compared with that one
+	for _, e := range record.Entries {
+		if e.RestsOnLink && IsLive(e) {
+			tainted[e.Subject] = true
+		}
+		if tainted[e.Subject] && e.RevokedBy == 0 && !e.FromFile {
+			e.RevokedBy = 1
+			disputed = append(disputed, e.Session)
+		}
+	}
+	if len(disputed) == 0 {
+		return nil
+	}
+	return cmp.Or(a.saveRecord(record), a.question(disputed))
+}
+
+// forgetEntries deletes what a session has brought, together with the session's own data.
+func (a *applier) forgetEntries(s *command.Session) error {
+	row, err := loadOptional[command.Person](a, persons, key(s.Tenant, s.Subject))
+	if row == nil {
+		return err
+	}
+
+	row.Revision++
+	row.Entries = slices.DeleteFunc(row.Entries, func(e *command.PersonEntry) bool { return e.Session == s.Id })
+	return a.savePerson(s.Tenant, s.Subject, row)
+}
