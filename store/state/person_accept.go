@@ -193,5 +193,8 @@ func (a *applier) recordImportedFace(s *command.Session, face string) error {
 		e.Face = face
 		e.Documents = s.Marks.GetDocuments()
 		e.ReplacedAs = ""
+		if !s.Past.GetRevoked() {
+			e.RevokedBy = 0
+		}
 	})
 }

@@ -191,6 +191,9 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 		}
 	}
 
+	for _, id := range stored.Replacing {
+		record.replaceFacesBefore(id)
+	}
 	var disputed []string
 	for _, id := range stored.Disputed {
 		if e := record.Entry(id); e != nil && !e.FromFile {
@@ -199,4 +202,20 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 	}
 	questioned := slices.DeleteFunc(stored.Questioned, func(id string) bool { return record.Entry(id) == nil })
 	return cmp.Or(a.saveRecord(record), a.question(disputed), a.question(questioned))
+}
+
+// replaceFacesBefore retires the faces that came before a session's, which the entries from there on have instead.
+func (r *Record) replaceFacesBefore(session string) {
+	at := slices.IndexFunc(r.Entries, func(e *command.PersonEntry) bool { return e.Session == session })
+	if at < 0 {
+		return
+	}
+
+	(&Record{Entries: r.Entries[:at]}).replaceFaces(earlierUnknown)
+	replaced := r.Entries[at].FaceFrom
+	for _, e := range r.Entries[at:] {
+		if e.FaceFrom == replaced {
+			e.FaceFrom = session
+		}
+	}
 }

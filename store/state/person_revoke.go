@@ -29,19 +29,25 @@ func EarlierHolderAnswers() []string {
 // StepReasonReplaced is the reason of the step that reopens the approval of an earlier holder.
 const StepReasonReplaced = "replaced"
 
-// earlierHolderOf returns the answer on which the approving votes agree, or earlierUnknown.
+// earlierHolderOf returns what the approving votes agree on, or earlierUnknown. If one says impostor and the other mistake, both
+// say that it was not the customer.
 func earlierHolderOf(votes []*command.Step) string {
 	var answers []string
 	for _, vote := range votes {
 		if vote.Outcome == Approved {
-			answers = append(answers, vote.EarlierHolder)
+			answers = append(answers, cmp.Or(vote.EarlierHolder, earlierUnknown))
 		}
 	}
+	slices.Sort(answers)
+	answers = slices.Compact(answers)
 
-	if answers = slices.Compact(answers); len(answers) != 1 {
-		return earlierUnknown
+	switch {
+	case len(answers) == 1:
+		return answers[0]
+	case slices.Equal(answers, []string{EarlierImpostor, EarlierMistake}):
+		return EarlierMistake
 	}
-	return cmp.Or(answers[0], earlierUnknown)
+	return earlierUnknown
 }
 
 // recordRejection revokes what a session has brought, if its case has rejected it as fraud or error.
@@ -88,10 +94,8 @@ func (a *applier) question(ids []string) error {
 // dispute revokes what a session has brought and gives it a case, in which it must be accepted anew.
 func (a *applier) dispute(s *command.Session) error {
 	var resting []string
-	if !IsMonitoring(s) {
-		if err := a.changeRecord(s, func(r *Record) { resting = r.revoke(s.Id, 1) }); err != nil {
-			return err
-		}
+	if err := a.changeRecord(s, func(r *Record) { resting = r.revoke(s.Id, 1) }); err != nil {
+		return err
 	}
 	return a.question(append(resting, s.Id))
 }

@@ -74,6 +74,8 @@ func compareIdentity(r Record, p *Proposal) Changes {
 	}
 
 	switch difference := p.differ(current.Spellings); {
+	case current.IsLive() && r.hasDocument(p):
+		return nil
 	case difference == OtherIdentity:
 		return Changes{{WholeIdentity, current.Session}}
 	case difference == ChangedIdentity:
@@ -82,6 +84,15 @@ func compareIdentity(r Record, p *Proposal) Changes {
 		return Changes{{RevokedIdentity, current.Session}}
 	}
 	return nil
+}
+
+// hasDocument reports whether a proposal only shows a document again that was accepted with that identity, and so renames nobody.
+// A customer may have passports in two names.
+func (r Record) hasDocument(p *Proposal) bool {
+	return p.Typed == "" && r.Newest(func(e *Entry) bool {
+		isAccepted := !e.FromFile && !e.Replaced && len(e.Spellings) > 0
+		return isAccepted && slices.ContainsFunc(p.Documents, e.Holds) && p.differ(e.Spellings) == SameIdentity
+	}) != nil
 }
 
 // differ returns the largest difference between the proposal's claims and an identity.
@@ -130,11 +141,18 @@ func (p *Proposal) differsFromFace() bool {
 
 func compareFirstFace(r Record, p *Proposal) Changes {
 	current := r.Current()
-	isProven := current == nil || (len(p.Read) > 0 && Differ(p.Read, current.Spellings) == SameIdentity)
-	if isProven || p.Likeness == Same {
+	if current == nil || p.Likeness == Same {
 		return Changes{{Kind: FirstFace}}
 	}
-	return Changes{{UnprovenFace, current.Session}}
+
+	// One person can change a name, but must not thereby give a customer without a face to a stranger.
+	isStranger := func(anchor *Entry) bool {
+		return !shareWord(p.Read, anchor.Spellings) || (len(anchor.First) > 0 && !shareWord(p.Read, anchor.First))
+	}
+	if len(p.Read) == 0 || Differ(p.Read, current.Spellings) != SameIdentity || slices.ContainsFunc(r.anchors(), isStranger) {
+		return Changes{{UnprovenFace, current.Session}}
+	}
+	return Changes{{Kind: FirstFace}}
 }
 
 func compareHolders(p *Proposal) (all Changes) {
@@ -192,10 +210,11 @@ func Accept(r Record, p *Proposal, changes Changes) *Entry {
 	current := r.Current()
 	e.Names = current == nil || changes.ChangesIdentity()
 
-	if !e.Names && current.Corrected && e.Typed == "" && len(e.Spellings) > 0 { // the document is misread again
+	// Showing a document again undoes neither a correction nor a change of name.
+	if !e.Names && e.Typed == "" && len(e.Spellings) > 0 && (current.Corrected || p.differ(current.Spellings) != SameIdentity) {
 		e.Name, e.Birth = current.Name, current.Birth
 		e.Spellings = current.Spellings
-		e.Corrected = true
+		e.Corrected = current.Corrected
 	}
 
 	// Later faces must not be compared with a portrait that nobody could match.

@@ -57,6 +57,13 @@ func (i Identity) differ(o Identity) Difference {
 	return OtherIdentity
 }
 
+// shareWord reports whether two identities have the same name in any of their forms, or a word of it.
+func shareWord(one, other []Identity) bool {
+	return slices.ContainsFunc(one, func(a Identity) bool {
+		return slices.ContainsFunc(other, func(b Identity) bool { return IsSameName(a.Name, b.Name) || a.Name.sharesWord(b.Name) })
+	})
+}
+
 func (n Name) sharesWord(o Name) bool {
 	others := split(o.GivenNames + " " + o.Surname)
 	return slices.ContainsFunc(split(n.GivenNames+" "+n.Surname), func(w word) bool { return slices.ContainsFunc(others, w.equals) })

@@ -113,6 +113,9 @@ func (s *Service) completeRecord(ctx context.Context, tenant, subject string, is
 		return nil, err
 	}
 	for _, c := range conflicts {
+		if c.isReplacement() {
+			stored.Replacing = append(stored.Replacing, c.entry.Session)
+		}
 		if c.isDisputed() {
 			stored.Disputed = append(stored.Disputed, c.entry.Session)
 			stored.Questioned = append(stored.Questioned, c.rivals...)

@@ -79,7 +79,7 @@ func TestAppealEndsTheFinding(t *testing.T) {
 	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the next verification")
 }
 
-func TestRevokedStrangerGivesTheFaceBack(t *testing.T) {
+func TestRevokedStrangerLeavesNoFaceOnFile(t *testing.T) {
 	for _, reason := range []string{state.ReasonOtherPerson, "not_established"} {
 		b := banktest.New(t)
 		b.Onboard("K-1", emeka)
@@ -88,8 +88,11 @@ func TestRevokedStrangerGivesTheFaceBack(t *testing.T) {
 		again := b.Onboard("K-1", emeka.WithFaceOf(rafael))
 		revoke(b, stranger, reason)
 		assert.Equal(t, state.InReview, b.State(again), "the stranger's second approval after %s", reason)
-		assert.Equal(t, state.Rejected, b.Reauthenticate("K-1", rafael.Selfie()).State, "the stranger's re-authentication after %s", reason)
-		assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "the customer's re-authentication after %s", reason)
+		assert.False(t, passes(b, "K-1", rafael), "the stranger passes after %s", reason)
+		assert.False(t, passes(b, "K-1", emeka), "the replaced face passes after %s", reason)
+
+		approveByTwo(t, b, b.Onboard("K-1", emeka), "confirmed")
+		assert.True(t, passes(b, "K-1", emeka), "the customer passes after two have approved them again")
 	}
 }
 

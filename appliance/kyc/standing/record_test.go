@@ -1,0 +1,197 @@
+package standing_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/state"
+)
+
+// impostor has Emeka's data on a forged passport.
+var impostor = emeka.WithFaceOf(rafael)
+
+// passes reports whether a person re-authenticates under a reference.
+func passes(b *banktest.Bank, reference string, p banktest.Person) bool {
+	s, err := b.TryCreate(session.Request{Kind: state.KindReauthentication, Reference: reference})
+	return err == nil && b.Submit(s, p.Selfie()).State == state.Approved
+}
+
+// displace lets both officers approve a session, each with an answer about the earlier holder.
+func displace(t *testing.T, b *banktest.Bank, s *session.Session, first, second string) {
+	t.Helper()
+	v, err := b.Reviews.Verdict(t.Context(), b.Case(s))
+	require.NoError(t, err)
+	require.NotEmpty(t, v.EarlierHolders, "the earlier holders that the case asks about")
+
+	d := review.Decision{Outcome: state.Approved, Reason: "confirmed", EarlierHolder: first}
+	_, err = b.Reviews.Decide(t.Context(), b.Officer, b.Claim(b.Officer, s), d, nil)
+	require.NoError(t, err, "the first vote")
+	d.EarlierHolder = second
+	_, err = b.Reviews.Decide(t.Context(), b.SecondOfficer, b.Claim(b.SecondOfficer, s), d, nil)
+	require.NoError(t, err, "the second vote")
+
+	require.Equal(t, state.Approved, b.State(s), "state after two approvals")
+	require.NoError(t, b.Standing.Work(t.Context()))
+}
+
+func TestReplacedFaceNeverReturns(t *testing.T) {
+	for _, reason := range []string{state.ReasonNotValid, state.ReasonNotEstablished} {
+		b := banktest.New(t)
+		forged, genuine := b.Onboard("K-1", impostor), b.Onboard("K-1", emeka)
+		approveByTwo(t, b, genuine, "confirmed")
+		require.True(t, passes(b, "K-1", emeka), "the customer passes after the replacement")
+
+		b.Reopen(forged)
+		b.Approve(b.Officer, forged, "confirmed")
+		assert.False(t, passes(b, "K-1", impostor), "the impostor passes after one officer has approved them again")
+		b.Reopen(genuine)
+		assert.False(t, passes(b, "K-1", impostor), "the impostor passes while the replacement is reopened")
+		b.Reject(b.Officer, genuine, reason)
+		assert.False(t, passes(b, "K-1", impostor), "the impostor passes after a revocation as %s", reason)
+		assert.Equal(t, state.InReview, b.Onboard("K-1", impostor).State, "the impostor's verification after %s", reason)
+	}
+}
+
+func TestEarlierHolderOfAReference(t *testing.T) {
+	for _, c := range []struct {
+		first, second, state string
+		isFinding            bool
+	}{
+		{"", "", state.Approved, false},
+		{state.EarlierSamePerson, state.EarlierSamePerson, state.Approved, false},
+		{state.EarlierMistake, state.EarlierImpostor, state.Rejected, false},
+		{state.EarlierImpostor, state.EarlierImpostor, state.Rejected, true},
+	} {
+		b := banktest.New(t)
+		forged, genuine := b.Onboard("K-1", impostor), b.Onboard("K-1", emeka)
+		displace(t, b, genuine, c.first, c.second)
+
+		assert.Equal(t, c.state, b.State(forged), "the earlier approval after %v", c)
+		assert.Equal(t, c.isFinding, record(t, b, genuine).Standing.HasConfirmed(), "a confirmed finding after %v", c)
+		assert.Equal(t, "low", record(t, b, genuine).Risk, "the customer's risk after %v", c)
+		assert.True(t, passes(b, "K-1", emeka), "the customer passes after %v", c)
+		assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "the customer's next verification after %v", c)
+	}
+}
+
+func TestEarlierHolderOfADocument(t *testing.T) {
+	for answer, want := range map[string]string{"": state.InReview, state.EarlierSamePerson: state.Approved, state.EarlierImpostor: state.Rejected} {
+		b := banktest.New(t)
+		forged, genuine := b.Onboard("K-1", impostor), b.Onboard("K-2", emeka)
+		displace(t, b, genuine, answer, answer)
+
+		assert.Equal(t, want, b.State(forged), "the earlier holder after the answer %q", answer)
+		assert.Equal(t, want == state.Approved, passes(b, "K-1", impostor), "the earlier holder passes after %q", answer)
+		assert.Equal(t, state.Approved, b.Onboard("K-2", emeka).State, "the holder's next verification after %q", answer)
+		if want == state.InReview {
+			approveByTwo(t, b, forged, "confirmed")
+		}
+	}
+}
+
+func TestCorrectionOutlastsTheSamePassport(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	b.Reopen(s)
+	b.EnterIdentity(b.Officer, s, "Emeka Middle Zoltowska", emeka.Birth)
+	assert.Equal(t, "Emeka Zoltowska", record(t, b, s).Name, "the name before the approval")
+
+	b.Approve(b.Officer, s, "confirmed")
+	require.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state with the same passport")
+	assert.Equal(t, "Emeka Middle Zoltowska", record(t, b, s).Name, "the name after that")
+}
+
+func TestImportedNumberUnderAnotherReference(t *testing.T) {
+	b := banktest.New(t)
+	b.Import(emeka.Row("K-1", emeka.Selfie()), ingrid.Row("K-2"))
+
+	forged := b.Onboard("K-3", impostor)
+	assert.Equal(t, []string{standing.ReasonImportedDocument}, forged.Reasons, "reasons with another face")
+	assert.Empty(t, record(t, b, forged).Standing.Findings, "findings")
+	approveByTwo(t, b, forged, "confirmed")
+
+	second := b.Onboard("K-4", ingrid)
+	assert.Equal(t, []string{standing.ReasonImportedDocument}, second.Reasons, "reasons if the file has no face")
+	b.Approve(b.Reviewer, second, "confirmed")
+	assert.Equal(t, state.Approved, b.Onboard("K-4", ingrid).State, "state of the next verification")
+	assert.Equal(t, state.Approved, b.Onboard("K-2", ingrid).State, "state under the imported reference")
+}
+
+func TestPortraitIsSearchedOnTheBlocklist(t *testing.T) {
+	b := banktest.New(t)
+	b.Block(faces.Sample{Picture: b.File(rafael.Selfie())})
+
+	s := b.Submit(b.Create(state.KindDocument, "K-1"), impostor.Passport())
+	assert.Equal(t, []string{state.ReasonSharedFinding}, s.Reasons, "reasons of a blocked portrait")
+	assert.Empty(t, record(t, b, s).Standing.Findings, "findings")
+	approveByTwo(t, b, s, "confirmed")
+	assert.Equal(t, state.Approved, b.Submit(b.Create(state.KindDocument, "K-2"), ingrid.Passport()).State, "state of another portrait")
+}
+
+func TestAnotherCustomersSelfieFileMarksNoBystander(t *testing.T) {
+	b := banktest.New(t)
+	file := b.Take(emeka.Selfie())
+	b.Verify("K-1", emeka.Passport(), file)
+
+	assert.Equal(t, state.Rejected, b.Verify("K-2", ingrid.Passport(), file).State, "state of the teller's slip")
+	assert.True(t, passes(b, "K-1", emeka), "the bystander passes")
+	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "the bystander's next verification")
+}
+
+func TestSeparationEndsWhatRestedOnTheLink(t *testing.T) {
+	b := banktest.New(t)
+	twin := ingrid.WithFaceOf(emeka)
+	first, joined := b.Onboard("K-1", emeka), b.Onboard("K-2", twin)
+	approveByTwo(t, b, joined, state.ReasonSameOnFile)
+	resting := b.Onboard("K-1", twin)
+	require.Equal(t, state.Approved, resting.State, "state while the records are linked")
+
+	require.NoError(t, b.Subjects.Unlink(t.Context(), b.Officer, joined.Subject, nil))
+	assert.Equal(t, state.InReview, b.State(resting), "its state after the separation")
+	assert.Equal(t, "Emeka Zoltowska", record(t, b, first).Name, "the name under the first reference")
+	assert.Equal(t, state.Approved, b.State(joined), "the state of the applicant who was joined")
+}
+
+func TestMigrationKeepsWhatTwoPeopleHaveDecided(t *testing.T) {
+	b := banktest.NewAt(t, 7)
+	b.Onboard("K-1", impostor)
+	genuine := b.Onboard("K-1", emeka)
+	approveByTwo(t, b, genuine, "confirmed")
+	b.Reopen(genuine)
+	assert.False(t, passes(b, "K-1", impostor), "the impostor passes before the finalisation")
+
+	forged, holder := b.Onboard("K-2", ingrid.WithFaceOf(banktest.Yuki)), b.Onboard("K-3", ingrid)
+	approveByTwo(t, b, holder, "confirmed")
+	b.Cluster.Finalise()
+	require.NoError(t, b.Standing.Work(t.Context()))
+
+	assert.False(t, passes(b, "K-1", impostor), "the impostor passes after the migration")
+	b.Approve(b.Officer, genuine, "confirmed")
+	assert.True(t, passes(b, "K-1", emeka), "the customer passes after one vote")
+	assert.Equal(t, state.InReview, b.State(forged), "whoever came first with the document")
+	assert.Equal(t, state.Approved, b.State(holder), "the holder whom two have confirmed")
+
+	stored, err := state.Read(b.Cluster.Store.State, func(v *state.View) (*state.Record, error) { return v.Record(kyctest.Bank, holder.Subject) })
+	require.NoError(t, err)
+	assert.NotEmpty(t, stored.Entries[0].Sealed, "the facts of a stored entry")
+}
+
+func TestFirstVoteOutlastsTheFinalisation(t *testing.T) {
+	b := banktest.NewAt(t, 7)
+	b.Onboard("K-1", impostor)
+	genuine := b.Onboard("K-1", emeka)
+	b.Approve(b.Officer, genuine, "confirmed")
+
+	b.Cluster.Finalise()
+	approveAsSecond(t, b, genuine, "confirmed")
+	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
+	assert.False(t, passes(b, "K-1", impostor), "the impostor passes")
+}
