@@ -27,6 +27,8 @@ func (g *generator) addStanding(s *command.Session, p *command.Complete) {
 	}
 	if p.Outcome != state.Approved {
 		g.view(func(v *state.View) { p.Basis = v.Basis("ten_a", []string{s.Subject}, p.Marks.Documents) })
+	} else {
+		p.Change = g.someChange(s)
 	}
 }
 

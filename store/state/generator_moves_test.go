@@ -61,7 +61,7 @@ func (g *generator) moves(n int) {
 		{3, g.customerImportMove},
 		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
 		{2, g.authorityMove},
-		{3, g.followUpMove}, {2, g.filingMove}, {2, g.checksumMove},
+		{3, g.followUpMove}, {2, g.filingMove}, {2, g.checksumMove}, {2, g.recordingMove},
 	} {
 		for range m.weight * oneOf(g, 1, 1, 1, 3) {
 			deck = append(deck, m.move)
@@ -282,7 +282,9 @@ func (g *generator) caseMove() {
 		} else if g.oneIn(4) {
 			p.Reason = oneOf(g, state.ReasonOtherPerson, state.ReasonOtherPerson, state.ReasonNotLive, state.ReasonNotValid)
 		}
-		if p.Second = g.oneIn(6); p.Second {
+		g.addChange(s, p)
+		p.Second = p.Second || g.oneIn(6)
+		if p.Second {
 			p.Weighed, p.Compliance = []string{oneOf(g, "a", "a", "b")}, g.oneIn(2)
 		}
 		if p.Outcome == state.Rejected && g.oneIn(2) {
