@@ -218,6 +218,7 @@ const (
 	Type_IMPORT_CUSTOMER         Type = 321 // one of its rows
 	Type_FILE_SESSIONS           Type = 260 // sessions that an earlier version decided get their marks and findings
 	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
+	Type_STORE_RECORDS           Type = 330 // people whom an earlier version approved get their records
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 )
 
@@ -359,6 +360,7 @@ var (
 		321: "IMPORT_CUSTOMER",
 		260: "FILE_SESSIONS",
 		261: "FOLLOW_UP",
+		330: "STORE_RECORDS",
 		141: "NOTE_CASE",
 	}
 	Type_value = map[string]int32{
@@ -497,6 +499,7 @@ var (
 		"IMPORT_CUSTOMER":         321,
 		"FILE_SESSIONS":           260,
 		"FOLLOW_UP":               261,
+		"STORE_RECORDS":           330,
 		"NOTE_CASE":               141,
 	}
 )
@@ -3070,6 +3073,7 @@ type Complete struct {
 	Basis              *Basis                 `protobuf:"bytes,260,opt,name=basis,proto3" json:"basis,omitempty"`
 	Marks              *Marks                 `protobuf:"bytes,261,opt,name=marks,proto3" json:"marks,omitempty"`
 	Suspicion          *Finding               `protobuf:"bytes,262,opt,name=suspicion,proto3" json:"suspicion,omitempty"` // only face and sealed
+	Change             *PersonChange          `protobuf:"bytes,330,opt,name=change,proto3" json:"change,omitempty"`       // of an approval
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -3289,6 +3293,13 @@ func (x *Complete) GetMarks() *Marks {
 func (x *Complete) GetSuspicion() *Finding {
 	if x != nil {
 		return x.Suspicion
+	}
+	return nil
+}
+
+func (x *Complete) GetChange() *PersonChange {
+	if x != nil {
+		return x.Change
 	}
 	return nil
 }
@@ -3590,19 +3601,22 @@ func (x *ReleaseCase) GetSession() string {
 type DecideCase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Outcome       string                 `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`             // approved, rejected
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`               // a code
-	Note          []byte                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`                   // sealed
-	Screened      *Screened              `protobuf:"bytes,5,opt,name=screened,proto3" json:"screened,omitempty"`           // of an approval; none: the case has no name that could be screened
-	SameAs        string                 `protobuf:"bytes,6,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"` // of an approval: a subject on file who is the same person
-	Location      *Location              `protobuf:"bytes,166,opt,name=location,proto3" json:"location,omitempty"`         // of the proposer
-	Diligence     []byte                 `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"`        // of an approval, sealed: the enhanced due diligence on a true match
-	Delisted      []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`          // as Complete.delisted
-	Followers     []string               `protobuf:"bytes,45,rep,name=followers,proto3" json:"followers,omitempty"`        // of an approval: the sessions that follow the case, and whose hits were checked
-	Bases         []*Basis               `protobuf:"bytes,260,rep,name=bases,proto3" json:"bases,omitempty"`               // of an approval
-	Weighed       []string               `protobuf:"bytes,261,rep,name=weighed,proto3" json:"weighed,omitempty"`           // of an approval: as Past.weighed
-	Second        bool                   `protobuf:"varint,262,opt,name=second,proto3" json:"second,omitempty"`            // of an approval: it takes two people
-	Compliance    bool                   `protobuf:"varint,263,opt,name=compliance,proto3" json:"compliance,omitempty"`    // the second is from compliance
+	Outcome       string                 `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`                                    // approved, rejected
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`                                      // a code
+	Note          []byte                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`                                          // sealed
+	Screened      *Screened              `protobuf:"bytes,5,opt,name=screened,proto3" json:"screened,omitempty"`                                  // of an approval; none: the case has no name that could be screened
+	SameAs        string                 `protobuf:"bytes,6,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"`                        // of an approval: a subject on file who is the same person
+	Location      *Location              `protobuf:"bytes,166,opt,name=location,proto3" json:"location,omitempty"`                                // of the proposer
+	Diligence     []byte                 `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"`                               // of an approval, sealed: the enhanced due diligence on a true match
+	Delisted      []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`                                 // as Complete.delisted
+	Followers     []string               `protobuf:"bytes,45,rep,name=followers,proto3" json:"followers,omitempty"`                               // of an approval: the sessions that follow the case, and whose hits were checked
+	Bases         []*Basis               `protobuf:"bytes,260,rep,name=bases,proto3" json:"bases,omitempty"`                                      // of an approval
+	Weighed       []string               `protobuf:"bytes,261,rep,name=weighed,proto3" json:"weighed,omitempty"`                                  // of an approval: as Past.weighed
+	Second        bool                   `protobuf:"varint,262,opt,name=second,proto3" json:"second,omitempty"`                                   // of an approval: it takes two people
+	Compliance    bool                   `protobuf:"varint,263,opt,name=compliance,proto3" json:"compliance,omitempty"`                           // the second is from compliance
+	Changes       []*PersonChange        `protobuf:"bytes,330,rep,name=changes,proto3" json:"changes,omitempty"`                                  // of an approval: for the followers, and then for the case's own session
+	ChangeSum     []byte                 `protobuf:"bytes,331,opt,name=change_sum,json=changeSum,proto3" json:"change_sum,omitempty"`             // a keyed hash of those changes, to which the vote is bound
+	EarlierHolder string                 `protobuf:"bytes,332,opt,name=earlier_holder,json=earlierHolder,proto3" json:"earlier_holder,omitempty"` // same_person, mistake or impostor; empty: the voter does not say
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3733,6 +3747,27 @@ func (x *DecideCase) GetCompliance() bool {
 		return x.Compliance
 	}
 	return false
+}
+
+func (x *DecideCase) GetChanges() []*PersonChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *DecideCase) GetChangeSum() []byte {
+	if x != nil {
+		return x.ChangeSum
+	}
+	return nil
+}
+
+func (x *DecideCase) GetEarlierHolder() string {
+	if x != nil {
+		return x.EarlierHolder
+	}
+	return ""
 }
 
 // EnterIdentity records the name, date of birth and document number that the holder of a
@@ -3996,7 +4031,8 @@ func (x *EscalateCase) GetNote() []byte {
 type ReopenCase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Note          []byte                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"` // sealed
+	Note          []byte                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"`                // sealed
+	Correction    bool                   `protobuf:"varint,330,opt,name=correction,proto3" json:"correction,omitempty"` // only the name or the date of birth is to be corrected, so nobody doubts the approval
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4043,6 +4079,13 @@ func (x *ReopenCase) GetNote() []byte {
 		return x.Note
 	}
 	return nil
+}
+
+func (x *ReopenCase) GetCorrection() bool {
+	if x != nil {
+		return x.Correction
+	}
+	return false
 }
 
 type RetakeCase struct {
@@ -9093,6 +9136,7 @@ type MonitoredCustomer struct {
 	Session       string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"`   // its monitoring record
 	Identity      []byte                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"` // sealed, as Complete.identity
 	Raised        []*Raised              `protobuf:"bytes,4,rep,name=raised,proto3" json:"raised,omitempty"`
+	Numbers       [][]byte               `protobuf:"bytes,330,rep,name=numbers,proto3" json:"numbers,omitempty"` // as in PersonEntry
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9151,6 +9195,13 @@ func (x *MonitoredCustomer) GetIdentity() []byte {
 func (x *MonitoredCustomer) GetRaised() []*Raised {
 	if x != nil {
 		return x.Raised
+	}
+	return nil
+}
+
+func (x *MonitoredCustomer) GetNumbers() [][]byte {
+	if x != nil {
+		return x.Numbers
 	}
 	return nil
 }
@@ -10475,6 +10526,7 @@ type Tenant struct {
 	IdFloors         []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                             // one for each reset of the time; set by the state
 	FaceIndex        bool                   `protobuf:"varint,310,opt,name=face_index,json=faceIndex,proto3" json:"face_index,omitempty"`                         // every node keeps an HNSW index of its customers; set by the state
 	ImportingUntilNs int64                  `protobuf:"varint,320,opt,name=importing_until_ns,json=importingUntilNs,proto3" json:"importing_until_ns,omitempty"`  // when its newest import of customers closes; set by the state
+	CreatedVersion   uint32                 `protobuf:"varint,330,opt,name=created_version,json=createdVersion,proto3" json:"created_version,omitempty"`          // the command version that was active when it was created, from 8 on; set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -10673,6 +10725,13 @@ func (x *Tenant) GetFaceIndex() bool {
 func (x *Tenant) GetImportingUntilNs() int64 {
 	if x != nil {
 		return x.ImportingUntilNs
+	}
+	return 0
+}
+
+func (x *Tenant) GetCreatedVersion() uint32 {
+	if x != nil {
+		return x.CreatedVersion
 	}
 	return 0
 }
@@ -15402,9 +15461,11 @@ type Step struct {
 	Log           string   `protobuf:"bytes,8,opt,name=log,proto3" json:"log,omitempty"`
 	Seq           uint64   `protobuf:"varint,9,opt,name=seq,proto3" json:"seq,omitempty"`
 	Openings      []byte   `protobuf:"bytes,10,opt,name=openings,proto3" json:"openings,omitempty"`
-	Diligence     []byte   `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"` // of a vote to accept a true match, sealed
-	Index         uint64   `protobuf:"varint,41,opt,name=index,proto3" json:"index,omitempty"`        // of a vote that approves in view of a true match: its entry
-	Weighed       []string `protobuf:"bytes,260,rep,name=weighed,proto3" json:"weighed,omitempty"`    // of a vote: as Past.weighed
+	Diligence     []byte   `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"`                               // of a vote to accept a true match, sealed
+	Index         uint64   `protobuf:"varint,41,opt,name=index,proto3" json:"index,omitempty"`                                      // of a vote that approves in view of a true match: its entry
+	Weighed       []string `protobuf:"bytes,260,rep,name=weighed,proto3" json:"weighed,omitempty"`                                  // of a vote: as Past.weighed
+	ChangeSum     []byte   `protobuf:"bytes,330,opt,name=change_sum,json=changeSum,proto3" json:"change_sum,omitempty"`             // of an approving vote: as in DecideCase
+	EarlierHolder string   `protobuf:"bytes,331,opt,name=earlier_holder,json=earlierHolder,proto3" json:"earlier_holder,omitempty"` // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15535,6 +15596,20 @@ func (x *Step) GetWeighed() []string {
 		return x.Weighed
 	}
 	return nil
+}
+
+func (x *Step) GetChangeSum() []byte {
+	if x != nil {
+		return x.ChangeSum
+	}
+	return nil
+}
+
+func (x *Step) GetEarlierHolder() string {
+	if x != nil {
+		return x.EarlierHolder
+	}
+	return ""
 }
 
 // Desk counts its cases.
@@ -20316,6 +20391,8 @@ type Finding struct {
 	Face          bool                   `protobuf:"varint,6,opt,name=face,proto3" json:"face,omitempty"`                      // it is attached to the selfie, if that is live
 	Replayed      bool                   `protobuf:"varint,7,opt,name=replayed,proto3" json:"replayed,omitempty"`              // staff have found that the selfie is not its presenter's face
 	Sealed        []byte                 `protobuf:"bytes,8,opt,name=sealed,proto3" json:"sealed,omitempty"`                   // JSON: its reason codes; empty if only staff have raised it
+	Dismissal     *Step                  `protobuf:"bytes,330,opt,name=dismissal,proto3" json:"dismissal,omitempty"`           // the first of the two people who must dismiss a confirmed finding, or who has dismissed it: by, at_ns and note
+	Dismissed     bool                   `protobuf:"varint,331,opt,name=dismissed,proto3" json:"dismissed,omitempty"`          // it has ended as an error
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20404,6 +20481,20 @@ func (x *Finding) GetSealed() []byte {
 		return x.Sealed
 	}
 	return nil
+}
+
+func (x *Finding) GetDismissal() *Step {
+	if x != nil {
+		return x.Dismissal
+	}
+	return nil
+}
+
+func (x *Finding) GetDismissed() bool {
+	if x != nil {
+		return x.Dismissed
+	}
+	return false
 }
 
 // Basis names what a decision has read, so that the state can tell whether that has changed.
@@ -20560,6 +20651,550 @@ func (x *Filing) GetRaised() []*Raised {
 	return nil
 }
 
+// Person is the part of a person's record that was accepted under one of their subjects.
+type Person struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Revision      uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"` // counts the changes to the record
+	Entries       []*PersonEntry         `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`    // the oldest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Person) Reset() {
+	*x = Person{}
+	mi := &file_command_proto_msgTypes[261]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Person) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Person) ProtoMessage() {}
+
+func (x *Person) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[261]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Person.ProtoReflect.Descriptor instead.
+func (*Person) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{261}
+}
+
+func (x *Person) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Person) GetEntries() []*PersonEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// PersonEntry is what one approval, or the bank's file, has added to a person's record.
+type PersonEntry struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Session     string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`                               // its source
+	Sealed      []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`                                 // JSON: names, date of birth, nationalities and document; empty for a file, and until STORE_RECORDS
+	Documents   [][]byte               `protobuf:"bytes,3,rep,name=documents,proto3" json:"documents,omitempty"`                           // as in Marks
+	Numbers     [][]byte               `protobuf:"bytes,4,rep,name=numbers,proto3" json:"numbers,omitempty"`                               // of a file: blind indexes of its documents' numbers
+	Names       bool                   `protobuf:"varint,5,opt,name=names,proto3" json:"names,omitempty"`                                  // it has brought the name or the date of birth
+	RestsOnLink bool                   `protobuf:"varint,6,opt,name=rests_on_link,json=restsOnLink,proto3" json:"rests_on_link,omitempty"` // only a linked subject has its identity
+	Face        string                 `protobuf:"bytes,12,opt,name=face,proto3" json:"face,omitempty"`                                    // selfie, imported or portrait; empty: it has none
+	// The state sets the rest.
+	Subject       string   `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"`
+	Revision      uint64   `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"` // of the record, when it was accepted
+	AtNs          int64    `protobuf:"varint,9,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	People        uint32   `protobuf:"varint,10,opt,name=people,proto3" json:"people,omitempty"` // who have accepted it: 0, 1 or 2
+	FromFile      bool     `protobuf:"varint,11,opt,name=from_file,json=fromFile,proto3" json:"from_file,omitempty"`
+	FaceFrom      string   `protobuf:"bytes,13,opt,name=face_from,json=faceFrom,proto3" json:"face_from,omitempty"`       // the session that has brought this face
+	ReplacedAs    string   `protobuf:"bytes,14,opt,name=replaced_as,json=replacedAs,proto3" json:"replaced_as,omitempty"` // two people have put another face on file: same_person, mistake, impostor or unknown
+	RevokedBy     uint32   `protobuf:"varint,15,opt,name=revoked_by,json=revokedBy,proto3" json:"revoked_by,omitempty"`   // so many people have revoked it; of a file, that retires only the face
+	LookAlikes    []string `protobuf:"bytes,16,rep,name=look_alikes,json=lookAlikes,proto3" json:"look_alikes,omitempty"` // subjects with a similar face, whom people have told apart
+	TakenFrom     []string `protobuf:"bytes,17,rep,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`    // sessions of other people, who were on file with its document
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonEntry) Reset() {
+	*x = PersonEntry{}
+	mi := &file_command_proto_msgTypes[262]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonEntry) ProtoMessage() {}
+
+func (x *PersonEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[262]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
+func (*PersonEntry) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{262}
+}
+
+func (x *PersonEntry) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *PersonEntry) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+func (x *PersonEntry) GetDocuments() [][]byte {
+	if x != nil {
+		return x.Documents
+	}
+	return nil
+}
+
+func (x *PersonEntry) GetNumbers() [][]byte {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
+func (x *PersonEntry) GetNames() bool {
+	if x != nil {
+		return x.Names
+	}
+	return false
+}
+
+func (x *PersonEntry) GetRestsOnLink() bool {
+	if x != nil {
+		return x.RestsOnLink
+	}
+	return false
+}
+
+func (x *PersonEntry) GetFace() string {
+	if x != nil {
+		return x.Face
+	}
+	return ""
+}
+
+func (x *PersonEntry) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *PersonEntry) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *PersonEntry) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *PersonEntry) GetPeople() uint32 {
+	if x != nil {
+		return x.People
+	}
+	return 0
+}
+
+func (x *PersonEntry) GetFromFile() bool {
+	if x != nil {
+		return x.FromFile
+	}
+	return false
+}
+
+func (x *PersonEntry) GetFaceFrom() string {
+	if x != nil {
+		return x.FaceFrom
+	}
+	return ""
+}
+
+func (x *PersonEntry) GetReplacedAs() string {
+	if x != nil {
+		return x.ReplacedAs
+	}
+	return ""
+}
+
+func (x *PersonEntry) GetRevokedBy() uint32 {
+	if x != nil {
+		return x.RevokedBy
+	}
+	return 0
+}
+
+func (x *PersonEntry) GetLookAlikes() []string {
+	if x != nil {
+		return x.LookAlikes
+	}
+	return nil
+}
+
+func (x *PersonEntry) GetTakenFrom() []string {
+	if x != nil {
+		return x.TakenFrom
+	}
+	return nil
+}
+
+// PersonChange is a change to a person's record that has been compared with it.
+type PersonChange struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Entry          *PersonEntry           `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
+	ReplacesFace   bool                   `protobuf:"varint,2,opt,name=replaces_face,json=replacesFace,proto3" json:"replaces_face,omitempty"`
+	EarlierHolders []string               `protobuf:"bytes,3,rep,name=earlier_holders,json=earlierHolders,proto3" json:"earlier_holders,omitempty"` // sessions of other people, who are on file with the same document
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PersonChange) Reset() {
+	*x = PersonChange{}
+	mi := &file_command_proto_msgTypes[263]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonChange) ProtoMessage() {}
+
+func (x *PersonChange) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[263]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
+func (*PersonChange) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{263}
+}
+
+func (x *PersonChange) GetEntry() *PersonEntry {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
+func (x *PersonChange) GetReplacesFace() bool {
+	if x != nil {
+		return x.ReplacesFace
+	}
+	return false
+}
+
+func (x *PersonChange) GetEarlierHolders() []string {
+	if x != nil {
+		return x.EarlierHolders
+	}
+	return nil
+}
+
+type StoreRecords struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []*StoredRecord        `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // all subjects up to this one have their records
+	Finished      bool                   `protobuf:"varint,3,opt,name=finished,proto3" json:"finished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreRecords) Reset() {
+	*x = StoreRecords{}
+	mi := &file_command_proto_msgTypes[264]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreRecords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreRecords) ProtoMessage() {}
+
+func (x *StoreRecords) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[264]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
+func (*StoreRecords) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{264}
+}
+
+func (x *StoreRecords) GetRecords() []*StoredRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *StoreRecords) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *StoreRecords) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+type StoredRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	Basis         *Basis                 `protobuf:"bytes,2,opt,name=basis,proto3" json:"basis,omitempty"`
+	Entries       []*PersonEntry         `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`       // only session, and sealed or numbers
+	Disputed      []string               `protobuf:"bytes,4,rep,name=disputed,proto3" json:"disputed,omitempty"`     // sessions that contradict what two people have decided, or what came first
+	Questioned    []string               `protobuf:"bytes,5,rep,name=questioned,proto3" json:"questioned,omitempty"` // sessions that came first, without two people
+	Replacing     []string               `protobuf:"bytes,6,rep,name=replacing,proto3" json:"replacing,omitempty"`   // sessions whose selfie two people have accepted, although the earlier faces differ
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredRecord) Reset() {
+	*x = StoredRecord{}
+	mi := &file_command_proto_msgTypes[265]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredRecord) ProtoMessage() {}
+
+func (x *StoredRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[265]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
+func (*StoredRecord) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{265}
+}
+
+func (x *StoredRecord) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *StoredRecord) GetBasis() *Basis {
+	if x != nil {
+		return x.Basis
+	}
+	return nil
+}
+
+func (x *StoredRecord) GetEntries() []*PersonEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *StoredRecord) GetDisputed() []string {
+	if x != nil {
+		return x.Disputed
+	}
+	return nil
+}
+
+func (x *StoredRecord) GetQuestioned() []string {
+	if x != nil {
+		return x.Questioned
+	}
+	return nil
+}
+
+func (x *StoredRecord) GetReplacing() []string {
+	if x != nil {
+		return x.Replacing
+	}
+	return nil
+}
+
+type WithdrawVote struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawVote) Reset() {
+	*x = WithdrawVote{}
+	mi := &file_command_proto_msgTypes[266]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawVote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawVote) ProtoMessage() {}
+
+func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[266]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
+func (*WithdrawVote) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{266}
+}
+
+func (x *WithdrawVote) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+type DismissFinding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`        // that has the finding
+	Note          []byte                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"`              // sealed: the reason
+	Compliance    bool                   `protobuf:"varint,3,opt,name=compliance,proto3" json:"compliance,omitempty"` // the actor is from compliance
+	Withdraw      bool                   `protobuf:"varint,4,opt,name=withdraw,proto3" json:"withdraw,omitempty"`     // takes back the first of two approvals instead
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DismissFinding) Reset() {
+	*x = DismissFinding{}
+	mi := &file_command_proto_msgTypes[267]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DismissFinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DismissFinding) ProtoMessage() {}
+
+func (x *DismissFinding) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[267]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
+func (*DismissFinding) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{267}
+}
+
+func (x *DismissFinding) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *DismissFinding) GetNote() []byte {
+	if x != nil {
+		return x.Note
+	}
+	return nil
+}
+
+func (x *DismissFinding) GetCompliance() bool {
+	if x != nil {
+		return x.Compliance
+	}
+	return false
+}
+
+func (x *DismissFinding) GetWithdraw() bool {
+	if x != nil {
+		return x.Withdraw
+	}
+	return false
+}
+
 // FileSessions is a step of a tenant's migration to findings.
 type FileSessions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -20572,7 +21207,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20584,7 +21219,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20597,7 +21232,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -20631,13 +21266,15 @@ type FollowUp struct {
 	SameFaceAs    string                 `protobuf:"bytes,5,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"`
 	Finished      string                 `protobuf:"bytes,6,opt,name=finished,proto3" json:"finished,omitempty"`  // the subject for whom nothing is left to do
 	Revision      uint64                 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"` // of its row in follow_ups
+	Release       string                 `protobuf:"bytes,330,opt,name=release,proto3" json:"release,omitempty"`  // an approved session that was held only by a finding which has been dismissed
+	Basis         *Basis                 `protobuf:"bytes,331,opt,name=basis,proto3" json:"basis,omitempty"`      // on which that rests
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20649,7 +21286,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20662,7 +21299,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -20712,6 +21349,20 @@ func (x *FollowUp) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *FollowUp) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
+}
+
+func (x *FollowUp) GetBasis() *Basis {
+	if x != nil {
+		return x.Basis
+	}
+	return nil
 }
 
 var file_command_proto_extTypes = []protoimpl.ExtensionInfo{
@@ -20990,7 +21641,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xc9\b\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x83\t\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -21020,7 +21671,8 @@ const file_command_proto_rawDesc = "" +
 	"sameFaceAs\x12/\n" +
 	"\x05basis\x18\x84\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x12/\n" +
 	"\x05marks\x18\x85\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x129\n" +
-	"\tsuspicion\x18\x86\x02 \x01(\v2\x1a.gatehouse.command.FindingR\tsuspicion\"&\n" +
+	"\tsuspicion\x18\x86\x02 \x01(\v2\x1a.gatehouse.command.FindingR\tsuspicion\x128\n" +
+	"\x06change\x18\xca\x02 \x01(\v2\x1f.gatehouse.command.PersonChangeR\x06change\"&\n" +
 	"\bScreened\x12\x1a\n" +
 	"\bversions\x18\x01 \x03(\tR\bversions\"\xae\x02\n" +
 	"\x06Return\x12\x18\n" +
@@ -21043,7 +21695,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05desks\x18\x02 \x03(\tR\x05desks\"'\n" +
 	"\vReleaseCase\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xf3\x03\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xf7\x04\n" +
 	"\n" +
 	"DecideCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
@@ -21061,7 +21713,11 @@ const file_command_proto_rawDesc = "" +
 	"\x06second\x18\x86\x02 \x01(\bR\x06second\x12\x1f\n" +
 	"\n" +
 	"compliance\x18\x87\x02 \x01(\bR\n" +
-	"compliance\"\x9b\x02\n" +
+	"compliance\x12:\n" +
+	"\achanges\x18\xca\x02 \x03(\v2\x1f.gatehouse.command.PersonChangeR\achanges\x12\x1e\n" +
+	"\n" +
+	"change_sum\x18\xcb\x02 \x01(\fR\tchangeSum\x12&\n" +
+	"\x0eearlier_holder\x18\xcc\x02 \x01(\tR\rearlierHolder\"\x9b\x02\n" +
 	"\rEnterIdentity\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\fR\bidentity\x12\x14\n" +
@@ -21080,11 +21736,14 @@ const file_command_proto_rawDesc = "" +
 	"\x04note\x18\x02 \x01(\fR\x04note\"<\n" +
 	"\fEscalateCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
-	"\x04note\x18\x02 \x01(\fR\x04note\":\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\"[\n" +
 	"\n" +
 	"ReopenCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
-	"\x04note\x18\x02 \x01(\fR\x04note\"\xd3\x01\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\x12\x1f\n" +
+	"\n" +
+	"correction\x18\xca\x02 \x01(\bR\n" +
+	"correction\"\xd3\x01\n" +
 	"\n" +
 	"RetakeCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12D\n" +
@@ -21487,12 +22146,13 @@ const file_command_proto_rawDesc = "" +
 	"\tcustomers\x18\x01 \x03(\v2$.gatehouse.command.MonitoredCustomerR\tcustomers\x127\n" +
 	"\bscreened\x18\x02 \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\x121\n" +
 	"\x06triage\x18\x03 \x01(\v2\x19.gatehouse.command.TriageR\x06triage\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xb2\x01\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xcd\x01\n" +
 	"\x11MonitoredCustomer\x124\n" +
 	"\asubject\x18\x01 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x03 \x01(\fR\bidentity\x121\n" +
-	"\x06raised\x18\x04 \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\"\xb8\x03\n" +
+	"\x06raised\x18\x04 \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\x12\x19\n" +
+	"\anumbers\x18\xca\x02 \x03(\fR\anumbers\"\xb8\x03\n" +
 	"\x0eCustomerImport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x1f\n" +
@@ -21592,7 +22252,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xef\b\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\x99\t\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -21621,7 +22281,8 @@ const file_command_proto_rawDesc = "" +
 	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\x12\x1e\n" +
 	"\n" +
 	"face_index\x18\xb6\x02 \x01(\bR\tfaceIndex\x12-\n" +
-	"\x12importing_until_ns\x18\xc0\x02 \x01(\x03R\x10importingUntilNs\"\xc6\x04\n" +
+	"\x12importing_until_ns\x18\xc0\x02 \x01(\x03R\x10importingUntilNs\x12(\n" +
+	"\x0fcreated_version\x18\xca\x02 \x01(\rR\x0ecreatedVersion\"\xc6\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -22081,7 +22742,7 @@ const file_command_proto_rawDesc = "" +
 	"\bassignee\x18F \x01(\tR\bassignee\x123\n" +
 	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\x12!\n" +
 	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
-	"sameFaceAs\"\x84\x03\n" +
+	"sameFaceAs\"\xcc\x03\n" +
 	"\x04Step\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12(\n" +
 	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
@@ -22097,7 +22758,10 @@ const file_command_proto_rawDesc = "" +
 	" \x01(\fR\bopenings\x12\x1c\n" +
 	"\tdiligence\x18( \x01(\fR\tdiligence\x12\x14\n" +
 	"\x05index\x18) \x01(\x04R\x05index\x12\x19\n" +
-	"\aweighed\x18\x84\x02 \x03(\tR\aweighed\".\n" +
+	"\aweighed\x18\x84\x02 \x03(\tR\aweighed\x12\x1e\n" +
+	"\n" +
+	"change_sum\x18\xca\x02 \x01(\fR\tchangeSum\x12&\n" +
+	"\x0eearlier_holder\x18\xcb\x02 \x01(\tR\rearlierHolder\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
 	"\x04late\x18\x02 \x01(\x04R\x04late\"\xaa\x04\n" +
@@ -22526,7 +23190,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05steps\x18\x02 \x01(\rR\x05steps\x12\x18\n" +
 	"\arevoked\x18\x03 \x01(\bR\arevoked\x12\x1a\n" +
 	"\brejected\x18\x04 \x01(\bR\brejected\x12\x18\n" +
-	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xd4\x01\n" +
+	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xab\x02\n" +
 	"\aFinding\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
 	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x14\n" +
@@ -22537,7 +23201,9 @@ const file_command_proto_rawDesc = "" +
 	"compliance\x12\x12\n" +
 	"\x04face\x18\x06 \x01(\bR\x04face\x12\x1a\n" +
 	"\breplayed\x18\a \x01(\bR\breplayed\x12\x16\n" +
-	"\x06sealed\x18\b \x01(\fR\x06sealed\"S\n" +
+	"\x06sealed\x18\b \x01(\fR\x06sealed\x126\n" +
+	"\tdismissal\x18\xca\x02 \x01(\v2\x17.gatehouse.command.StepR\tdismissal\x12\x1d\n" +
+	"\tdismissed\x18\xcb\x02 \x01(\bR\tdismissed\"S\n" +
 	"\x05Basis\x12\x1a\n" +
 	"\bsubjects\x18\x01 \x03(\tR\bsubjects\x12\x1c\n" +
 	"\tdocuments\x18\x02 \x03(\fR\tdocuments\x12\x10\n" +
@@ -22549,11 +23215,63 @@ const file_command_proto_rawDesc = "" +
 	"\x04past\x18\x04 \x01(\v2\x17.gatehouse.command.PastR\x04past\x124\n" +
 	"\afinding\x18\x05 \x01(\v2\x1a.gatehouse.command.FindingR\afinding\x12:\n" +
 	"\x06alerts\x18\x06 \x03(\v2\".gatehouse.command.ScreeningRecordR\x06alerts\x121\n" +
-	"\x06raised\x18\a \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\"u\n" +
+	"\x06raised\x18\a \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\"^\n" +
+	"\x06Person\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x04R\brevision\x128\n" +
+	"\aentries\x18\x02 \x03(\v2\x1e.gatehouse.command.PersonEntryR\aentries\"\xe2\x03\n" +
+	"\vPersonEntry\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1c\n" +
+	"\tdocuments\x18\x03 \x03(\fR\tdocuments\x12\x18\n" +
+	"\anumbers\x18\x04 \x03(\fR\anumbers\x12\x14\n" +
+	"\x05names\x18\x05 \x01(\bR\x05names\x12\"\n" +
+	"\rrests_on_link\x18\x06 \x01(\bR\vrestsOnLink\x12\x12\n" +
+	"\x04face\x18\f \x01(\tR\x04face\x12\x18\n" +
+	"\asubject\x18\a \x01(\tR\asubject\x12\x1a\n" +
+	"\brevision\x18\b \x01(\x04R\brevision\x12\x13\n" +
+	"\x05at_ns\x18\t \x01(\x03R\x04atNs\x12\x16\n" +
+	"\x06people\x18\n" +
+	" \x01(\rR\x06people\x12\x1b\n" +
+	"\tfrom_file\x18\v \x01(\bR\bfromFile\x12\x1b\n" +
+	"\tface_from\x18\r \x01(\tR\bfaceFrom\x12\x1f\n" +
+	"\vreplaced_as\x18\x0e \x01(\tR\n" +
+	"replacedAs\x12\x1d\n" +
+	"\n" +
+	"revoked_by\x18\x0f \x01(\rR\trevokedBy\x12\x1f\n" +
+	"\vlook_alikes\x18\x10 \x03(\tR\n" +
+	"lookAlikes\x12\x1d\n" +
+	"\n" +
+	"taken_from\x18\x11 \x03(\tR\ttakenFrom\"\x92\x01\n" +
+	"\fPersonChange\x124\n" +
+	"\x05entry\x18\x01 \x01(\v2\x1e.gatehouse.command.PersonEntryR\x05entry\x12#\n" +
+	"\rreplaces_face\x18\x02 \x01(\bR\freplacesFace\x12'\n" +
+	"\x0fearlier_holders\x18\x03 \x03(\tR\x0eearlierHolders\"{\n" +
+	"\fStoreRecords\x129\n" +
+	"\arecords\x18\x01 \x03(\v2\x1f.gatehouse.command.StoredRecordR\arecords\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"\xec\x01\n" +
+	"\fStoredRecord\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\x12.\n" +
+	"\x05basis\x18\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x128\n" +
+	"\aentries\x18\x03 \x03(\v2\x1e.gatehouse.command.PersonEntryR\aentries\x12\x1a\n" +
+	"\bdisputed\x18\x04 \x03(\tR\bdisputed\x12\x1e\n" +
+	"\n" +
+	"questioned\x18\x05 \x03(\tR\n" +
+	"questioned\x12\x1c\n" +
+	"\treplacing\x18\x06 \x03(\tR\treplacing\"(\n" +
+	"\fWithdrawVote\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"z\n" +
+	"\x0eDismissFinding\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\x12\x1e\n" +
+	"\n" +
+	"compliance\x18\x03 \x01(\bR\n" +
+	"compliance\x12\x1a\n" +
+	"\bwithdraw\x18\x04 \x01(\bR\bwithdraw\"u\n" +
 	"\fFileSessions\x123\n" +
 	"\afilings\x18\x01 \x03(\v2\x19.gatehouse.command.FilingR\afilings\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
-	"\bfinished\x18\x03 \x01(\bR\bfinished\"\x84\x02\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"\xd0\x02\n" +
 	"\bFollowUp\x127\n" +
 	"\btemplate\x18\x01 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\tR\bsessions\x12\x16\n" +
@@ -22562,14 +23280,16 @@ const file_command_proto_rawDesc = "" +
 	"\fsame_face_as\x18\x05 \x01(\tR\n" +
 	"sameFaceAs\x12\x1a\n" +
 	"\bfinished\x18\x06 \x01(\tR\bfinished\x12\x1a\n" +
-	"\brevision\x18\a \x01(\x04R\brevision*F\n" +
+	"\brevision\x18\a \x01(\x04R\brevision\x12\x19\n" +
+	"\arelease\x18\xca\x02 \x01(\tR\arelease\x12/\n" +
+	"\x05basis\x18\xcb\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis*F\n" +
 	"\tOnRestore\x12\x0e\n" +
 	"\n" +
 	"UNDECLARED\x10\x00\x12\x0f\n" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xda;\n" +
+	"\bREPEATED\x10\x03*\x94<\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -22755,7 +23475,8 @@ const file_command_proto_rawDesc = "" +
 	"\x16CHANGE_CUSTOMER_IMPORT\x10\xc0\x02\x1a4\x88\xb5\x18\a\x92\xb5\x18\x14ChangeCustomerImport\xa2\xb5\x18\x14changeCustomerImport\x12>\n" +
 	"\x0fIMPORT_CUSTOMER\x10\xc1\x02\x1a(\x88\xb5\x18\a\x92\xb5\x18\x0eImportCustomer\xa2\xb5\x18\x0eimportCustomer\x128\n" +
 	"\rFILE_SESSIONS\x10\x84\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fFileSessions\xa2\xb5\x18\ffileSessions\x12,\n" +
-	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x12,\n" +
+	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x128\n" +
+	"\rSTORE_RECORDS\x10\xca\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fStoreRecords\xa2\xb5\x18\fstoreRecords\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
@@ -22777,7 +23498,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 268)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 275)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -23042,23 +23763,30 @@ var file_command_proto_goTypes = []any{
 	(*Finding)(nil),                       // 260: gatehouse.command.Finding
 	(*Basis)(nil),                         // 261: gatehouse.command.Basis
 	(*Filing)(nil),                        // 262: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 263: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 264: gatehouse.command.FollowUp
-	nil,                                   // 265: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 266: gatehouse.command.Event.FactsEntry
-	nil,                                   // 267: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 268: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 269: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 270: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 271: google.protobuf.FieldOptions
+	(*Person)(nil),                        // 263: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 264: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 265: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 266: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 267: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 268: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 269: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 270: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 271: gatehouse.command.FollowUp
+	nil,                                   // 272: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 273: gatehouse.command.Event.FactsEntry
+	nil,                                   // 274: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 275: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 276: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 277: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 278: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	265, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	266, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	272, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	273, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	174, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	188, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	150, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
@@ -23084,7 +23812,7 @@ var file_command_proto_depIdxs = []int32{
 	165, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
 	246, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	153, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	267, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	274, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	166, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	167, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	198, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -23095,223 +23823,232 @@ var file_command_proto_depIdxs = []int32{
 	261, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
 	258, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
 	260, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	268, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	192, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	120, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	261, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	198, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	118, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	269, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	59,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	53,  // 52: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	53,  // 53: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	246, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
-	54,  // 55: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
-	57,  // 56: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	184, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	153, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	167, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	187, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	188, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	188, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	74,  // 63: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	189, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	190, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	191, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	192, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	193, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	86,  // 69: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	202, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	203, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	91,  // 72: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	204, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	239, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	247, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	99,  // 76: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	153, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 78: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 79: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	100, // 80: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	113, // 81: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	108, // 82: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 83: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 84: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	110, // 85: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	110, // 86: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	110, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 88: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 89: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	255, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	153, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	251, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 93: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	118, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	257, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	253, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	253, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	198, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	124, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	125, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	124, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	253, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	40,  // 103: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	198, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	129, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	40,  // 106: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	198, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	153, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	253, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	246, // 110: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	3,   // 111: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	246, // 112: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	130, // 113: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	128, // 114: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	134, // 115: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	165, // 116: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	167, // 117: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	261, // 118: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	264, // 119: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	134, // 120: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	155, // 121: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	138, // 122: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	144, // 123: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	148, // 124: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	185, // 125: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 126: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	100, // 127: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	241, // 128: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	113, // 129: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	108, // 130: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	111, // 131: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	112, // 132: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	207, // 133: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	152, // 134: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	99,  // 135: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	99,  // 136: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	34,  // 137: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	56,  // 138: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 139: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	152, // 140: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	152, // 141: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	154, // 142: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 143: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	156, // 144: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	157, // 145: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	158, // 146: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	158, // 147: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	165, // 148: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	159, // 149: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 150: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	258, // 151: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	259, // 152: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	133, // 153: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 154: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	173, // 155: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	169, // 156: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	173, // 157: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	172, // 158: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	172, // 159: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	174, // 160: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	174, // 161: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 162: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	174, // 163: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	174, // 164: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	177, // 165: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	178, // 166: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	181, // 167: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	181, // 168: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	181, // 169: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	165, // 170: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 171: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	192, // 172: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	195, // 173: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	193, // 174: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	198, // 175: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 176: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	200, // 177: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	165, // 178: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	200, // 179: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 180: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	192, // 181: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	152, // 182: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	208, // 183: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	207, // 184: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	151, // 185: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	208, // 186: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	212, // 187: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	212, // 188: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	211, // 189: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	217, // 190: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	227, // 191: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	150, // 192: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	151, // 193: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	202, // 194: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	93,  // 195: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	230, // 196: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	237, // 197: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	238, // 198: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	227, // 199: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	226, // 200: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 201: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 202: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	228, // 203: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	230, // 204: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	230, // 205: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	230, // 206: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 207: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 208: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	234, // 209: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	232, // 210: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	230, // 211: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 212: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 213: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	237, // 214: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 215: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 216: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	194, // 217: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	240, // 218: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	195, // 219: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 220: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 221: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	246, // 222: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	245, // 223: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	244, // 224: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 225: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	255, // 226: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	255, // 227: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	255, // 228: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	252, // 229: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	251, // 230: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	246, // 231: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	250, // 232: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	198, // 233: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	256, // 234: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 235: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 236: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	251, // 237: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 238: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	246, // 239: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	258, // 240: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	259, // 241: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	260, // 242: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	118, // 243: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	253, // 244: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	262, // 245: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	167, // 246: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	198, // 247: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	270, // 248: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	270, // 249: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	270, // 250: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	270, // 251: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	271, // 252: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 253: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	254, // [254:254] is the sub-list for method output_type
-	254, // [254:254] is the sub-list for method input_type
-	253, // [253:254] is the sub-list for extension type_name
-	248, // [248:253] is the sub-list for extension extendee
-	0,   // [0:248] is the sub-list for field type_name
+	265, // 42: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	275, // 43: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	40,  // 44: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	192, // 45: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	120, // 46: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	261, // 47: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	265, // 48: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	40,  // 49: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	198, // 50: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	118, // 51: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	276, // 52: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	59,  // 53: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	53,  // 54: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	53,  // 55: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	246, // 56: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	54,  // 57: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
+	57,  // 58: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	184, // 59: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	153, // 60: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	167, // 61: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	187, // 62: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	188, // 63: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	188, // 64: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	74,  // 65: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	189, // 66: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	190, // 67: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	191, // 68: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	192, // 69: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	193, // 70: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	86,  // 71: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	202, // 72: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	203, // 73: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	91,  // 74: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	204, // 75: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	239, // 76: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	247, // 77: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	99,  // 78: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	153, // 79: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 80: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 81: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	100, // 82: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	113, // 83: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	108, // 84: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 85: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 86: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	110, // 87: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	110, // 88: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	110, // 89: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 90: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 91: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	255, // 92: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	153, // 93: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	251, // 94: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 95: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	118, // 96: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	257, // 97: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	253, // 98: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	253, // 99: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	198, // 100: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	124, // 101: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	125, // 102: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	124, // 103: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	253, // 104: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	40,  // 105: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	198, // 106: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	129, // 107: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	40,  // 108: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	198, // 109: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	153, // 110: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	253, // 111: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	246, // 112: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 113: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	246, // 114: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	130, // 115: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	128, // 116: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	134, // 117: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	165, // 118: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	167, // 119: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	261, // 120: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	271, // 121: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	134, // 122: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	155, // 123: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	138, // 124: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	144, // 125: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	148, // 126: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	185, // 127: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 128: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	100, // 129: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	241, // 130: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	113, // 131: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	108, // 132: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	111, // 133: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	112, // 134: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	207, // 135: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	152, // 136: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	99,  // 137: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	99,  // 138: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	34,  // 139: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	56,  // 140: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 141: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	152, // 142: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	152, // 143: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	154, // 144: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 145: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	156, // 146: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	157, // 147: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	158, // 148: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	158, // 149: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	165, // 150: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	159, // 151: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 152: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	258, // 153: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	259, // 154: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	133, // 155: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 156: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	173, // 157: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	169, // 158: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	173, // 159: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	172, // 160: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	172, // 161: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	174, // 162: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	174, // 163: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 164: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	174, // 165: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	174, // 166: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	177, // 167: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	178, // 168: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	181, // 169: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	181, // 170: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	181, // 171: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	165, // 172: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 173: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	192, // 174: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	195, // 175: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	193, // 176: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	198, // 177: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 178: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	200, // 179: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	165, // 180: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	200, // 181: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 182: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	192, // 183: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	152, // 184: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	208, // 185: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	207, // 186: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	151, // 187: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	208, // 188: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	212, // 189: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	212, // 190: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	211, // 191: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	217, // 192: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	227, // 193: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	150, // 194: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	151, // 195: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	202, // 196: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	93,  // 197: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	230, // 198: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	237, // 199: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	238, // 200: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	227, // 201: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	226, // 202: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 203: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 204: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	228, // 205: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	230, // 206: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	230, // 207: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	230, // 208: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 209: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 210: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	234, // 211: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	232, // 212: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	230, // 213: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 214: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 215: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	237, // 216: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 217: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 218: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	194, // 219: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	240, // 220: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	195, // 221: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 222: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 223: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	246, // 224: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	245, // 225: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	244, // 226: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 227: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	255, // 228: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	255, // 229: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	255, // 230: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	252, // 231: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	251, // 232: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	246, // 233: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	250, // 234: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	198, // 235: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	256, // 236: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 237: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 238: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	251, // 239: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 240: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	246, // 241: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	200, // 242: gatehouse.command.Finding.dismissal:type_name -> gatehouse.command.Step
+	258, // 243: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	259, // 244: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	260, // 245: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	118, // 246: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	253, // 247: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	264, // 248: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	264, // 249: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	267, // 250: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	261, // 251: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	264, // 252: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	262, // 253: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	167, // 254: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	198, // 255: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	261, // 256: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	277, // 257: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	277, // 258: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	277, // 259: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	277, // 260: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	278, // 261: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 262: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	263, // [263:263] is the sub-list for method output_type
+	263, // [263:263] is the sub-list for method input_type
+	262, // [262:263] is the sub-list for extension type_name
+	257, // [257:262] is the sub-list for extension extendee
+	0,   // [0:257] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -23328,7 +24065,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   268,
+			NumMessages:   275,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

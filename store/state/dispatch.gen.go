@@ -283,6 +283,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.changeCustomerImport(payload.(*command.ChangeCustomerImport))
 	case command.Type_IMPORT_CUSTOMER:
 		return a.importCustomer(payload.(*command.ImportCustomer))
+	case command.Type_STORE_RECORDS:
+		return a.storeRecords(payload.(*command.StoreRecords))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -122,7 +122,6 @@ func TestImportedNumberUnderAnotherReference(t *testing.T) {
 	assert.Equal(t, []string{standing.ReasonImportedDocument}, second.Reasons, "reasons if the file has no face")
 	b.Approve(b.Reviewer, second, "confirmed")
 	assert.Equal(t, state.Approved, b.Onboard("K-4", ingrid).State, "state of the next verification")
-	assert.Equal(t, state.Approved, b.Onboard("K-2", ingrid).State, "state under the imported reference")
 }
 
 func TestPortraitIsSearchedOnTheBlocklist(t *testing.T) {

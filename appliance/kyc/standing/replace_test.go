@@ -44,7 +44,7 @@ func TestRejectedRetakeLeavesThePortraitOnFile(t *testing.T) {
 	askForFront(t, b, s)
 	b.Submit(s, forged.Passport())
 	b.Reject(b.Officer, s, state.ReasonNotValid)
-	assert.Contains(t, b.Onboard("K-1", forged).Reasons, standing.ReasonOtherHolder, "reasons of the forger's verification")
+	assert.Contains(t, b.Onboard("K-1", forged).Reasons, standing.ReasonOtherFace, "reasons of the forger's verification")
 }
 
 func TestRejectedRetakeDoesNotRenameTheCustomer(t *testing.T) {

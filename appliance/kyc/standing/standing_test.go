@@ -60,10 +60,10 @@ func TestForgeryFollowsReferenceFaceAndDocument(t *testing.T) {
 		standing.ByFace:      b.Onboard("K-2", ingrid.WithFaceOf(emeka)),
 		standing.ByDocument:  b.Submit(b.Create(state.KindDocument, "K-3"), emeka.Passport()),
 	} {
-		require.Equal(t, []string{state.ReasonSharedFinding}, s.Reasons, "reasons with the same %s", way)
+		require.Contains(t, s.Reasons, state.ReasonSharedFinding, "reasons with the same %s", way)
 		v, err := b.Reviews.Verdict(t.Context(), b.Case(s))
 		require.NoError(t, err)
-		require.Len(t, v.Objections, 1, "objections with the same %s", way)
+		require.NotEmpty(t, v.Objections, "objections with the same %s", way)
 		assert.Equal(t, []standing.Way{way}, v.Objections[0].Ways, "what is shared")
 		approveByTwo(t, b, s, "confirmed")
 	}

@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
