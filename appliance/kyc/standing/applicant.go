@@ -161,7 +161,7 @@ func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Appli
 
 // withPortrait returns an applicant in review who has no selfie with the portrait of their document, and any other as it is.
 func (s *Service) withPortrait(ctx context.Context, a *Applicant) (_ *Applicant, err error) {
-	if a.Face != nil || a.Session.State != state.InReview || len(a.Session.Evidence) == 0 {
+	if a.Face != nil || a.Session.State != state.InReview {
 		return a, nil
 	}
 	a = new(*a)

@@ -66,7 +66,9 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 	if err := s.Store.State.View(out.read); err != nil {
 		return nil, err
 	}
-	steps := []func(context.Context, *Assessment) error{s.checkClearance, s.checkFindings, s.checkRecord, s.checkReplay, s.checkSetAside, s.checkLegacy}
+	steps := []func(context.Context, *Assessment) error{
+		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkSetAside, s.checkLegacy,
+	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
 			return nil, err
@@ -125,8 +127,11 @@ func (r *Assessment) read(v *state.View) error {
 	return nil
 }
 
-// isWeighed reports whether people have approved this person in view of something.
+// isWeighed reports whether people have approved this person in view of something. Another face inherits none of that.
 func (r *Assessment) isWeighed(key string) bool {
+	if r.proposed != nil && r.proposed.own.ReplacesFace() {
+		return false
+	}
 	return slices.ContainsFunc(r.own, func(p *Standing) bool { return p.weighed[key] })
 }
 
@@ -307,7 +312,7 @@ func describe(f *Finding, ways []Way) string {
 }
 
 // WithoutJudged returns a search result without the faces that must not hold this person: look-alikes and blocklist entries
-// that people have told apart from them, and replays of their own face.
+// that people have told apart from them, attempts that an approval has seen, and replays of their own face.
 func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.SearchResult {
 	isJudged := func(c measurement.Candidate) bool {
 		if r.knowsLookAlike(c.Subject) || r.isWeighed((&Finding{key: c.ID}).keyOf(ByFace)) {
@@ -322,6 +327,7 @@ func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.S
 	lists := []*measurement.ListResult{&found.Subjects, &found.Blocklist}
 	if found.Applicants != nil {
 		found.Applicants = new(*found.Applicants)
+		found.Applicants.Candidates = slices.DeleteFunc(slices.Clone(found.Applicants.Candidates), r.own[0].wasApprovedAfter)
 		lists = append(lists, found.Applicants)
 	}
 	for _, l := range lists {

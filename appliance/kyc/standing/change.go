@@ -64,8 +64,8 @@ type proposed struct {
 
 func (p *proposed) changes() person.Changes { return slices.Concat(p.own, p.joined) }
 
-// checkRecord objects to each change that a session would make to its person's record, unless the rules may accept it.
-func (s *Service) checkRecord(ctx context.Context, r *Assessment) (err error) {
+// findChanges finds what a session would change in its person's record.
+func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 	a, x := r.applicant, r.applicant.Session
 	if state.IsReauthentication(x) || state.IsMonitoring(x) {
 		return nil
@@ -85,8 +85,10 @@ func (s *Service) checkRecord(ctx context.Context, r *Assessment) (err error) {
 		return nil
 	}
 
-	if a, err = s.withPortrait(ctx, a); err != nil {
-		return err
+	if len(record) > 0 || len(r.others) > 0 || isJoining { // otherwise there is no face to compare it with
+		if a, err = s.withPortrait(ctx, a); err != nil {
+			return err
+		}
 	}
 	if p.Holders, err = s.findHolders(ctx, r, a, record); err != nil {
 		return err
@@ -109,7 +111,6 @@ func (s *Service) checkRecord(ctx context.Context, r *Assessment) (err error) {
 		}
 	}
 	r.proposed = out
-	r.objectToChanges(out.changes())
 	return nil
 }
 
@@ -197,15 +198,17 @@ func (s *Service) compareWithRecord(ctx context.Context, r *Assessment, a *Appli
 	return changes, nil
 }
 
-func (r *Assessment) objectToChanges(changes person.Changes) {
-	if r.Basis == nil { // before version 7, only the rules act on a change
-		return
+// checkChanges objects to each change that the rules may not accept.
+func (s *Service) checkChanges(_ context.Context, r *Assessment) error {
+	if r.proposed == nil || r.Basis == nil { // before version 7, only the rules act on a change
+		return nil
 	}
-	for _, c := range changes {
+	for _, c := range r.proposed.changes() {
 		if c.Kind.Approvers() != person.Rules {
 			r.Objections = append(r.Objections, objectionTo(c))
 		}
 	}
+	return nil
 }
 
 // sealChange returns a proposed change in the form of a command.

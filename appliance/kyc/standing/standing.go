@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -92,6 +93,11 @@ func (p *Standing) faceOnFile() *command.Session {
 		return p.session(known[0].Session)
 	}
 	return nil
+}
+
+// wasApprovedAfter reports whether people have approved the face on file in a later session than an applicant's.
+func (p *Standing) wasApprovedAfter(attempt measurement.Candidate) bool {
+	return slices.ContainsFunc(p.Record.Faces(), func(e *command.PersonEntry) bool { return e.People > 0 && !e.FromFile && e.Session > attempt.ID })
 }
 
 // knowsLookAlike reports whether people have told the person apart from a subject with a similar face.
