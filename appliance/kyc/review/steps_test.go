@@ -102,7 +102,7 @@ func TestApprovalByTheRulesIsReopened(t *testing.T) {
 	kyctest.WantProblem(t, err, problem.NoFaceOnFile)
 }
 
-func TestRevocationRestoresTheEarlierFace(t *testing.T) {
+func TestRevocationDoesNotRestoreTheEarlierFace(t *testing.T) {
 	b := banktest.New(t)
 	first := b.Onboard("K-1", emeka)
 	stranger := b.Onboard("K-1", emeka.WithFaceOf(rafael))
@@ -112,11 +112,10 @@ func TestRevocationRestoresTheEarlierFace(t *testing.T) {
 
 	b.Reopen(stranger)
 	b.Reject(b.Officer, stranger, "other_person")
-	again := b.Reauthenticate("K-1", rafael.Selfie())
-	assert.Equal(t, state.Rejected, again.State, "re-authentication after the revocation")
-	assert.Equal(t, first.Id, again.FaceSession, "session of the face on file")
+	_, err := b.TryCreate(session.Request{Kind: state.KindReauthentication, Reference: "K-1"})
+	kyctest.WantProblem(t, err, problem.NoFaceOnFile)
 	person := b.DataCopy(first)["person.json"]
-	assert.Contains(t, person, `"withheld_sessions": 3`, "data copy")
+	assert.Contains(t, person, `"withheld_sessions": 2`, "data copy")
 	assert.NotContains(t, person, stranger.Id, "data copy")
 }
 

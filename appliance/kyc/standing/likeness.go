@@ -56,7 +56,7 @@ func likenessOf(k *measurement.KnownFace) person.Likeness {
 // findHolders compares the applicant with the other people who are on file with a document that is new to the applicant's record.
 func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, own person.Record) (holders []person.Holder, err error) {
 	isOwn := func(index []byte) bool {
-		return own.Newest(func(e *person.Entry) bool { return e.Holds(index) }) != nil
+		return slices.ContainsFunc(own, func(e *person.Entry) bool { return e.Holds(index) && !e.Replaced })
 	}
 	documents := slices.DeleteFunc(slices.Clone(a.Documents), isOwn)
 	numbers := slices.DeleteFunc(slices.Clone(a.numbers), isOwn)

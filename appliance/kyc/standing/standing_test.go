@@ -58,7 +58,7 @@ func TestForgeryFollowsReferenceFaceAndDocument(t *testing.T) {
 	for way, s := range map[standing.Way]*session.Session{
 		standing.ByReference: b.Onboard("K-1", banktest.Yuki),
 		standing.ByFace:      b.Onboard("K-2", ingrid.WithFaceOf(emeka)),
-		standing.ByDocument:  b.Submit(b.Create(state.KindDocument, "K-3"), emeka.Passport()),
+		standing.ByDocument:  b.Submit(b.Create(state.KindDocument, "K-3"), emeka.WithFaceOf(rafael).Passport()),
 	} {
 		require.Contains(t, s.Reasons, state.ReasonSharedFinding, "reasons with the same %s", way)
 		v, err := b.Reviews.Verdict(t.Context(), b.Case(s))
