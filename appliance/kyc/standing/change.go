@@ -101,6 +101,12 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 	if out.own, err = s.compareWithRecord(ctx, r, a, record, p); err != nil {
 		return err
 	}
+	if out.own.ReplacesFace() { // the record's documents came with the face that goes
+		if p.Holders, err = s.findHolders(ctx, r, a, nil); err != nil {
+			return err
+		}
+		out.own = person.Compare(record, p)
+	}
 	out.noteReplaced(record, out.own)
 	out.restsOnLink = !out.own.ChangesIdentity() && restsOnLink(record, p)
 	out.entry = person.Accept(record, p, out.own)
