@@ -146,6 +146,8 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "unlinkSubject", "deleteUser": // need a link or a leaver
 			continue
+		case "withdrawVote", "correctCase", "dismissFinding": // need a vote, an approval or a finding
+			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",

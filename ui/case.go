@@ -27,7 +27,8 @@ type Case struct {
 	Holder                string        // the other user who has claimed it
 	MayClaim, MayReopen   bool
 	Second                bool // there is a first vote, hidden from the user
-	Voted                 bool // the first vote was the user's
+	Voted                 bool // the user has a vote on the open case
+	MayWithdraw           bool
 	FirstOfTwo            bool // the user's vote would be the first of two
 	MayNote               bool
 	Assignees             []Option       // empty if the user cannot assign the case
@@ -45,7 +46,7 @@ type Case struct {
 	NotScreened           bool        // a list is active, and the case has no name
 	Entered               []EnteredIdentity
 	Identity              Identity // the values of the form
-	Typing                bool     // the form was refused, and stays open
+	Typing                bool     // its form is open, because it was refused or is what the case is for
 	Follows               string   // the customer's case that decides this one
 	AlsoDecides           []string // the customer's other sessions that this case decides
 	Others                []SimilarPerson
@@ -74,10 +75,14 @@ type Case struct {
 	FirstApprover   string // who has given the first of two approvals
 	MustEscalate    bool   // only compliance can approve, and the user is not from it
 	Unjudged        bool   // an alert is open, so no approval is offered
+	Cleared         bool   // the alerts are false positives, which answers the question about the lists
 	Sanctioned      bool   // a true sanctions match forbids the approval
 	NeedsDiligence  bool   // an approval accepts a true match
 	Accepting       string // who has recorded enhanced due diligence, and waits for a second approver
 	Diligence       string // the value of the form
+
+	EarlierHolders []string // the sessions whose face or document an approval would take over
+	HolderAnswers  []Option
 }
 
 // Mismatches counts the fields whose printed value conflicts with the MRZ.

@@ -85,9 +85,9 @@ type Customer struct {
 	ConsentWithdrawn       time.Time
 	MayWithdraw, MayUnlink bool
 	MayReview, MayRate     bool
-	Correction             string     // what reopening the source of the identity is called, if the user may
-	Task                   string     // the form that is open, if any
-	Input                  url.Values // what was typed into it
+	Reopenings             []Reopening // of the source of the identity
+	Task                   string      // the form that is open, if any
+	Input                  url.Values  // what was typed into it
 	Ratings, Lives         []Option
 
 	Identity            []Pair
@@ -100,7 +100,7 @@ type Customer struct {
 	Sessions            []SessionRow
 	OlderSessions       int // those that are not listed
 	Screening           ScreeningHistory
-	Findings            []api.Finding
+	Findings            []CustomerFinding
 	LastScreened        time.Time
 	NotScreened         string // why the tenant's customers are not screened, if so
 	OpenCases           []OpenCase
@@ -120,6 +120,15 @@ type Customer struct {
 }
 
 func (*Customer) template() string { return "customer" }
+
+// CustomerFinding is a finding of a customer, with what the user can do about it.
+type CustomerFinding struct {
+	api.Finding
+	MayDismiss bool
+	ProposedBy string // who has given the first of two dismissals
+	Own        bool   // that was the user
+	Typed      string // the reason in a form that was refused
+}
 
 // Consent is a customer's latest consent.
 type Consent struct {
@@ -178,6 +187,9 @@ type Erasure struct {
 	Kept                       string   // retention periods, if any
 	Reasons                    []Option
 	Seen                       string // the open cases and findings that the page warns of
+
+	Others   []api.OtherRecord // that share a face or a document, and stay
+	Searched bool              // the search for them has worked
 }
 
 func (*Erasure) template() string { return "erasure" }

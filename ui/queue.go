@@ -10,8 +10,9 @@ type Queue struct {
 	Filters           []Filter
 	Unfiltered        string // link to the tab without filters, if any is set
 	Cases             []QueuedCase
-	From, To, Matches int    // which of the matching cases these are
-	Previous, Next    string // links, if any
+	From, To, Matches int      // which of the matching cases these are
+	Previous, Next    string   // links, if any
+	Assignees         []Option // empty if the cases cannot be assigned
 
 	Text        string // that was searched for; such a page does not refresh itself
 	Indexing    bool   // the search may have missed customers
@@ -33,6 +34,7 @@ type QueuedCase struct {
 	Late                bool
 	Owner               string // who has decided or claimed it, or else its assignee
 	Claimed             bool
+	Selected            bool  // for an assignment that was refused
 	Outcome             Badge // of a decided case
 	DecidedAt           time.Time
 }

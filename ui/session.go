@@ -38,9 +38,8 @@ type Session struct {
 	Monitoring  bool   // it is a monitoring record
 	Screening   ScreeningHistory
 
-	Correcting            bool   // the forms that reopen and detach it are shown
-	Correction, Reopens   string // what reopening is called, and its case; empty if the user cannot
-	Rejected, Imported    bool
+	Correcting            bool // the forms that reopen and detach it are shown
+	Reopenings            []Reopening
 	Identities            []CoveredIdentity
 	Held                  bool // a legal hold prevents the detachment; never set for a teller
 	MayDetach, MayApprove bool
@@ -49,6 +48,14 @@ type Session struct {
 }
 
 func (*Session) template() string { return "session" }
+
+// Reopening is a form that takes a session back to review.
+type Reopening struct {
+	Form
+	Task        string // the last part of its path
+	Case        string
+	Title, Text string
+}
 
 // ChipFact is something that was found of a document's chip.
 type ChipFact struct{ Name, Value string }

@@ -307,6 +307,27 @@ func (e DecisionOutcome) Valid() bool {
 	}
 }
 
+// Defines values for EarlierHolder.
+const (
+	EarlierHolderImpostor   EarlierHolder = "impostor"
+	EarlierHolderMistake    EarlierHolder = "mistake"
+	EarlierHolderSamePerson EarlierHolder = "same_person"
+)
+
+// Valid indicates whether the value is a known member of the EarlierHolder enum.
+func (e EarlierHolder) Valid() bool {
+	switch e {
+	case EarlierHolderImpostor:
+		return true
+	case EarlierHolderMistake:
+		return true
+	case EarlierHolderSamePerson:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for ErasureReason.
 const (
 	ErasureReasonError          ErasureReason = "error"
@@ -1683,11 +1704,17 @@ type Case struct {
 	// EarlierDecisions Decisions of the rules on earlier pictures, oldest first. Only from `GET /v1/cases/{case}`
 	EarlierDecisions *[]Decision `json:"earlier_decisions,omitempty"`
 
+	// EarlierHolders The sessions whose face or document an approval would take over. Say with `earlier_holder` what their holder was. Only from `GET /v1/cases/{case}`
+	EarlierHolders *[]string `json:"earlier_holders,omitempty"`
+
 	// EarlierMatches True matches because of which an approval needs two people. Only from `GET /v1/cases/{case}`, until the case is decided
 	EarlierMatches *[]EarlierMatch `json:"earlier_matches,omitempty"`
 
 	// EarlierPictures Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id
 	EarlierPictures *[]Evidence `json:"earlier_pictures,omitempty"`
+
+	// FindingDismissed It was closed without a vote, because the finding that had opened it was dismissed
+	FindingDismissed *bool `json:"finding_dismissed,omitempty"`
 
 	// Follows The case of the same customer that decides this one, or has decided it
 	Follows *string `json:"follows,omitempty"`
@@ -1761,6 +1788,9 @@ type Case struct {
 
 	// Voted One of two people has voted. The vote is shown when the other has voted too
 	Voted *bool `json:"voted,omitempty"`
+
+	// WithdrawnVotes Votes that their voters have withdrawn, oldest first, unless they are still hidden. `steps` leaves them out
+	WithdrawnVotes *[]CaseStep `json:"withdrawn_votes,omitempty"`
 }
 
 // CaseAction defines model for CaseAction.
@@ -1783,6 +1813,11 @@ type CaseComment struct {
 type CaseDecision struct {
 	// DueDiligence The enhanced due diligence on a true PEP, adverse-media or own-list match; stored encrypted. The first of two approvers must give it
 	DueDiligence *string `json:"due_diligence,omitempty"`
+
+	// EarlierHolder What the earlier holder was, if an approval replaces a face or awards a document: the case then has `earlier_holders`. With
+	// `same_person`, their approvals stay. With `mistake` they are rejected as `not_established`, and with `impostor` as
+	// `other_person`, which confirms a finding. Unless both approvers give the same answer, it counts as unknown
+	EarlierHolder *EarlierHolder `json:"earlier_holder,omitempty"`
 
 	// Note For colleagues; stored encrypted
 	Note    *string     `json:"note,omitempty"`
@@ -1859,6 +1894,9 @@ type CaseStep struct {
 	// DueDiligence Of a vote to accept a true match. Only from `GET /v1/cases/{case}`
 	DueDiligence *string `json:"due_diligence,omitempty"`
 
+	// EarlierHolder What an approving vote has said about the earlier holder
+	EarlierHolder *string `json:"earlier_holder,omitempty"`
+
 	// Location Where a node runs, or ran when a decision was made on it. A part that is not configured is absent, and so is the whole in decisions of earlier releases
 	Location *Location `json:"location,omitempty"`
 
@@ -1866,6 +1904,9 @@ type CaseStep struct {
 	Note    *string      `json:"note,omitempty"`
 	Outcome *CaseOutcome `json:"outcome,omitempty"`
 	Reason  *string      `json:"reason,omitempty"`
+
+	// WithdrawnAt Of one of `withdrawn_votes`
+	WithdrawnAt *time.Time `json:"withdrawn_at,omitempty"`
 }
 
 // Cases defines model for Cases.
@@ -2436,6 +2477,22 @@ type Detachment struct {
 	Step         string  `json:"step"`
 }
 
+// Dismissal defines model for Dismissal.
+type Dismissal struct {
+	// Dismissed `false`: the finding stands, because a second person must agree or the proposal was withdrawn
+	Dismissed bool   `json:"dismissed"`
+	Session   string `json:"session"`
+}
+
+// DismissalRequest defines model for DismissalRequest.
+type DismissalRequest struct {
+	// Reason Why the finding is an error; stored encrypted. Required, except with `withdraw`
+	Reason *string `json:"reason,omitempty"`
+
+	// Withdraw Drop the proposal to dismiss a confirmed finding, whoever has made it
+	Withdraw *bool `json:"withdraw,omitempty"`
+}
+
 // Document defines model for Document.
 type Document struct {
 	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
@@ -2452,6 +2509,11 @@ type DocumentData map[string]interface{}
 type DocumentForm struct {
 	DocumentFront []byte `json:"document_front"`
 }
+
+// EarlierHolder What the earlier holder was, if an approval replaces a face or awards a document: the case then has `earlier_holders`. With
+// `same_person`, their approvals stay. With `mistake` they are rejected as `not_established`, and with `impostor` as
+// `other_person`, which confirms a finding. Unless both approvers give the same answer, it counts as unknown
+type EarlierHolder string
 
 // EarlierMatch defines model for EarlierMatch.
 type EarlierMatch struct {
@@ -2512,6 +2574,12 @@ type Erasure struct {
 
 	// Linked Other subjects that were erased too, because they are the same person
 	Linked *int `json:"linked,omitempty"`
+
+	// OtherRecords Records that share a face or a document with the person, and were not erased. The certificate does not name them
+	OtherRecords *[]OtherRecord `json:"other_records,omitempty"`
+
+	// OthersNotSearched `other_records` may be incomplete, because the tenant is locked, its faces are being loaded, or data is damaged
+	OthersNotSearched *bool `json:"others_not_searched,omitempty"`
 
 	// Pending Steps that are still pending
 	Pending []string `json:"pending"`
@@ -2722,6 +2790,9 @@ type FaceSearch struct {
 type Finding struct {
 	// Confirmed It is a true match, or a rejection for fraud
 	Confirmed bool `json:"confirmed"`
+
+	// Dismissal The first of the two dismissals that a confirmed finding takes
+	Dismissal *ProposedDismissal `json:"dismissal,omitempty"`
 
 	// Entry Of an alert
 	Entry *string `json:"entry,omitempty"`
@@ -3771,6 +3842,13 @@ type Objection struct {
 	Text     string    `json:"text"`
 }
 
+// OtherRecord defines model for OtherRecord.
+type OtherRecord struct {
+	// SharedBy `face`, `document` or both
+	SharedBy []string `json:"shared_by"`
+	Subject  string   `json:"subject"`
+}
+
 // PendingApproval defines model for PendingApproval.
 type PendingApproval struct {
 	// Body The JSON body of that call. Present if there is no `command`
@@ -3967,6 +4045,13 @@ type Problem struct {
 	Status    int     `json:"status"`
 	Title     string  `json:"title"`
 	Type      string  `json:"type"`
+}
+
+// ProposedDismissal The first of the two dismissals that a confirmed finding takes
+type ProposedDismissal struct {
+	At     time.Time `json:"at"`
+	By     string    `json:"by"`
+	Reason string    `json:"reason"`
 }
 
 // Provider defines model for Provider.
@@ -6289,6 +6374,11 @@ type ClaimCaseParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// CorrectCaseParams defines parameters for CorrectCase.
+type CorrectCaseParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // DecideCaseParams defines parameters for DecideCase.
 type DecideCaseParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -6326,6 +6416,11 @@ type ReopenCaseParams struct {
 
 // RetakeCaseParams defines parameters for RetakeCase.
 type RetakeCaseParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// WithdrawVoteParams defines parameters for WithdrawVote.
+type WithdrawVoteParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
@@ -6750,6 +6845,11 @@ type PutEvidenceParams struct {
 	Digest *string `json:"Digest,omitempty"`
 }
 
+// DismissFindingParams defines parameters for DismissFinding.
+type DismissFindingParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // GetSessionReportParams defines parameters for GetSessionReport.
 type GetSessionReportParams struct {
 	// Format The file's format (default: `json`)
@@ -6997,6 +7097,9 @@ type AddBlockedMultipartRequestBody = BlocklistForm
 // AssignCaseJSONRequestBody defines body for AssignCase for application/json ContentType.
 type AssignCaseJSONRequestBody = CaseAssignment
 
+// CorrectCaseJSONRequestBody defines body for CorrectCase for application/json ContentType.
+type CorrectCaseJSONRequestBody = CaseNote
+
 // DecideCaseJSONRequestBody defines body for DecideCase for application/json ContentType.
 type DecideCaseJSONRequestBody = CaseDecision
 
@@ -7170,6 +7273,9 @@ type RecordConsentJSONRequestBody = Consent
 
 // DetachSessionJSONRequestBody defines body for DetachSession for application/json ContentType.
 type DetachSessionJSONRequestBody = DeletionStep
+
+// DismissFindingJSONRequestBody defines body for DismissFinding for application/json ContentType.
+type DismissFindingJSONRequestBody = DismissalRequest
 
 // ChangeSettingsJSONRequestBody defines body for ChangeSettings for application/json ContentType.
 type ChangeSettingsJSONRequestBody = PolicyRequest

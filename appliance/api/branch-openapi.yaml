@@ -1479,6 +1479,8 @@ components:
         location: {$ref: "#/components/schemas/Location"}
         note: {type: string, description: "Only from `GET /v1/cases/{case}`"}
         due_diligence: {type: string, description: "Of a vote to accept a true match. Only from `GET /v1/cases/{case}`"}
+        earlier_holder: {type: string, description: What an approving vote has said about the earlier holder}
+        withdrawn_at: {type: string, format: date-time, description: "Of one of `withdrawn_votes`"}
     Review:
       type: object
       description: What people decided. Absent until they have

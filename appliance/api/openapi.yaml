@@ -3918,6 +3918,42 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/finding-dismissal:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    post:
+      operationId: dismissFinding
+      x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
+      x-audit: review.dismiss
+      x-four-eyes: if the finding is confirmed
+      x-client: DismissFinding
+      tags: [customers]
+      summary: Dismiss a session's finding as an error
+      description: |
+        Whatever rests on the finding alone ends, for everybody: the risk, and the cases of customers whose approval it has reopened.
+        No applicant is approved. It takes the role that may judge the finding, and somebody other than who sent the session. For a
+        confirmed finding, one member of compliance proposes, and the same call by another completes it. For a detached session, name
+        the record that keeps its finding. Screening alerts are judged, and cannot be dismissed.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/DismissalRequest"}
+            example: {reason: "The teller attached the previous customer's selfie"}
+      responses:
+        "200": {description: The step was taken, content: {application/json: {schema: {$ref: "#/components/schemas/Dismissal"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/attachments:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
     post:
@@ -4759,6 +4795,31 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/cases/{case}/vote-withdrawal:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/CaseID"}]
+    post:
+      operationId: withdrawVote
+      x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
+      x-audit: review.withdraw
+      x-client: WithdrawVote
+      tags: [cases]
+      summary: Withdraw your vote on an open case
+      description: |
+        It needs no claim. The other votes stand, and the case stays in its queue. You can then claim it and vote again. A hidden
+        vote stays hidden until two people have voted.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      responses:
+        "200": {description: The vote no longer counts, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/cases/{case}/escalate:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/CaseID"}]
     post:
@@ -4810,6 +4871,39 @@ paths:
             example: {}
       responses:
         "200": {description: It is in the queue again, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/cases/{case}/correction:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/CaseID"}]
+    post:
+      operationId: correctCase
+      x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
+      x-audit: review.open
+      x-client: CorrectCase
+      tags: [cases]
+      summary: Reopen an approval to correct the name or the date of birth
+      description: |
+        The session is in `review` again, and its case has the reason `approval.correction`. Claim it, enter the identity and approve.
+        It takes the same role as reopening, but raises no doubt, and the customer re-authenticates meanwhile.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CaseNote"}
+            example: {note: "The surname was misread"}
+      responses:
+        "200": {description: It is in the queue, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -7262,6 +7356,18 @@ components:
         session: {type: string}
         step: {type: string}
         alerts_kept_in: {type: string, description: The monitoring record that has taken over the session's alerts}
+    DismissalRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        reason: {type: string, maxLength: 1000, description: "Why the finding is an error; stored encrypted. Required, except with `withdraw`"}
+        withdraw: {type: boolean, description: "Drop the proposal to dismiss a confirmed finding, whoever has made it"}
+    Dismissal:
+      type: object
+      required: [session, dismissed]
+      properties:
+        session: {type: string}
+        dismissed: {type: boolean, description: "`false`: the finding stands, because a second person must agree or the proposal was withdrawn"}
     AdditionalEvents:
       type: array
       maxItems: 16
@@ -7874,6 +7980,14 @@ components:
         linked: {type: integer, description: "Other subjects that were erased too, because they are the same person"}
         warning: {type: string, description: Says so if a confirmed finding was erased with the person}
         pending: {type: array, items: {type: string}, description: Steps that are still pending}
+        other_records: {type: array, items: {$ref: "#/components/schemas/OtherRecord"}, description: "Records that share a face or a document with the person, and were not erased. The certificate does not name them"}
+        others_not_searched: {type: boolean, description: "`other_records` may be incomplete, because the tenant is locked, its faces are being loaded, or data is damaged"}
+    OtherRecord:
+      type: object
+      required: [subject, shared_by]
+      properties:
+        subject: {type: string}
+        shared_by: {type: array, items: {type: string}, description: "`face`, `document` or both"}
     CapturePins:
       type: object
       required: [url, pins]
@@ -8776,7 +8890,15 @@ components:
         outcome: {$ref: "#/components/schemas/CaseOutcome"}
         reason: {$ref: "#/components/schemas/CaseReason"}
         due_diligence: {type: string, maxLength: 4000, description: "The enhanced due diligence on a true PEP, adverse-media or own-list match; stored encrypted. The first of two approvers must give it"}
+        earlier_holder: {$ref: "#/components/schemas/EarlierHolder"}
         note: {type: string, maxLength: 1000, description: For colleagues; stored encrypted}
+    EarlierHolder:
+      type: string
+      enum: [same_person, mistake, impostor]
+      description: |
+        What the earlier holder was, if an approval replaces a face or awards a document: the case then has `earlier_holders`. With
+        `same_person`, their approvals stay. With `mistake` they are rejected as `not_established`, and with `impostor` as
+        `other_person`, which confirms a finding. Unless both approvers give the same answer, it counts as unknown
     CaseOutcome: {type: string, enum: [approved, rejected]}
     ListedKind: {type: string, enum: [person, organisation, vessel, aircraft]}
     Judgement: {type: string, enum: [same, other, true_match, false_positive], description: "`same` is a true match, `other` a false positive. A request may use either name; responses use `same` and `other`"}
@@ -8852,6 +8974,9 @@ components:
         objections: {type: array, items: {$ref: "#/components/schemas/Objection"}, description: "What stands against an approval, besides the case's own checks and alerts. Only from `GET /v1/cases/{case}`, while the session is in review"}
         proof: {type: string, description: "As in the assurance of the rules' decision. Only if one case is asked for"}
         needs_compliance: {type: boolean, description: "Because of an objection, only compliance can approve"}
+        earlier_holders: {type: array, items: {type: string}, description: "The sessions whose face or document an approval would take over. Say with `earlier_holder` what their holder was. Only from `GET /v1/cases/{case}`"}
+        withdrawn_votes: {type: array, items: {$ref: "#/components/schemas/CaseStep"}, description: "Votes that their voters have withdrawn, oldest first, unless they are still hidden. `steps` leaves them out"}
+        finding_dismissed: {type: boolean, description: "It was closed without a vote, because the finding that had opened it was dismissed"}
         earlier_matches: {type: array, items: {$ref: "#/components/schemas/EarlierMatch"}, description: "True matches because of which an approval needs two people. Only from `GET /v1/cases/{case}`, until the case is decided"}
         earlier_pictures: {type: array, items: {$ref: "#/components/schemas/Evidence"}, description: "Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id"}
         earlier_decisions: {type: array, items: {$ref: "#/components/schemas/Decision"}, description: "Decisions of the rules on earlier pictures, oldest first. Only from `GET /v1/cases/{case}`"}
@@ -8880,6 +9005,15 @@ components:
         face_session: {type: string, description: "Of a confirmed finding: a session with the live face of whom it concerns, for the blocklist. Absent if none is kept"}
         of_stranger: {type: boolean, description: It concerns somebody else who has used the customer's reference}
         overruled: {type: boolean, description: People have approved the customer in view of it}
+        dismissal: {$ref: "#/components/schemas/ProposedDismissal"}
+    ProposedDismissal:
+      type: object
+      description: The first of the two dismissals that a confirmed finding takes
+      required: [by, at, reason]
+      properties:
+        by: {type: string}
+        at: {type: string, format: date-time}
+        reason: {type: string}
 
     Objection:
       type: object
@@ -8961,6 +9095,8 @@ components:
         location: {$ref: "#/components/schemas/Location"}
         note: {type: string, description: "Only from `GET /v1/cases/{case}`"}
         due_diligence: {type: string, description: "Of a vote to accept a true match. Only from `GET /v1/cases/{case}`"}
+        earlier_holder: {type: string, description: What an approving vote has said about the earlier holder}
+        withdrawn_at: {type: string, format: date-time, description: "Of one of `withdrawn_votes`"}
     Cases:
       type: object
       required: [cases, free, mine, overdue]

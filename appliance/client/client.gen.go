@@ -588,6 +588,11 @@ func (c *Client) DetachSession(ctx context.Context, key string, session string, 
 	return doJSON[api.Detachment](ctx, c, request{method: http.MethodPost, path: []string{"v1", "sessions", session, "detachment"}}.withKey(key).withJSON(body))
 }
 
+// DismissFinding calls POST /v1/sessions/{session}/finding-dismissal: Dismiss a session's finding as an error.
+func (c *Client) DismissFinding(ctx context.Context, key string, session string, body api.DismissalRequest) (*api.Dismissal, error) {
+	return doJSON[api.Dismissal](ctx, c, request{method: http.MethodPost, path: []string{"v1", "sessions", session, "finding-dismissal"}}.withKey(key).withJSON(body))
+}
+
 // RemoveAttachment calls DELETE /v1/sessions/{session}/attachments/{attachment}: Remove an attachment.
 func (c *Client) RemoveAttachment(ctx context.Context, session string, attachment string) (*api.Attachment, error) {
 	return doJSON[api.Attachment](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "sessions", session, "attachments", attachment}})
@@ -726,6 +731,11 @@ func (c *Client) DecideCase(ctx context.Context, key string, caseID string, body
 	return doJSON[api.Case](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cases", caseID, "decision"}}.withKey(key).withJSON(body))
 }
 
+// WithdrawVote calls POST /v1/cases/{case}/vote-withdrawal: Withdraw your vote on an open case.
+func (c *Client) WithdrawVote(ctx context.Context, key string, caseID string) (*api.Case, error) {
+	return doJSON[api.Case](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cases", caseID, "vote-withdrawal"}}.withKey(key))
+}
+
 // EscalateCase calls POST /v1/cases/{case}/escalate: Pass a case that you have claimed to compliance.
 func (c *Client) EscalateCase(ctx context.Context, key string, caseID string, body api.CaseNote) (*api.Case, error) {
 	return doJSON[api.Case](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cases", caseID, "escalate"}}.withKey(key).withJSON(body))
@@ -734,6 +744,11 @@ func (c *Client) EscalateCase(ctx context.Context, key string, caseID string, bo
 // ReopenCase calls POST /v1/cases/{case}/reopen: Reopen a decided case.
 func (c *Client) ReopenCase(ctx context.Context, key string, caseID string, body api.CaseNote) (*api.Case, error) {
 	return doJSON[api.Case](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cases", caseID, "reopen"}}.withKey(key).withJSON(body))
+}
+
+// CorrectCase calls POST /v1/cases/{case}/correction: Reopen an approval to correct the name or the date of birth.
+func (c *Client) CorrectCase(ctx context.Context, key string, caseID string, body api.CaseNote) (*api.Case, error) {
+	return doJSON[api.Case](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cases", caseID, "correction"}}.withKey(key).withJSON(body))
 }
 
 // RetakeCase calls POST /v1/cases/{case}/retake: Ask for new pictures.

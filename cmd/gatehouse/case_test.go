@@ -34,6 +34,7 @@ func TestCaseClosedByWithdrawal(t *testing.T) {
 // What each command sends, and what it prints.
 func TestCaseCommands(t *testing.T) {
 	t.Parallel()
+	dismissalPath := "/v1/sessions/" + sessionID + "/finding-dismissal"
 	open, decided := reply{200, caseBody("open")}, reply{200, withReview(caseBody("decided"))}
 	n := newFakeNode(t, map[string]reply{
 		"GET /v1/cases":       {200, map[string]any{"cases": []any{caseBody("open")}, "free": 3, "mine": 1, "overdue": 2, "next": "nnn"}},
@@ -43,6 +44,10 @@ func TestCaseCommands(t *testing.T) {
 		"POST " + casePath + "/identity":   open,
 		"POST " + casePath + "/assignment": open, "POST " + casePath + "/notes": open,
 		"GET /v1/sessions/" + sessionID: {200, withReview(decidedSession())},
+
+		"POST " + casePath + "/vote-withdrawal": open,
+		"POST " + casePath + "/correction":      open,
+		"POST " + dismissalPath:                 {200, map[string]any{"session": sessionID, "dismissed": false}},
 	})
 	n.save(t, "note", "He is known\n")
 	n.save(t, "identity", "\ufeffAnna Eriksson\r\n1974-08-12\r\nL898902C3\r\n")
@@ -68,6 +73,13 @@ func TestCaseCommands(t *testing.T) {
 		{"case assign " + caseID + " --to nobody", "POST " + casePath + "/assignment", `{}`, []string{caseID}},
 		{"case note " + caseID + note, "POST " + casePath + "/notes", `{"note":"He is known"}`, []string{caseID}},
 		{"case reopen " + caseID, "POST " + casePath + "/reopen", `{}`, []string{caseID}},
+		{"case correct " + caseID + note, "POST " + casePath + "/correction", `{"note":"He is known"}`, []string{caseID}},
+		{"case withdraw-vote " + caseID, "POST " + casePath + "/vote-withdrawal", "", []string{caseID}},
+		{"case decide " + caseID + " --outcome approved --reason confirmed --earlier-holder impostor", "POST " + casePath + "/decision",
+			`{"earlier_holder":"impostor","outcome":"approved","reason":"confirmed"}`, []string{caseID}},
+		{"case dismiss-finding " + sessionID + " --reason-file " + n.path("note"), "POST " + dismissalPath, `{"reason":"He is known"}`,
+			[]string{"until a second member of compliance"}},
+		{"case dismiss-finding " + sessionID + " --withdraw", "POST " + dismissalPath, `{"withdraw":true}`, []string{sessionID + " stands."}},
 		{"case retake " + caseID + " selfie document_front", "POST " + casePath + "/retake",
 			`{"pictures":[{"reason":"retake","slot":"selfie"},{"reason":"retake","slot":"document_front"}]}`, []string{caseID}},
 		{"session get " + sessionID, "GET /v1/sessions/" + sessionID, "",
@@ -97,6 +109,9 @@ func TestCaseCommands(t *testing.T) {
 		"case decide " + caseID + " --outcome approved --reason because": "--reason", "case retake " + caseID: "SLOT",
 		"case retake " + caseID + " face":                 "face",
 		"case retake " + caseID + " selfie --reason ugly": "ugly", "case identify " + caseID: "--identity-file",
+
+		"case dismiss-finding " + sessionID: "--reason-file",
+		"case decide " + caseID + " --outcome approved --reason confirmed --earlier-holder twin": "twin",
 	} {
 		o := n.run(t, words(args)...)
 		if o.code != 2 {

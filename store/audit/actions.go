@@ -161,8 +161,10 @@ const (
 
 	ReviewAssign   Action = "review.assign"
 	ReviewClaim    Action = "review.claim"
+	ReviewClose    Action = "review.close"
 	ReviewConfirm  Action = "review.confirm"
 	ReviewDecide   Action = "review.decide"
+	ReviewDismiss  Action = "review.dismiss"
 	ReviewEscalate Action = "review.escalate"
 	ReviewJoin     Action = "review.join"
 	ReviewNote     Action = "review.note"
@@ -171,6 +173,7 @@ const (
 	ReviewOverdue  Action = "review.overdue"
 	ReviewRelease  Action = "review.release"
 	ReviewSettle   Action = "review.settle"
+	ReviewWithdraw Action = "review.withdraw"
 
 	RulesActivate Action = "rules.activate"
 	RulesApprove  Action = "rules.approve"
@@ -409,8 +412,10 @@ var actionDescriptions = []actionDescription{
 	{action: RetentionHoldSet, text: "a legal hold was placed"},
 	{action: ReviewAssign, text: "a case was assigned to a reviewer"},
 	{action: ReviewClaim, text: "a reviewer took a case"},
+	{action: ReviewClose, text: "a case was closed, because the finding that had opened it was dismissed", since: 8},
 	{action: ReviewConfirm, text: "a second person confirmed a reviewer's decision"},
 	{action: ReviewDecide, text: "a reviewer decided a case"},
+	{action: ReviewDismiss, text: "the dismissal of a finding was proposed, carried out or withdrawn", since: 8},
 	{action: ReviewEscalate, text: "a case was passed to compliance"},
 	{action: ReviewJoin, text: "a case began to follow another case of the same customer", since: 5},
 	{action: ReviewNote, text: "a note was added to a case"},
@@ -419,6 +424,7 @@ var actionDescriptions = []actionDescription{
 	{action: ReviewOverdue, text: "a case was not decided in time"},
 	{action: ReviewRelease, text: "a reviewer released a case"},
 	{action: ReviewSettle, text: "a session got the decision of another case of the same customer", since: 5},
+	{action: ReviewWithdraw, text: "a reviewer withdrew their vote", since: 8},
 	{action: RulesActivate, text: "a set of decision rules took effect"},
 	{action: RulesApprove, text: "a set of decision rules was approved by a second person"},
 	{action: RulesPropose, text: "a set of decision rules was proposed"},

@@ -220,6 +220,8 @@ const (
 	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
 	Type_STORE_RECORDS           Type = 330 // people whom an earlier version approved get their records
 	Type_NOTE_CASE               Type = 141 // a note without a decision
+	Type_WITHDRAW_VOTE           Type = 331 // the actor's own, until the decision
+	Type_DISMISS_FINDING         Type = 332 // as an error; a confirmed one takes two people
 )
 
 // Enum value maps for Type.
@@ -362,6 +364,8 @@ var (
 		261: "FOLLOW_UP",
 		330: "STORE_RECORDS",
 		141: "NOTE_CASE",
+		331: "WITHDRAW_VOTE",
+		332: "DISMISS_FINDING",
 	}
 	Type_value = map[string]int32{
 		"NONE":                    0,
@@ -501,6 +505,8 @@ var (
 		"FOLLOW_UP":               261,
 		"STORE_RECORDS":           330,
 		"NOTE_CASE":               141,
+		"WITHDRAW_VOTE":           331,
+		"DISMISS_FINDING":         332,
 	}
 )
 
@@ -15279,6 +15285,7 @@ type Case struct {
 	Assignee      string                 `protobuf:"bytes,70,opt,name=assignee,proto3" json:"assignee,omitempty"`                          // who is asked to take it
 	Comments      []*Step                `protobuf:"bytes,71,rep,name=comments,proto3" json:"comments,omitempty"`                          // notes without a decision: by, at_ns and note
 	SameFaceAs    string                 `protobuf:"bytes,240,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"` // the session of a true match who has this face
+	Disputed      bool                   `protobuf:"varint,330,opt,name=disputed,proto3" json:"disputed,omitempty"`                        // the person's record calls for it, so only people can close it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15446,6 +15453,13 @@ func (x *Case) GetSameFaceAs() string {
 	return ""
 }
 
+func (x *Case) GetDisputed() bool {
+	if x != nil {
+		return x.Disputed
+	}
+	return false
+}
+
 // Step that somebody took in a case.
 type Step struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -15466,6 +15480,7 @@ type Step struct {
 	Weighed       []string `protobuf:"bytes,260,rep,name=weighed,proto3" json:"weighed,omitempty"`                                  // of a vote: as Past.weighed
 	ChangeSum     []byte   `protobuf:"bytes,330,opt,name=change_sum,json=changeSum,proto3" json:"change_sum,omitempty"`             // of an approving vote: as in DecideCase
 	EarlierHolder string   `protobuf:"bytes,331,opt,name=earlier_holder,json=earlierHolder,proto3" json:"earlier_holder,omitempty"` // likewise
+	WithdrawnNs   int64    `protobuf:"varint,332,opt,name=withdrawn_ns,json=withdrawnNs,proto3" json:"withdrawn_ns,omitempty"`      // of a vote whose action has become withdrawn_vote
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15610,6 +15625,13 @@ func (x *Step) GetEarlierHolder() string {
 		return x.EarlierHolder
 	}
 	return ""
+}
+
+func (x *Step) GetWithdrawnNs() int64 {
+	if x != nil {
+		return x.WithdrawnNs
+	}
+	return 0
 }
 
 // Desk counts its cases.
@@ -18470,6 +18492,7 @@ type Policy struct {
 	SecondForExactHits bool         `protobuf:"varint,240,opt,name=second_for_exact_hits,json=secondForExactHits,proto3" json:"second_for_exact_hits,omitempty"` // turning it off needs four eyes
 	StatisticsDays     uint32       `protobuf:"varint,250,opt,name=statistics_days,json=statisticsDays,proto3" json:"statistics_days,omitempty"`                 // after which the tenant's statistics are deleted; 0: never
 	ProofsSum          []byte       `protobuf:"bytes,251,opt,name=proofs_sum,json=proofsSum,proto3" json:"proofs_sum,omitempty"`                                 // SHA-256 of the proofs that are enabled, or empty; changing them needs four eyes
+	PepAlerts          string       `protobuf:"bytes,330,opt,name=pep_alerts,json=pepAlerts,proto3" json:"pep_alerts,omitempty"`                                 // stop or continue: what an unjudged PEP alert does to re-authentication; empty: the tenant's default
 	RiskSum            []byte       `protobuf:"bytes,241,opt,name=risk_sum,json=riskSum,proto3" json:"risk_sum,omitempty"`                                       // of rules: SHA-256 of their section on risk; empty: they have none
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -18615,6 +18638,13 @@ func (x *Policy) GetProofsSum() []byte {
 		return x.ProofsSum
 	}
 	return nil
+}
+
+func (x *Policy) GetPepAlerts() string {
+	if x != nil {
+		return x.PepAlerts
+	}
+	return ""
 }
 
 func (x *Policy) GetRiskSum() []byte {
@@ -20391,7 +20421,7 @@ type Finding struct {
 	Face          bool                   `protobuf:"varint,6,opt,name=face,proto3" json:"face,omitempty"`                      // it is attached to the selfie, if that is live
 	Replayed      bool                   `protobuf:"varint,7,opt,name=replayed,proto3" json:"replayed,omitempty"`              // staff have found that the selfie is not its presenter's face
 	Sealed        []byte                 `protobuf:"bytes,8,opt,name=sealed,proto3" json:"sealed,omitempty"`                   // JSON: its reason codes; empty if only staff have raised it
-	Dismissal     *Step                  `protobuf:"bytes,330,opt,name=dismissal,proto3" json:"dismissal,omitempty"`           // the first of the two people who must dismiss a confirmed finding, or who has dismissed it: by, at_ns and note
+	Dismissals    []*Step                `protobuf:"bytes,330,rep,name=dismissals,proto3" json:"dismissals,omitempty"`         // by, at_ns and note of each who has dismissed it; a confirmed finding takes two
 	Dismissed     bool                   `protobuf:"varint,331,opt,name=dismissed,proto3" json:"dismissed,omitempty"`          // it has ended as an error
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -20483,9 +20513,9 @@ func (x *Finding) GetSealed() []byte {
 	return nil
 }
 
-func (x *Finding) GetDismissal() *Step {
+func (x *Finding) GetDismissals() []*Step {
 	if x != nil {
-		return x.Dismissal
+		return x.Dismissals
 	}
 	return nil
 }
@@ -21132,7 +21162,7 @@ type DismissFinding struct {
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`        // that has the finding
 	Note          []byte                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"`              // sealed: the reason
 	Compliance    bool                   `protobuf:"varint,3,opt,name=compliance,proto3" json:"compliance,omitempty"` // the actor is from compliance
-	Withdraw      bool                   `protobuf:"varint,4,opt,name=withdraw,proto3" json:"withdraw,omitempty"`     // takes back the first of two approvals instead
+	Withdraw      bool                   `protobuf:"varint,4,opt,name=withdraw,proto3" json:"withdraw,omitempty"`     // drops the first of two dismissals instead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -21266,7 +21296,7 @@ type FollowUp struct {
 	SameFaceAs    string                 `protobuf:"bytes,5,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"`
 	Finished      string                 `protobuf:"bytes,6,opt,name=finished,proto3" json:"finished,omitempty"`  // the subject for whom nothing is left to do
 	Revision      uint64                 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"` // of its row in follow_ups
-	Release       string                 `protobuf:"bytes,330,opt,name=release,proto3" json:"release,omitempty"`  // an approved session that was held only by a finding which has been dismissed
+	Release       string                 `protobuf:"bytes,330,opt,name=release,proto3" json:"release,omitempty"`  // a customer's session that shares a dismissed finding, and no other that is confirmed
 	Basis         *Basis                 `protobuf:"bytes,331,opt,name=basis,proto3" json:"basis,omitempty"`      // on which that rests
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -22720,7 +22750,7 @@ const file_command_proto_rawDesc = "" +
 	"\bpriority\x18\x01 \x01(\rR\bpriority\x12\x1b\n" +
 	"\twithin_ns\x18\x02 \x01(\x03R\bwithinNs\x12\x12\n" +
 	"\x04desk\x18\x03 \x01(\tR\x04desk\x12\x16\n" +
-	"\x06second\x18\x04 \x01(\bR\x06second\"\xee\x04\n" +
+	"\x06second\x18\x04 \x01(\bR\x06second\"\x8b\x05\n" +
 	"\x04Case\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x18\n" +
@@ -22742,7 +22772,8 @@ const file_command_proto_rawDesc = "" +
 	"\bassignee\x18F \x01(\tR\bassignee\x123\n" +
 	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\x12!\n" +
 	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
-	"sameFaceAs\"\xcc\x03\n" +
+	"sameFaceAs\x12\x1b\n" +
+	"\bdisputed\x18\xca\x02 \x01(\bR\bdisputed\"\xf0\x03\n" +
 	"\x04Step\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12(\n" +
 	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
@@ -22761,7 +22792,8 @@ const file_command_proto_rawDesc = "" +
 	"\aweighed\x18\x84\x02 \x03(\tR\aweighed\x12\x1e\n" +
 	"\n" +
 	"change_sum\x18\xca\x02 \x01(\fR\tchangeSum\x12&\n" +
-	"\x0eearlier_holder\x18\xcb\x02 \x01(\tR\rearlierHolder\".\n" +
+	"\x0eearlier_holder\x18\xcb\x02 \x01(\tR\rearlierHolder\x12\"\n" +
+	"\fwithdrawn_ns\x18\xcc\x02 \x01(\x03R\vwithdrawnNs\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
 	"\x04late\x18\x02 \x01(\x04R\x04late\"\xaa\x04\n" +
@@ -23009,7 +23041,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xd4\x04\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xf4\x04\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -23030,7 +23062,9 @@ const file_command_proto_rawDesc = "" +
 	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\x12(\n" +
 	"\x0fstatistics_days\x18\xfa\x01 \x01(\rR\x0estatisticsDays\x12\x1e\n" +
 	"\n" +
-	"proofs_sum\x18\xfb\x01 \x01(\fR\tproofsSum\x12\x1a\n" +
+	"proofs_sum\x18\xfb\x01 \x01(\fR\tproofsSum\x12\x1e\n" +
+	"\n" +
+	"pep_alerts\x18\xca\x02 \x01(\tR\tpepAlerts\x12\x1a\n" +
 	"\brisk_sum\x18\xf1\x01 \x01(\fR\ariskSum\"d\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -23190,7 +23224,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05steps\x18\x02 \x01(\rR\x05steps\x12\x18\n" +
 	"\arevoked\x18\x03 \x01(\bR\arevoked\x12\x1a\n" +
 	"\brejected\x18\x04 \x01(\bR\brejected\x12\x18\n" +
-	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xab\x02\n" +
+	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xad\x02\n" +
 	"\aFinding\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
 	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x14\n" +
@@ -23201,8 +23235,10 @@ const file_command_proto_rawDesc = "" +
 	"compliance\x12\x12\n" +
 	"\x04face\x18\x06 \x01(\bR\x04face\x12\x1a\n" +
 	"\breplayed\x18\a \x01(\bR\breplayed\x12\x16\n" +
-	"\x06sealed\x18\b \x01(\fR\x06sealed\x126\n" +
-	"\tdismissal\x18\xca\x02 \x01(\v2\x17.gatehouse.command.StepR\tdismissal\x12\x1d\n" +
+	"\x06sealed\x18\b \x01(\fR\x06sealed\x128\n" +
+	"\n" +
+	"dismissals\x18\xca\x02 \x03(\v2\x17.gatehouse.command.StepR\n" +
+	"dismissals\x12\x1d\n" +
 	"\tdismissed\x18\xcb\x02 \x01(\bR\tdismissed\"S\n" +
 	"\x05Basis\x12\x1a\n" +
 	"\bsubjects\x18\x01 \x03(\tR\bsubjects\x12\x1c\n" +
@@ -23289,7 +23325,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\x94<\n" +
+	"\bREPEATED\x10\x03*\x8e=\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -23477,7 +23513,9 @@ const file_command_proto_rawDesc = "" +
 	"\rFILE_SESSIONS\x10\x84\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fFileSessions\xa2\xb5\x18\ffileSessions\x12,\n" +
 	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x128\n" +
 	"\rSTORE_RECORDS\x10\xca\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fStoreRecords\xa2\xb5\x18\fstoreRecords\x12,\n" +
-	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
+	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase\x128\n" +
+	"\rWITHDRAW_VOTE\x10\xcb\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fWithdrawVote\xa2\xb5\x18\fwithdrawVote\x12>\n" +
+	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
 	"\acluster\x12!.google.protobuf.EnumValueOptions\x18ӆ\x03 \x01(\bR\acluster:7\n" +
@@ -24023,7 +24061,7 @@ var file_command_proto_depIdxs = []int32{
 	251, // 239: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 240: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
 	246, // 241: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	200, // 242: gatehouse.command.Finding.dismissal:type_name -> gatehouse.command.Step
+	200, // 242: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
 	258, // 243: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
 	259, // 244: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
 	260, // 245: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding

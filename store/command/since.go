@@ -251,11 +251,13 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Step.earlier_holder":       8,
 	"MonitoredCustomer.numbers": 8,
 	"ReopenCase.correction":     8,
-	"Finding.dismissal":         8,
+	"Finding.dismissals":        8,
 	"Finding.dismissed":         8,
 	"FollowUp.release":          8,
 	"FollowUp.basis":            8,
 	"Tenant.created_version":    8,
+	"Step.withdrawn_ns":         8,
+	"Policy.pep_alerts":         8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -37,6 +37,9 @@ const (
 	StepRetake   = "retake"
 	StepIdentify = "identify" // the note holds the typed name, date of birth and number
 	StepRevote   = "revote"   // a judgement, or the leaving of a voter, has voided the votes before it
+
+	// StepWithdrawnVote replaces the action of a vote that its voter has taken back.
+	StepWithdrawnVote = "withdrawn_vote"
 )
 
 const (
@@ -296,6 +299,9 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	if err != nil {
 		return corruptRowError(sessions, key(a.Tenant, p.Session), err)
 	}
+	if p.Correction {
+		return a.openCorrection(c, s, p.Note)
+	}
 	if hasCustomerFace(s) {
 		if err := a.demoteToApplicant(s); err != nil {
 			return err
@@ -313,7 +319,37 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	if err := a.reopenFollowers(c); err != nil {
 		return err
 	}
-	a.addStep(c, &command.Step{Action: StepReopen, Note: p.Note})
+	return a.returnToReview(c, s, &command.Step{Action: StepReopen, Note: p.Note})
+}
+
+// ReasonCorrection is the reason of a case in which staff correct a customer's name or date of birth.
+const ReasonCorrection = "approval.correction"
+
+// StepReasonCorrection is the reason of the step that opens such a case.
+const StepReasonCorrection = "correction"
+
+// openCorrection reopens an approval that nobody doubts. What its case has accepted, and has decided for other sessions, stays.
+func (a *applier) openCorrection(c *command.Case, s *command.Session, note []byte) error {
+	if s.State != Approved || IsReauthentication(s) {
+		return refuse(SessionClosed)
+	}
+	if err := a.demoteToApplicant(s); err != nil {
+		return err
+	}
+
+	c.Reasons = []string{ReasonCorrection}
+	c.Follows = ""
+	c.Separate = false
+	c.SameFaceAs = ""
+	c.Disputed = false
+	c.Triage.Priority = lowestPriority // the customer is served meanwhile
+	c.Triage.WithinNs = int64(defaultReviewTime)
+	return a.returnToReview(c, s, &command.Step{Action: StepReopen, Reason: StepReasonCorrection, Note: note})
+}
+
+// returnToReview queues the decided case of a session again.
+func (a *applier) returnToReview(c *command.Case, s *command.Session, step *command.Step) error {
+	a.addStep(c, step)
 	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	if err := a.startReview(c); err != nil {

@@ -285,6 +285,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.importCustomer(payload.(*command.ImportCustomer))
 	case command.Type_STORE_RECORDS:
 		return a.storeRecords(payload.(*command.StoreRecords))
+	case command.Type_WITHDRAW_VOTE:
+		return a.withdrawVote(payload.(*command.WithdrawVote))
+	case command.Type_DISMISS_FINDING:
+		return a.dismissFinding(payload.(*command.DismissFinding))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

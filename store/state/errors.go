@@ -71,6 +71,11 @@ const (
 	NotClaimed          Refusal = "case_not_claimed"
 	OtherQueue          Refusal = "other_desk"
 	SamePerson          Refusal = "same_person" // a different person must decide
+	NoVote              Refusal = "no_vote"     // the actor has none on the case
+	NoFinding           Refusal = "no_finding"
+	OwnSession          Refusal = "own_session"      // the actor has sent it
+	NeedsCompliance     Refusal = "needs_compliance" // only compliance may judge the finding
+	HeldByOtherFinding  Refusal = "held_by_other_finding"
 	TooManyClaims       Refusal = "too_many_claims"
 	TooManySteps        Refusal = "too_many_steps"
 	TooManyNotes        Refusal = "too_many_notes"

@@ -62,6 +62,11 @@ func (a *applier) followUp(p *command.FollowUp) error {
 			return err
 		}
 	}
+	if p.Release != "" {
+		if err := a.release(p); err != nil {
+			return err
+		}
+	}
 	if len(p.Sessions) == 0 {
 		return nil
 	}

@@ -23,6 +23,9 @@ func (g *generator) policyMove() {
 			Without: oneOf(g, nil, []string{"own"})}
 		p.CoolingOffHours, p.RefuseSameCreator = oneOf[uint32](g, 0, 48), g.oneIn(5)
 		p.SecondForExactHits = g.knows(6) && g.oneIn(2)
+		if g.knows(8) {
+			p.PepAlerts = oneOf(g, "", state.PEPAlertsStop, state.PEPAlertsContinue)
+		}
 		if g.knows(7) && g.oneIn(4) {
 			p.ProofsSum = p.Sum
 		}

@@ -60,6 +60,9 @@ func (g *generator) moves(n int) {
 		{2, g.monitoringMove},
 		{3, g.customerImportMove},
 		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
+		{2, g.withdrawalMove},
+		{3, g.dismissalMove},
+		{1, g.correctionMove},
 		{2, g.authorityMove},
 		{3, g.followUpMove}, {2, g.filingMove}, {2, g.checksumMove}, {2, g.recordingMove},
 	} {

@@ -84,11 +84,11 @@ func (a *applier) question(ids []string) error {
 		}
 	}
 	if len(approved) == 0 {
-		return nil
+		return a.markDisputed(ids)
 	}
 
 	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}
-	return a.holdApproved(approved, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage})
+	return cmp.Or(a.holdApproved(approved, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage}), a.markDisputed(ids))
 }
 
 // dispute revokes what a session has brought and gives it a case, in which it must be accepted anew.

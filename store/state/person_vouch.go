@@ -1,6 +1,151 @@
 package state
 
-import "gatehouse/store/command"
+import (
+	"slices"
 
-// vouchesForFace reports whether the approval of a session on the record stands, so that its face re-authenticates.
-func vouchesForFace(_ scanner, s *command.Session) (bool, error) { return IsCleared(s), nil }
+	"gatehouse/store/command"
+)
+
+// This file says which cases leave a customer's re-authentication alone. Every other case stops it.
+
+// Values of Policy.pep_alerts.
+const (
+	PEPAlertsStop     = "stop"
+	PEPAlertsContinue = "continue"
+)
+
+// StopsForPEPAlertsByDefault reports whether an unjudged PEP alert stops re-authentication if the settings do not say. It does
+// for a tenant from before the setting.
+func StopsForPEPAlertsByDefault(t *command.Tenant) bool { return t.CreatedVersion == 0 }
+
+func stopsForPEPAlerts(r reader, tenant string) (bool, error) {
+	status, err := loadOptional[command.Standing](r, policyStatuses, key(tenant, Settings))
+	if err != nil {
+		return true, err
+	}
+	settings, err := loadOptional[command.Policy](r, policies, policyKey(tenant, Settings, status.GetNumber()))
+	if err != nil {
+		return true, err
+	}
+	if choice := settings.GetPepAlerts(); choice != "" {
+		return choice != PEPAlertsContinue, nil
+	}
+
+	t, err := load[command.Tenant](r, tenants, key(tenant))
+	return err != nil || StopsForPEPAlertsByDefault(t), err
+}
+
+// SparesReauthentication reports whether an alert of a person is about a PEP, awaits its judgement, and so by the tenant's choice
+// does not stop re-authentication.
+func (v *View) SparesReauthentication(tenant, subject string, alert *Alert) (bool, error) {
+	return isSparingAlert(v, tenant, subject, alert)
+}
+
+func isSparingAlert(r scanner, tenant, subject string, alert *Alert) (bool, error) {
+	if alert.Match.GetSame() {
+		return false, nil
+	}
+	if stops, err := stopsForPEPAlerts(r, tenant); stops {
+		return false, err
+	}
+
+	history, err := loadScreeningHistory(r, tenant, linkedSubjects(r, tenant, subject))
+	if err != nil {
+		return false, err
+	}
+	for _, h := range history {
+		if !isAlertRecord(h) || h.List != alert.List || h.Entry != alert.Entry || !slices.Contains(alert.OpenIn, h.Session) {
+			continue
+		}
+		if isPEP, err := isPEPAlert(r, tenant, h); !isPEP {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// isPEPAlert reports whether the record of an alert is about a PEP. For one from rescreening, only the raised hit says so.
+func isPEPAlert(r reader, tenant string, h *command.ScreeningRecord) (bool, error) {
+	if h.Kind != RecordMonitoringAlert {
+		return h.Category == CategoryPEP, nil
+	}
+
+	raised, err := loadOptional[command.Raised](r, raisedHits, key(tenant, h.Session, h.List, h.Entry))
+	return raised.GetReason() == hitReason(CategoryPEP), err
+}
+
+// vouchesForFace reports whether the approval of a session on the record stands, so that its face re-authenticates. It does while
+// the session is in review only for a correction or, if the tenant has chosen so, for PEP alerts that nobody has found true.
+func vouchesForFace(r scanner, s *command.Session) (bool, error) {
+	if s.State != InReview || s.MonitoringEndedNs != 0 {
+		return IsCleared(s), nil
+	}
+	c, err := loadOptional[command.Case](r, cases, key(s.Tenant, s.Id))
+	if c == nil {
+		return false, err
+	}
+
+	stops, err := stopsForPEPAlerts(r, s.Tenant)
+	if err != nil {
+		return false, err
+	}
+	for _, reason := range c.Reasons {
+		isSparing := reason == ReasonCorrection || (reason == hitReason(CategoryPEP) && !stops)
+		if !isSparing {
+			return false, nil
+		}
+	}
+	if intact, err := isApprovalIntact(r, s, c, StepReasonCorrection, listChanged); !intact {
+		return false, err
+	}
+
+	alerts, err := loadAlerts(r, s.Tenant, s.Subject)
+	if err != nil {
+		return false, err
+	}
+	for _, alert := range alerts.Standing {
+		if alert.OfStranger {
+			continue
+		}
+		if spares, err := isSparingAlert(r, s.Tenant, s.Subject, alert); !spares {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// isApprovalIntact reports whether nobody has questioned the approval of a session in review, whose case c was opened for one of
+// some reasons of a step.
+func isApprovalIntact(r reader, s *command.Session, c *command.Case, openedFor ...string) (bool, error) {
+	if s.State != InReview || !IsOnFile(s) || s.Past.GetRejected() || c.Disputed {
+		return false, nil
+	}
+	f, err := loadOptional[command.Finding](r, findings, findingKey(s))
+	if err != nil || Stands(f) {
+		return false, err
+	}
+
+	for _, step := range StepsSinceApproval(s, c) {
+		isOtherOpening := step.Action == StepReopen && !slices.Contains(openedFor, step.Reason)
+		if isOtherOpening || step.Action == StepEscalate || step.Action == StepRetake || mayReject(step) {
+			return false, nil
+		}
+	}
+	if c.State != CaseJoined {
+		return true, nil
+	}
+
+	leader, err := loadOptional[command.Case](r, cases, key(c.Tenant, c.Follows))
+	return leader.GetState() == CaseOpen && !slices.ContainsFunc(Votes(leader), mayReject), err
+}
+
+// StepsSinceApproval returns what has happened in a session's case, which may be nil, after its last approval.
+func StepsSinceApproval(s *command.Session, c *command.Case) []*command.Step {
+	steps := c.GetSteps()
+	return steps[min(len(steps), int(s.Past.GetSteps())):]
+}
+
+// mayReject reports whether a step is a rejecting vote. A secret one counts as such, or its effect would give it away.
+func mayReject(step *command.Step) bool {
+	return step.Action == StepDecide && (step.Secret || step.Outcome == Rejected)
+}

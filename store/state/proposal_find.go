@@ -137,6 +137,9 @@ func pendingLists(r scanner, tenant string) (all []Pending, err error) {
 }
 
 func deletionKind(object string) ProposalKind {
+	if strings.HasPrefix(object, dismissalPrefix) {
+		return ProposedDismissal
+	}
 	if strings.HasPrefix(object, string(id.User)) {
 		return ProposedUserDeletion
 	}
@@ -146,6 +149,10 @@ func deletionKind(object string) ProposalKind {
 func pendingDeletions(r scanner, tenant string) (all []Pending, err error) {
 	row, err := load[command.Tenant](r, tenants, key(tenant))
 	for _, deletion := range row.GetDeletions() {
+		if deletionKind(deletion.Object) == ProposedDismissal {
+			continue
+		}
+
 		p := Pending{
 			Kind:      deletionKind(deletion.Object),
 			Proposal:  deletion.Proposal,
@@ -162,6 +169,41 @@ func pendingDeletions(r scanner, tenant string) (all []Pending, err error) {
 		all = append(all, p)
 	}
 	return all, err
+}
+
+func pendingDismissals(r scanner, tenant string) (all []Pending, _ error) {
+	row, err := load[command.Tenant](r, tenants, key(tenant))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, deletion := range row.Deletions {
+		session, isDismissal := strings.CutPrefix(deletion.Object, dismissalPrefix)
+		if !isDismissal {
+			continue
+		}
+		s, err := loadOptional[command.Session](r, sessions, key(tenant, session))
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, Pending{
+			Kind:     ProposedDismissal,
+			Proposal: deletion.Proposal,
+			Home:     tenant,
+			Object:   session,
+			Session:  session,
+			Row:      s,
+			isOver: func(int64) (bool, error) { // an appeal, a detachment or an erasure may have come first
+				f, err := loadOptional[command.Finding](r, findings, key(tenant, s.GetSubject(), session))
+				return !hasFirstDismissal(f), err
+			},
+			auditType: "finding",
+			auditID:   session,
+			drop:      func(a *applier) error { return a.dropDeletion(deletion.Object) },
+		})
+	}
+	return all, nil
 }
 
 func pendingCustomerImports(r scanner, tenant string) (all []Pending, err error) {

@@ -33,6 +33,7 @@ const (
 	ProposedAcceptance
 	ProposedReversal
 	ProposedStandbyPromotion
+	ProposedDismissal
 	endOfProposalKinds
 )
 
@@ -314,6 +315,19 @@ func (k ProposalKind) Spec() ProposalSpec {
 			Title:       "Promote the standby",
 			TTL:         30 * time.Minute, // after that, somebody may have started the old site again
 			ownApproval: ApproverRelated,
+		}
+	case ProposedDismissal:
+		return ProposalSpec{
+			Name:        "dismissal",
+			Title:       "Dismiss a confirmed finding",
+			TTL:         ProposalTTL,
+			Read:        "dismissFinding",
+			Approve:     "dismissFinding",
+			Role:        "compliance",
+			command:     "gatehouse case dismiss-finding {args} --reason-file FILE",
+			ownApproval: OwnChange,
+			find:        pendingDismissals,
+			sweep:       sweptPerTenant,
 		}
 	}
 	panic(fmt.Sprintf("state: register proposal kind %d in ProposalKind.Spec", k))

@@ -95,7 +95,7 @@ func (a *applier) repairApproval(s *command.Session) error {
 		if err := a.store(raisedHits, raisedHitKey(s.Tenant, h), h); err != nil {
 			return err
 		}
-		e, err := a.reopenForHit(s, c.Triage, a.deriveEventID(0))
+		e, err := a.reopenForHit(s, s.Reasons, c.Triage, a.deriveEventID(0))
 		if err != nil {
 			return err
 		}

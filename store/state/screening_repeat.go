@@ -146,8 +146,12 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 		s.Past = cmp.Or(s.Past, &command.Past{})
 		s.Past.Rejected = true
 	}
+	reasons := s.Reasons
+	if IsCleared(s) && a.isVersionActive(sinceRecords) { // the approval has settled the others
+		reasons = []string{reason}
+	}
 	at := len(a.Events) // a case is opened before it joins another
-	e, err := a.reopenForHit(s, triage, event)
+	e, err := a.reopenForHit(s, reasons, triage, event)
 	if err != nil {
 		return false, err
 	}
@@ -172,12 +176,15 @@ func (a *applier) isRaisedAgain(s *command.Session, h *command.Raised) (bool, er
 }
 
 // reopenForHit revokes a customer's approval because of a list hit, and returns the event of the case that it
-// opens.
-func (a *applier) reopenForHit(s *command.Session, t *command.Triage, event string) (*command.Event, error) {
+// opens with these reasons.
+func (a *applier) reopenForHit(s *command.Session, reasons []string, t *command.Triage, event string) (*command.Event, error) {
 	if err := a.demoteToApplicant(s); err != nil {
 		return nil, err
 	}
-	e, err := a.openCase(s, t, event, listChanged)
+
+	reviewed := proto.CloneOf(s)
+	reviewed.Reasons = reasons
+	e, err := a.openCase(reviewed, t, event, listChanged)
 	if err != nil {
 		return nil, err
 	}
@@ -320,7 +327,7 @@ func (a *applier) dropReason(session string, gone *command.Raised) error {
 func hasReviewStarted(c *command.Case) bool {
 	for _, s := range slices.Backward(c.Steps) {
 		switch s.Action {
-		case StepDecide, StepRetake, StepIdentify:
+		case StepDecide, StepWithdrawnVote, StepRetake, StepIdentify:
 			return true
 		case StepReopen:
 			return s.Reason != listChanged

@@ -190,6 +190,7 @@ func (a *applier) passOnFinding(s, successor *command.Session, p *command.Detach
 	}
 	if f != nil {
 		f.Sealed = p.Finding
+		f.Dismissals = nil // their reasons are sealed under the customer's key
 	}
 	marks := &command.Marks{Documents: s.Marks.Documents, Replayed: s.Marks.Replayed, OtherHolder: s.Marks.OtherHolder}
 	if ShowsPresenter(s, f) {

@@ -34,6 +34,9 @@ var actions = map[command.Type]string{
 	command.Type_CLAIM_CASE: "review.claim", command.Type_RELEASE_CASE: "review.release", command.Type_DECIDE_CASE: "review.decide",
 	command.Type_ESCALATE_CASE: "review.escalate", command.Type_REOPEN_CASE: "review.open", command.Type_RETAKE_CASE: "session.return",
 	command.Type_ENTER_IDENTITY: "review.note", command.Type_JUDGE_HITS: "screening.judge",
+	command.Type_WITHDRAW_VOTE:   "review.withdraw",
+	command.Type_DISMISS_FINDING: "review.dismiss",
+
 	command.Type_ASSIGN_CASE: "review.assign", command.Type_NOTE_CASE: "review.note",
 	command.Type_ADD_WEBHOOK: "webhook.change", command.Type_CHANGE_WEBHOOK: "webhook.change", command.Type_REMOVE_WEBHOOK: "webhook.change",
 	command.Type_RESEND_NOTICES: "webhook.replay", command.Type_CHANGE_CONNECTOR_SECRET: "connector.change",

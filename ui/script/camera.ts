@@ -1,5 +1,5 @@
 // Takes a form's pictures with the counter's camera, and puts each into its file field. Without this, staff choose files.
-// Photos are shown on a canvas, so that the page's policy need not allow blob: pictures.
+// Photos and chosen files are shown on a canvas, so that the page's policy need not allow blob: pictures.
 
 const faults: Record<string, string> = {
   NotAllowedError: "The browser may not use the camera. Allow it in the address bar, or choose a file.",
@@ -15,6 +15,16 @@ async function openCamera(id: string | null): Promise<MediaStream> {
     if (id && ["OverconstrainedError", "NotFoundError"].includes((e as Error).name)) return openCamera(null);
     throw e;
   }
+}
+
+/** The longest side of a preview, in pixels: twice what the page shows. */
+const previewSide = 1280;
+
+function draw(preview: HTMLCanvasElement, picture: HTMLCanvasElement | ImageBitmap): void {
+  const scale = Math.min(1, previewSide / Math.max(picture.width, picture.height));
+  preview.width = Math.ceil(picture.width * scale);
+  preview.height = Math.ceil(picture.height * scale);
+  preview.getContext("2d")?.drawImage(picture, 0, 0, preview.width, preview.height);
 }
 
 function setUp(dialog: HTMLDialogElement): void {
@@ -87,8 +97,10 @@ function setUp(dialog: HTMLDialogElement): void {
     const input = field.parentElement?.querySelector("input") as HTMLInputElement;
     const preview = field.querySelector("canvas") as HTMLCanvasElement;
     const take = field.querySelector(".take") as HTMLElement, remove = field.querySelector(".remove") as HTMLElement;
+    const unshown = field.querySelector(".unshown") as HTMLElement;
     const showPhoto = (shown: boolean): void => {
       preview.hidden = remove.hidden = !shown;
+      unshown.hidden = true;
       take.querySelector("span")?.replaceChildren(shown ? "Retake" : "Use the camera");
     };
     take.addEventListener("click", (): void => {
@@ -97,9 +109,7 @@ function setUp(dialog: HTMLDialogElement): void {
         const files = new DataTransfer();
         files.items.add(new File([photo], "camera.jpg", { type: photo.type }));
         input.files = files.files;
-        preview.width = frame.width;
-        preview.height = frame.height;
-        preview.getContext("2d")?.drawImage(frame, 0, 0);
+        draw(preview, frame);
         showPhoto(true);
       };
       dialog.querySelector("h2")?.replaceChildren(field.dataset.label ?? "");
@@ -112,7 +122,19 @@ function setUp(dialog: HTMLDialogElement): void {
       showPhoto(false);
       take.focus();
     });
-    input.addEventListener("change", (): void => showPhoto(false));
+    input.addEventListener("change", async (): Promise<void> => {
+      showPhoto(false);
+      const file = input.files?.[0];
+      if (!file) return;
+      const picture = await createImageBitmap(file).catch((): null => null); // the node reads more formats than a browser
+      if (file === input.files?.[0]) {
+        if (picture) draw(preview, picture);
+        preview.hidden = !picture;
+        unshown.hidden = !!picture;
+        remove.hidden = false;
+      }
+      picture?.close();
+    });
     field.hidden = false;
   }
 }

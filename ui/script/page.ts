@@ -56,8 +56,8 @@ for (const act of ["keydown", "pointerdown"]) addEventListener(act, () => (touch
 
 /** Who has left must be signed out in the end: a page is kept fresh for these minutes. */
 const attended = 5 * 60_000;
-/** A refresh would close these controls, or lose what was typed. */
-const inUse = "select:focus, [type=search]:is(:focus, :not(:placeholder-shown))";
+/** A refresh would close these controls, or lose what was typed or selected. */
+const inUse = "select:focus, [form=bulk]:checked, [type=search]:is(:focus, :not(:placeholder-shown))";
 let looked = performance.now();
 
 /** A case that somebody works on stays theirs: it is claimed again in its last minute. */

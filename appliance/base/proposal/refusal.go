@@ -113,6 +113,18 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.Forbidden, "the case is in the compliance queue")
 	case state.SamePerson:
 		return problem.New(problem.SecondPerson, "you have already voted on this case")
+	case state.NoVote:
+		return problem.New(problem.CaseClosed, "you have no vote on this case").WithAdvice("claim the case to decide it")
+	case state.NoFinding:
+		return problem.New(problem.NotFound, "the session has no finding to dismiss").
+			WithAdvice("name the session in which the finding came up; judge an alert in its case, and remove an entry from the blocklist")
+	case state.OwnSession:
+		return problem.New(problem.SecondPerson, "you have sent this session, so you cannot dismiss its finding").WithAdvice("ask a colleague")
+	case state.NeedsCompliance:
+		return problem.New(problem.Forbidden, "only compliance can judge this finding").WithAdvice("ask a member of compliance")
+	case state.HeldByOtherFinding:
+		return problem.New(problem.CaseClosed, "the session is in doubt only because of another one").
+			WithAdvice("dismiss the finding that its case names, or decide the case")
 	case state.OpenAlert:
 		return problem.New(problem.CaseClosed, "the customer has a screening alert that is not judged yet").WithCause(RefusalError{r}).
 			WithAdvice("compliance must judge each alert as a false positive or a true match, also in the customer's other cases")

@@ -22,7 +22,8 @@ func (s *Service) FindingsOf(p *standing.Standing) (all []api.Finding, err error
 	for _, f := range p.Findings {
 		codes, err1 := s.reasonsOf(f)
 		face, err2 := state.Read(s.store.State, func(v *state.View) (string, error) { return faceToBlock(v, p, f) })
-		if err := errors.Join(err1, err2); err != nil {
+		dismissal, err3 := s.proposedDismissal(f)
+		if err := errors.Join(err1, err2, err3); err != nil {
 			return nil, err
 		}
 		all = append(all, api.Finding{
@@ -36,9 +37,18 @@ func (s *Service) FindingsOf(p *standing.Standing) (all []api.Finding, err error
 			FaceSession: opt.Of(face),
 			OfStranger:  opt.Of(f.OfStranger),
 			Overruled:   opt.Of(f.Overruled),
+			Dismissal:   dismissal,
 		})
 	}
 	return all, nil
+}
+
+func (s *Service) proposedDismissal(f *standing.Finding) (*api.ProposedDismissal, error) {
+	first, err := s.standing.ProposedDismissal(f)
+	if first == nil {
+		return nil, err
+	}
+	return &api.ProposedDismissal{By: first.By, At: first.At, Reason: first.Reason}, nil
 }
 
 // reasonsOf returns the reason codes of a finding. Damage to them must not hide the finding itself.

@@ -176,6 +176,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"review.monitoring_hours", 6, false}, {"capture.other_consent_versions", 6, false}, {"capture.refuse_unknown_consent", 6, false},
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 			{"reauthentication.imported_faces", 7, false},
+			{"reauthentication.stop_for_pep_alerts", 8, false},
 			{"proofs", 7, false}, {"a connector's personal_number", 7, bytes.Contains(members["connectors"], []byte(`"personal_number"`))},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {
@@ -290,6 +291,7 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 		p.CoolingOffHours, p.RefuseSameCreator = uint32(d.Settings.FourEyes.CoolingOffHours), d.Settings.FourEyes.RefuseSameCreator
 		p.SecondForExactHits, p.StatisticsDays = d.Settings.Screening.SecondForExactHits, uint32(d.Settings.Statistics.KeepDays)
 		p.ProofsSum = d.Settings.proofsSum()
+		p.PepAlerts = d.Settings.pepAlerts()
 		for _, one := range d.Settings.Connectors {
 			p.Connectors = append(p.Connectors, one.Encode())
 		}

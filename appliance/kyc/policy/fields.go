@@ -33,8 +33,24 @@ func (m *Manager) Form(tenant string) (Form, error) {
 	if d, err := m.loadDocuments(tenant); err == nil { // a version that cannot be read must still be replaceable
 		rules = d.baseRules
 	}
-	return NewForm(packs[0].Calibration, rules, lists)
+	form, err := NewForm(packs[0].Calibration, rules, lists)
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := state.Read(m.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
+	if err != nil {
+		return nil, err
+	}
+	if state.StopsForPEPAlertsByDefault(row) {
+		i := slices.IndexFunc(form, func(f Field) bool { return f.Path == stopForPEPAlerts })
+		form[i].Inputs = []Input{{Kind: Switch, Default: on}}
+	}
+	return form, nil
 }
+
+// stopForPEPAlerts is the path of the one setting whose default depends on the tenant.
+const stopForPEPAlerts = "reauthentication/stop_for_pep_alerts"
 
 const (
 	remoteHelp = "Recommended: challenge. Sessions without a capture link then go to review."
@@ -103,6 +119,12 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "After this many without an approval, the customer needs a full verification, or a reviewer must unlock them."},
 		{Path: "reauthentication/imported_faces", Label: "Re-authenticate against imported faces", Inputs: toggle,
 			Help: "An imported customer passes with a selfie that matches the photograph or scan from your files. Changing this needs four eyes."},
+		{
+			Path:   stopForPEPAlerts,
+			Label:  "Stop re-authentication for PEP alerts",
+			Inputs: toggle,
+			Help:   "A PEP alert stops it even before it is judged. This is on by default for a tenant that was created with release 0.6.0 or earlier.",
+		},
 
 		{Path: "returning_customers/require_face_on_file", Label: "Require a face on file", Inputs: toggle,
 			Help: "A returning customer goes to review if no template, selfie or portrait is left to compare the new selfie with."},

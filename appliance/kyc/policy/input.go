@@ -127,6 +127,9 @@ func (in *Input) normalise(text string) string {
 // parse returns the value for a document, or nil to omit it.
 func (in *Input) parse(typed string) (any, error) {
 	text := in.normalise(typed)
+	if text == "" && in.Kind == Switch && in.Default == on {
+		return false, nil
+	}
 	if text == "" {
 		return nil, nil
 	}

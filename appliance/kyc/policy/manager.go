@@ -367,6 +367,7 @@ format: 1
 # reauthentication:
 #   max_attempts: 5             # failed attempts of one customer in a row
 #   imported_faces: true        # also against a face from an import; needs four eyes
+#   stop_for_pep_alerts: true   # until compliance has judged them
 # returning_customers: {require_face_on_file: true} # else a reviewer compares the faces
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
 # statistics: {keep_days: 730}  # older figures are deleted from the reports

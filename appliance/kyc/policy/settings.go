@@ -56,6 +56,8 @@ type Settings struct {
 		MaxAttempts int `json:"max_attempts"`
 		// ImportedFaces lets a customer who was never verified here be re-authenticated against an imported face.
 		ImportedFaces bool `json:"imported_faces"`
+		// StopForPEPAlerts says whether a PEP alert that is not judged yet stops re-authentication; nil: only for older tenants.
+		StopForPEPAlerts *bool `json:"stop_for_pep_alerts"`
 	} `json:"reauthentication"`
 	ReturningCustomers struct {
 		// RequireFace sends a known customer to review if there is no face on file to compare the selfie with.
@@ -461,4 +463,15 @@ func (c rgb) darken() string {
 // MaxReauthentications returns how many re-authentications of one customer may fail in a row.
 func (s *Settings) MaxReauthentications() uint32 {
 	return uint32(cmp.Or(s.Reauthentication.MaxAttempts, state.DefaultMaxReauthentications))
+}
+
+// pepAlerts returns the tenant's choice as the state keeps it, or "" if there is none.
+func (s *Settings) pepAlerts() string {
+	switch stops := s.Reauthentication.StopForPEPAlerts; {
+	case stops == nil:
+		return ""
+	case *stops:
+		return state.PEPAlertsStop
+	}
+	return state.PEPAlertsContinue
 }

@@ -142,6 +142,8 @@ func ShortReason(code string) string {
 		return "Screening incomplete"
 	case state.ReasonDoubted:
 		return "Opened by compliance"
+	case state.ReasonCorrection:
+		return "Correction"
 	case state.ReasonAppealed:
 		return "Appeal"
 	case state.ReasonSameFace:

@@ -50,6 +50,8 @@ type Case struct {
 	ID            string
 	Voted         bool   // the first of two votes is cast, and still secret
 	Voter         string // who cast it; reveal this only to the voter
+	// hidden holds those who have a secret vote, also one that they have withdrawn.
+	hidden []string
 	// Only Get sets these: the steps' notes, the typed identities, and the rules' decisions before a retake.
 	Notes     []string
 	Entered   []records.EnteredIdentity
@@ -86,6 +88,19 @@ func (c *Case) Accepting() *command.Step {
 	return nil
 }
 
+// HasVoteOf reports whether somebody has a valid vote on the case. Reveal this only to them.
+func (c *Case) HasVoteOf(voter string) bool {
+	return (c.Voted && c.Voter == voter) || state.VoteOf(c.Case, voter) != nil
+}
+
+// LastReason returns the reason of the case's last step, or "".
+func (c *Case) LastReason() string {
+	if len(c.Steps) == 0 {
+		return ""
+	}
+	return c.Steps[len(c.Steps)-1].Reason
+}
+
 // redact removes secret votes and an expired claim from a case.
 func redact(row *command.Case, now int64) *Case {
 	secret := func(s *command.Step) bool { return s.Secret }
@@ -93,6 +108,11 @@ func redact(row *command.Case, now int64) *Case {
 	if c.Voted {
 		votes := state.Votes(row)
 		c.Voter = votes[slices.IndexFunc(votes, secret)].By.GetId()
+	}
+	for _, step := range row.Steps {
+		if step.Secret && (step.Action == state.StepWithdrawnVote || step.By.GetId() == c.Voter) {
+			c.hidden = append(c.hidden, step.By.GetId())
+		}
 	}
 	row.Steps = slices.DeleteFunc(row.Steps, secret)
 	var reasons []string // 0.2.0 repeated a reason for each rule that gave it
@@ -262,9 +282,9 @@ func (s *Service) CaseOf(c access.Caller, of string) (*Case, error) {
 		}
 		out.Notes[i] = string(b)
 	}
-	if out.Voted && out.Voter != c.Client { // the first voter's notes would give the vote away
-		row.Comments = slices.DeleteFunc(row.Comments, func(note *command.Step) bool { return note.By.GetId() == out.Voter })
-	}
+	row.Comments = slices.DeleteFunc(row.Comments, func(note *command.Step) bool { // a voter's notes would give the vote away
+		return note.By.GetId() != c.Client && slices.Contains(out.hidden, note.By.GetId())
+	})
 	if out.Remarks, err = openComments(u, row); err != nil {
 		return nil, err
 	}

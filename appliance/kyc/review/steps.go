@@ -190,15 +190,7 @@ func (s *Service) Escalate(ctx context.Context, c access.Caller, of, note string
 // Reopen returns a decided case and its session to review. Only compliance can reopen its own cases, and what the
 // rules have decided. Two people decide a reopened rejection.
 func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
-	row, _, err := s.loadCase(c.Tenant, of)
-	if err != nil && id.Check(id.Case, of) == nil { // a decision by the rules gets its case now
-		if x, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil &&
-			(x.State == state.Approved || x.State == state.Rejected || x.AlertsOf != "" && x.State == state.Unmonitored ||
-				state.IsImported(x) && x.State == state.Monitored) {
-			err = s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
-			row = &command.Case{Tenant: c.Tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
-		}
-	}
+	row, err := s.loadCaseOrDecision(c.Tenant, of)
 	if err != nil {
 		return nil, err
 	}
@@ -212,6 +204,26 @@ func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, 
 		return nil, err
 	}
 	return s.proposeStep(ctx, c, of, command.Type_REOPEN_CASE, &command.ReopenCase{Session: row.Session, Note: sealed}, idem, e)
+}
+
+// loadCaseOrDecision returns the row of a case. For a decision by the rules, which gets its case when it is reopened, it makes one up.
+func (s *Service) loadCaseOrDecision(tenant, of string) (*command.Case, error) {
+	row, _, err := s.loadCase(tenant, of)
+	if err == nil || id.Check(id.Case, of) != nil {
+		return row, err
+	}
+	x, none := s.store.Session(tenant, id.WithKind(id.Session, of))
+	if none != nil {
+		return nil, err
+	}
+
+	keepsFinding := x.AlertsOf != "" && x.State == state.Unmonitored
+	isImported := state.IsImported(x) && x.State == state.Monitored
+	if x.State != state.Approved && x.State != state.Rejected && !keepsFinding && !isImported {
+		return nil, err
+	}
+	row = &command.Case{Tenant: tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
+	return row, s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
 }
 
 // RequestRetake requests new pictures; pictures maps each slot to a reason. The case returns to the queue
@@ -323,7 +335,7 @@ func (s *Service) caseStateError(c access.Caller, of string, t command.Type, err
 			"the case is waiting for new pictures").WithAdvice("wait until they are here; if none come, the case returns to the queue")
 	case row.State == state.CaseDecided && len(votes) == 0:
 		return problem.New(problem.CaseClosed,
-			"the case is closed: the customer no longer matches any screening list").WithAdvice("reopen it to decide it yourself")
+			"the case is closed: the customer no longer matches any screening list, or its finding was dismissed").WithAdvice("reopen it to decide it yourself")
 	case row.State == state.CaseDecided && t != command.Type_REOPEN_CASE:
 		return problem.New(problem.CaseClosed, "the case is already %s", votes[len(votes)-1].Outcome).WithAdvice("reopen it to decide it again")
 	case row.State == state.CaseOpen && t == command.Type_REOPEN_CASE:

@@ -67,7 +67,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 		return nil, err
 	}
 	steps := []func(context.Context, *Assessment) error{
-		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkSetAside, s.checkLegacy,
+		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkCorrectedDuplicates, s.checkSetAside, s.checkLegacy,
 	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
@@ -312,7 +312,7 @@ func describe(f *Finding, ways []Way) string {
 }
 
 // WithoutJudged returns a search result without the faces that must not hold this person: look-alikes and blocklist entries
-// that people have told apart from them, attempts that an approval has seen, and replays of their own face.
+// that people have told apart from them, attempts that an approval has seen or staff have dismissed, and replays of their own face.
 func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.SearchResult {
 	isJudged := func(c measurement.Candidate) bool {
 		if r.knowsLookAlike(c.Subject) || r.isWeighed((&Finding{key: c.ID}).keyOf(ByFace)) {
@@ -321,7 +321,7 @@ func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.S
 		return slices.ContainsFunc(slices.Concat(r.own, r.others), func(p *Standing) bool {
 			isLookAlike := slices.ContainsFunc(r.own[0].Subjects, p.knowsLookAlike)
 			isReplay := slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Source == c.ID && f.isReplay() })
-			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isReplay)
+			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isReplay || slices.Contains(p.slips, c.ID))
 		})
 	}
 	lists := []*measurement.ListResult{&found.Subjects, &found.Blocklist}

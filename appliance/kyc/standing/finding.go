@@ -105,7 +105,10 @@ func (p *Standing) addFraud(v *state.View) error {
 		if err != nil {
 			return err
 		}
-		if row == nil {
+		if row.GetDismissed() && x.State == state.Rejected {
+			p.slips = append(p.slips, x.Id)
+		}
+		if row == nil || row.Dismissed { // an error leaves no trace in the risk
 			continue
 		}
 		f := &Finding{Kind: Fraud, Confirmed: row.State == state.FindingConfirmed, Since: timeOf(row.SinceNs), Subject: x.Subject, Source: x.Id,

@@ -83,7 +83,7 @@ func (s *Service) FollowUp(ctx context.Context, tenant, subject string) {
 }
 
 // followUp stores the faces that a person's findings need, and opens a case for each customer who shares one. A session that is
-// decided meanwhile sees the finding itself, so none is missed.
+// decided meanwhile sees the finding itself, so none is missed. It also closes the cases of findings that were dismissed.
 func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowUp) error {
 	p, err := s.Of(tenant, due.Subject)
 	if err != nil {
@@ -106,7 +106,7 @@ func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowU
 		return !p.reaches(f) || due.Revision == 0 && !isSanctions // the migration only reports the others
 	})
 	err = s.eachSharer(ctx, tenant, p, reaching, func(shares []Contradiction) error { return s.openCase(ctx, tenant, shares) })
-	if err != nil {
+	if err := cmp.Or(err, s.releaseSharers(ctx, tenant, p)); err != nil {
 		return err
 	}
 	return s.propose(ctx, tenant, command.Type_FOLLOW_UP, &command.FollowUp{Finished: due.Subject, Revision: due.Revision})
@@ -181,6 +181,18 @@ func (s *Service) similar(ctx context.Context, sources []*command.Session) (all 
 
 // eachSharer calls do once for each person who shares one of some findings of p, with their approved and undecided sessions that do.
 func (s *Service) eachSharer(ctx context.Context, tenant string, p *Standing, findings []*Finding, do func([]Contradiction) error) error {
+	return s.eachReached(ctx, tenant, p, findings, func(sharer *Standing) error {
+		shares, err := s.sharesOf(ctx, sharer, findings)
+		if len(shares) == 0 {
+			return err
+		}
+		return do(shares)
+	})
+}
+
+// eachReached calls do for p, and once for each other person who has a face or a document of those of p's findings that are
+// confirmed. An error for one person does not keep the others back.
+func (s *Service) eachReached(ctx context.Context, tenant string, p *Standing, findings []*Finding, do func(*Standing) error) error {
 	if len(findings) == 0 {
 		return nil
 	}
@@ -210,11 +222,7 @@ func (s *Service) eachSharer(ctx context.Context, tenant string, p *Standing, fi
 			return err
 		}
 		subjects = slices.DeleteFunc(subjects, func(id string) bool { return slices.Contains(sharer.Subjects, id) })
-		shares, err := s.sharesOf(ctx, sharer, findings)
-		if len(shares) > 0 {
-			err = do(shares)
-		}
-		failed = cmp.Or(failed, err)
+		failed = cmp.Or(failed, do(sharer))
 	}
 	return failed
 }
@@ -225,14 +233,7 @@ func (s *Service) sharesOf(ctx context.Context, p *Standing, findings []*Finding
 		if !isUndecided(x) && (!state.IsCleared(x) || state.IsReauthentication(x)) {
 			continue
 		}
-		a, err := s.applicantOf(ctx, x)
-		if err != nil {
-			return nil, err
-		}
-		if err := s.search(ctx, a); err != nil {
-			return nil, err
-		}
-		r, err := s.Assess(ctx, a)
+		r, err := s.assessStored(ctx, x)
 		if err != nil {
 			return nil, err
 		}
@@ -250,6 +251,18 @@ func (s *Service) sharesOf(ctx context.Context, p *Standing, findings []*Finding
 		}
 	}
 	return all, nil
+}
+
+// assessStored assesses a session that the rules have decided, or a monitoring record.
+func (s *Service) assessStored(ctx context.Context, x *command.Session) (*Assessment, error) {
+	a, err := s.applicantOf(ctx, x)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.search(ctx, a); err != nil {
+		return nil, err
+	}
+	return s.Assess(ctx, a)
 }
 
 // openCase takes sessions of one person to compliance.

@@ -43,6 +43,7 @@ type Standing struct {
 	LastFinding time.Time
 
 	weighed              map[string]bool // the keys in Past.weighed
+	slips                []string        // rejected sessions whose finding was dismissed
 	onlyStrangersAlerted bool            // so no judgement under the reference is about the customer
 }
 

@@ -47,7 +47,7 @@ func (x *Session) outcome() document.Notice {
 	case len(votes) > 0:
 		n.Text = strings.Join(votes, "\n")
 	case x.Case != nil:
-		n.Text = "The case was closed without a review: the list entries of its alerts were removed or changed."
+		n.Text = "The case was closed without a review: " + wording.ClosedBecause(x.Case.lastReason()) + "."
 	case x.Decision != nil:
 		n.Text = "Decided automatically by the rules" + prefixed(" on ", formatTime(x.FinishedAt)) + "."
 	}
@@ -91,6 +91,16 @@ func (c *Case) reasons() []string {
 		return nil
 	}
 	return c.Reasons
+}
+
+// lastReason returns the reason of the last step that is no note, or "".
+func (c *Case) lastReason() string {
+	for _, s := range slices.Backward(c.Steps) {
+		if s.Action != stepNote {
+			return s.Reason
+		}
+	}
+	return ""
 }
 
 // votes describes the votes that stand, as state.Votes selects them.

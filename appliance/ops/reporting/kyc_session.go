@@ -180,8 +180,17 @@ func (s *Service) addCase(c access.Caller, x *Session) error {
 func (s *Service) steps(c access.Caller, of *review.Case) []Step {
 	all := []Step{}
 	for i, one := range of.Steps {
-		all = append(all, Step{At: timeFromNs(one.AtNs), By: s.actor(c, one.By.GetId()), Action: one.Action, Outcome: one.Outcome, Reason: one.Reason,
-			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: of.Notes[i], Diligence: of.Diligence[i], Location: one.Location.Value()})
+		all = append(all, Step{
+			At:        timeFromNs(one.AtNs),
+			By:        s.actor(c, one.By.GetId()),
+			Action:    one.Action,
+			Outcome:   one.Outcome,
+			Reason:    one.Reason,
+			Text:      wording.CaseStep(one),
+			Note:      of.Notes[i],
+			Diligence: of.Diligence[i],
+			Location:  one.Location.Value(),
+		})
 	}
 	for _, one := range of.Remarks {
 		all = append(all, Step{At: one.At, By: s.actor(c, one.By), Action: stepNote, Text: "added a note", Note: one.Text})

@@ -112,6 +112,9 @@ func (v *requestContext) describeCaseRequest(a *ui.Approval, r *approval.Request
 	case state.ProposedDetachment:
 		a.Icon, a.Link = "erase", "/console/sessions/"+r.Session+"/correct"
 		a.Text = "It was made under the wrong reference. Its pictures and data would be deleted."
+	case state.ProposedDismissal:
+		a.Icon, a.Link = "flag", "/console/customers/"+r.Row.(*command.Session).Subject+"?purpose=compliance#findings"
+		a.Text = "A rejection for fraud would count as an error, and the approvals that it has reopened would stand again."
 	case state.ProposedDecision:
 		a.Icon, a.Text = "queue", "One reviewer has decided. A second must decide without seeing that decision."
 	case state.ProposedAcceptance:

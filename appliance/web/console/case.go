@@ -50,10 +50,13 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 		return nil, err
 	}
 	mayBlock := v.mayOpen("blockFace") && hasFaceToBlock(s.Session)
+	p.Voted = c.State == state.CaseOpen && c.HasVoteOf(v.who.Client)
+	p.MayWithdraw = p.Voted && v.Reviews.CanUndo()
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
 		p.FirstOfTwo = isFirstOfTwo(c)
+		p.Typing = c.LastReason() == state.StepReasonCorrection
 		p.MayBlock = mayBlock && !p.FirstOfTwo
 		v.who.Purpose = "review" // the claim is the purpose
 		read, err := v.addEvidence(p, s, c)
@@ -70,7 +73,6 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 		p.MayReopen, p.MayBlock = true, mayBlock && s.State == state.Rejected
 		return p, v.addPastEvidence(p, s, c)
 	case c.State == state.CaseOpen:
-		p.Voted = c.Voted && c.Voter == v.who.Client || c.Accepting().GetBy().GetId() == v.who.Client
 		p.MayClaim = !p.Voted && v.worksOn(c)
 	}
 	return p, nil
@@ -104,8 +106,8 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 	case c.State == state.CaseOpen:
 		p.Due, p.Late = time.Unix(0, c.DueNs).Sub(v.Now()), c.Late
 	case c.State != state.CaseDecided:
-	case len(votes) == 0: // its last hit was withdrawn
-		p.Outcome = p.State.Text + " again, without a review: the list entries of its alerts were removed or changed"
+	case len(votes) == 0:
+		p.Outcome = p.State.Text + " again, without a review: " + wording.ClosedBecause(c.LastReason())
 	default:
 		last := votes[len(votes)-1]
 		p.Outcome = v.actorName(last.By.GetId()) + " " + wording.Step(last.Action, last.Outcome, last.Reason)
@@ -153,8 +155,14 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	}
 	all = append(all, ui.HistoryEntry{At: timeFromNs(c.OpenedNs), Text: "Entered the queue"})
 	for i, one := range c.Steps {
-		all = append(all, ui.HistoryEntry{At: timeFromNs(one.AtNs), Who: v.actorName(one.By.GetId()),
-			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: c.Notes[i], Diligence: c.Diligence[i], Location: one.Location.Value().String()})
+		all = append(all, ui.HistoryEntry{
+			At:        timeFromNs(one.AtNs),
+			Who:       v.actorName(one.By.GetId()),
+			Text:      wording.CaseStep(one),
+			Note:      c.Notes[i],
+			Diligence: c.Diligence[i],
+			Location:  one.Location.Value().String(),
+		})
 	}
 	for _, one := range c.Remarks {
 		all = append(all, ui.HistoryEntry{At: one.At, Who: v.actorName(one.By), Text: "added a note", Note: one.Text})

@@ -38,7 +38,32 @@ func (v *requestContext) reopenCase() error {
 	if err != nil {
 		return err
 	}
-	return v.redirect("/console/cases/"+c.ID, "done", "reopened")
+	return v.showReopened(c, "reopened")
+}
+
+func (v *requestContext) correctCase() error {
+	c, err := v.Reviews.Correct(v.ctx(), v.who, v.r.PathValue("case"), v.r.PostForm.Get("note"), v.idem)
+	if err != nil {
+		return err
+	}
+	return v.showReopened(c, "correcting")
+}
+
+// showReopened leads to a case that the user has just opened, and claims it if the form says so.
+func (v *requestContext) showReopened(c *review.Case, done string) error {
+	if v.r.PostForm.Get("then") == "take" {
+		_, _ = v.Reviews.Claim(v.ctx(), v.who, c.ID, nil) // if that fails, the page says who has it, or offers it
+	}
+	return v.redirect("/console/cases/"+c.ID, "done", done)
+}
+
+func (v *requestContext) withdrawVote() error {
+	of := v.r.PathValue("case")
+	c, err := v.Reviews.WithdrawVote(v.ctx(), v.who, of, v.idem)
+	if err != nil {
+		return v.caseFormError(of, err)
+	}
+	return v.redirect("/console/cases/"+c.ID, "done", "vote-withdrawn")
 }
 
 // enterIdentity records and screens the identity that the user has typed.

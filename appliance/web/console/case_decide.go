@@ -99,6 +99,8 @@ func (v *requestContext) applyDecision(of, decision, reason string) (*review.Cas
 		d := review.Decision{Outcome: state.Approved, Reason: reason, Note: note, Diligence: in.Get("due_diligence")}
 		if decision == reject {
 			d.Outcome = state.Rejected
+		} else {
+			d.EarlierHolder = in.Get("earlier_holder")
 		}
 		if decision == approve && in.Has("asked") {
 			if err := v.checkAllAsked(of); err != nil {
@@ -185,7 +187,7 @@ func (v *requestContext) returnToCase(of, done string) error {
 	in := v.r.PostForm
 	for name := range in {
 		kind, _, _ := strings.Cut(name, ".")
-		if slices.Contains([]string{"note", "due_diligence", "rationale", "answer"}, kind) && in.Get(name) != "" {
+		if slices.Contains([]string{"note", "due_diligence", "rationale", "answer", "earlier_holder"}, kind) && in.Get(name) != "" {
 			p, err := v.typedCasePage(of)
 			if err != nil {
 				return err

@@ -44,6 +44,10 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 		}
 	}
 	p.NeedsTwo, p.NeedsCompliance = verdict.Second || len(earlier) > 0, verdict.Compliance
+	if len(verdict.EarlierHolders) > 0 {
+		p.EarlierHolders = verdict.EarlierHolders
+		p.HolderAnswers = earlierHolderOptions(v.r.PostForm.Get("earlier_holder"))
+	}
 	if first := c.Accepting(); first != nil && c.State == state.CaseOpen {
 		p.FirstApprover = v.actorName(first.By.GetId())
 	}

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -27,11 +28,31 @@ func topicsOf(p *ui.Case, c *review.Case) map[question.Topic]bool {
 		asked[question.Reopened] = true
 	}
 	asked[question.TrueMatch] = p.NeedsDiligence && !p.Unjudged
-	asked[question.Lists] = asked[question.Lists] && !p.NeedsDiligence && !p.Unjudged && !p.Sanctioned
+	asked[question.Lists] = asked[question.Lists] && !p.NeedsDiligence && !p.Unjudged && !p.Sanctioned && !p.Cleared
 	return asked
 }
 
-// checkAllAsked returns an error if an objection has come up since the submitted form was shown.
+// hasClearedAlerts reports whether the judgements have already answered the question about the lists. They have not for a
+// second voter, or if something else about the lists stands against the approval.
+func hasClearedAlerts(p *ui.Case, c *review.Case, r *screening.Result) bool {
+	isAboutLists := func(o ui.Objection) bool { return o.Topic == string(question.Lists) }
+	isAsked := slices.ContainsFunc(c.Reasons, func(code string) bool { return question.TopicOf(code) == question.Lists })
+	isOpen := p.Unjudged || p.Sanctioned || p.NeedsDiligence || slices.ContainsFunc(p.Objections, isAboutLists)
+	if !isAsked || isOpen || c.Voted || len(state.Votes(c.Case)) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(r.Hits, func(h screening.Hit) bool { return h.Judged == screening.Other })
+}
+
+func earlierHolderOptions(chosen string) (all []ui.Option) {
+	for _, answer := range wording.EarlierHolders() {
+		all = append(all, ui.Option{Value: answer.Code, Text: answer.Text, Chosen: answer.Code == chosen})
+	}
+	return all
+}
+
+// checkAllAsked returns an error if an objection has come up since the submitted form was shown, or if the form does not say
+// what an earlier holder was.
 func (v *requestContext) checkAllAsked(of string) error {
 	c, err := v.Reviews.Get(v.ctx(), v.who, of)
 	if err != nil || c.State != state.CaseOpen {
@@ -47,6 +68,10 @@ func (v *requestContext) checkAllAsked(of string) error {
 		if o.Topic != string(question.Lists) && !slices.Contains(v.r.PostForm["asked"], o.Topic) {
 			return problem.New(problem.CaseClosed, "the case has a new question").WithAdvice("answer it, then decide")
 		}
+	}
+	if err == nil && len(verdict.EarlierHolders) > 0 && v.r.PostForm.Get("earlier_holder") == "" {
+		return problem.New(problem.BadValue, "this approval takes the place of an earlier holder").WithField("earlier_holder").
+			WithAdvice("say below the outcome what the earlier holder was")
 	}
 	return err
 }

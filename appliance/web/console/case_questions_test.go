@@ -60,12 +60,10 @@ func TestApproveAndRevokeByClicks(t *testing.T) {
 		b.screenshot("customer " + task[1:])
 	}
 	click(".menu summary")
-	assert.Contains(t, evaluate[string](b, `document.querySelector(".menu a").innerText`), "Revoke the approval", "the first action")
-	click(".menu a")
+	click(".menu [href$=reopen]")
 	b.waitAndAudit("correction", `document.querySelector("#reopen")`)
 	b.do(sendKeys("#reopen textarea", "Reported by the police"))
 	click("#reopen button")
-	click("[action$=claim] .primary")
 	decide("document_forged", "Reject", "rejected")
 }
 

@@ -10,7 +10,6 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/verification/session"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -40,18 +39,40 @@ func (v *requestContext) identitiesOf(subject string) (all []ui.CoveredIdentity,
 	return all, err
 }
 
-// correctionText says what taking a session back to review is for, or returns "" if the user cannot.
-func (v *requestContext) correctionText(s *command.Session) string {
-	switch {
-	case !v.who.HasRole(access.Compliance) || !v.mayOpen("openCorrection"):
-	case s.State == state.Approved:
-		return "Revoke the approval, or correct the name"
-	case s.State == state.Rejected:
-		return "Hear an appeal, or correct the name"
-	case s.State == state.Monitored && state.IsImported(s):
-		return "Review the imported customer"
+// reopenings returns the ways in which the user can take a session back to review.
+func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
+	if !v.who.HasRole(access.Compliance) || !v.mayOpen("openCorrection") {
+		return nil
 	}
-	return ""
+
+	reopen := ui.Reopening{Form: newForm(), Task: "reopen", Case: cmp.Or(s.Case, state.CaseID(s.Id))}
+	switch {
+	case s.State == state.Approved:
+		reopen.Title = "Revoke the approval"
+		reopen.Text = "This opens a case, in which a rejection revokes the approval. " +
+			"Until then the verification is in doubt, and the customer cannot re-authenticate with it."
+	case s.State == state.Rejected:
+		reopen.Title = "Hear an appeal"
+		reopen.Text = "This opens a case, in which you decide again and can enter the right name. Two people must agree, and the customer is screened again."
+	case s.State == state.Monitored && state.IsImported(s.Session):
+		reopen.Title = "Review the imported customer"
+		reopen.Text = "This opens a case, in which you can confirm or reject the customer. Until then, nobody re-authenticates with the imported face. " +
+			"To correct a spelling or a picture, import a corrected file instead."
+	default:
+		return nil
+	}
+	if s.State != state.Approved || state.IsReauthentication(s.Session) || !v.Reviews.CanUndo() {
+		return []ui.Reopening{reopen}
+	}
+
+	correct := ui.Reopening{
+		Form:  newForm(),
+		Task:  "correction",
+		Case:  state.CaseID(s.Id),
+		Title: "Correct the name or date of birth",
+		Text:  "This opens a case, in which you enter the identity as the document shows it. It raises no doubt, and the customer re-authenticates meanwhile.",
+	}
+	return []ui.Reopening{correct, reopen}
 }
 
 // correctionPage is the page of a verification with the forms that correct it. A teller sees only their own label of it.
@@ -62,9 +83,6 @@ func (v *requestContext) correctionPage() (*ui.Session, error) {
 	}
 	p.Correcting = true
 	compliance := v.who.HasRole(access.Compliance)
-	if p.Correction != "" {
-		p.Reopens = cmp.Or(p.Case, state.CaseID(p.ID))
-	}
 	pending, err := v.Subjects.PendingDetachment(v.who, p.ID)
 	if pending != nil {
 		p.ProposedBy, p.Proposed, p.MayApprove = v.actorLabel(pending.By.GetId()), timeFromNs(pending.AtNs), compliance && pending.By.GetId() != v.who.Client

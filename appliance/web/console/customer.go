@@ -85,12 +85,15 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 		row.Purpose = p.Purpose
 		p.Sessions = slices.Insert(p.Sessions, 0, row)
 		p.Timeline = append(p.Timeline, v.sessionTimeline(s, row)...)
+		if err := v.addDismissals(p, s); err != nil {
+			return err
+		}
 		maps.Copy(metadata, s.Metadata)
 		if c := s.Consent; c != nil && (p.Consent == nil || s.State == state.Approved) { // a stranger may have given the others
 			p.Consent = &ui.Consent{At: timeFromNs(c.GivenAtNs), Channel: capitalise(c.Channel), Text: c.TextVersion}
 		}
 		if s.Id == u.Label.Source {
-			p.Status, p.Correction = row.Status, v.correctionText(s.Session)
+			p.Status, p.Reopenings = row.Status, v.reopenings(s)
 			if s.State == state.Approved && hasEvidence(s.Session, state.SlotSelfie) {
 				p.Picture = picturePath(s.Id, faceView, p.Purpose)
 			} else if view := bestCrop(s.Session); state.IsImported(s.Session) && state.GivesFace(s.Session) && hasCrop(s.Session, view) {
@@ -124,7 +127,8 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
 	}
-	p.Relation, p.Findings, p.LastScreened = relationshipText(u), u.Findings, u.LastScreened
+	p.Relation, p.LastScreened = relationshipText(u), u.LastScreened
+	p.Findings = v.findingViews(u)
 	p.Held = u.Held
 	why, err := v.Screening.NotScreened(v.who.Tenant)
 	if err != nil {

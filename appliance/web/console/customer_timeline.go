@@ -46,7 +46,7 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 		}
 	}
 	for i, step := range steps {
-		what, reason, _ := strings.Cut(wording.Step(step.Action, step.Outcome, step.Reason), ": ")
+		what, reason, _ := strings.Cut(wording.CaseStep(step), ": ")
 		e := ui.TimelineEntry{Status: sessionStatus(step.Outcome), At: timeFromNs(step.AtNs), By: v.actorLabel(step.By.GetId()), Detail: reason}
 		if step.Action != state.StepDecide {
 			e.Status, e.Session = ui.Status{Text: capitalise(what), Icon: "edit"}, s.Id

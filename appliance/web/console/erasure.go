@@ -59,6 +59,7 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	if n := len(p.Identities); n > 1 {
 		p.Seen += strings.Repeat("+", n)
 	}
+	p.Others, p.Searched = v.Subjects.OtherRecords(v.ctx(), v.who, u.Id)
 	p.Blocked, err = v.Faces.CountBlocked(v.ctx(), v.who, u.AllSessions)
 	return p, err
 }

@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
@@ -31,8 +33,15 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	at := "/console/cases/" + id.WithKind(id.Case, stranger)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "does not match the face on file", customer+"/pictures/face", stranger+"/pictures/face")
-	p.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
+	shown := home.Key(t, access.Compliance).Do(t, "GET", "/v1/cases/"+id.WithKind(id.Case, stranger), nil, "Purpose: review").Want(t, 200)
+	assert.Contains(t, string(shown.Body), `"earlier_holders":["`+customer+`"]`, "the case in the API")
+
+	answers := url.Values{"asked": {"customer"}, "answer.customer": {"confirmed"}}
+	p.post(t, at+"/decide", answers).want(t, 400).has(t, "What was the earlier holder?", "takes the place of an earlier holder")
+	answers.Set("earlier_holder", "same_person")
+	p.post(t, at+"/decide", answers).want(t, 303)
 	second.post(t, at+"/claim", nil).want(t, 303)
+	second.get(t, at).want(t, 200).has(t, "the earlier holder was the same person")
 	second.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
 	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")
 

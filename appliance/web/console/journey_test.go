@@ -174,6 +174,7 @@ func TestWithoutScript(t *testing.T) {
 	// See TestMistakesAreCorrected, TestPeriodicReview and TestLeaver.
 	others = append(others, "openCustomers", "exportCustomers", "openReview", "reviewCustomer", "rateCustomer", "sendReviewLink", "withdrawConsent",
 		"unlinkSubject", "openCorrection", "detachSession", "addAttachment", "downloadAttachment", "removeAttachment", "openDataCopy", "deleteUser")
+	others = append(others, "withdrawVote", "dismissFinding", "correctCase", "assignCases") // see undo_test.go
 	left := map[string]bool{}
 	for _, l := range home.Leaves(t) {
 		left[l.Req.Route+" "+l.Action] = true

@@ -57,6 +57,7 @@ func (v *requestContext) addHits(p *ui.Case, c *review.Case, r *screening.Result
 	}
 	p.Sanctioned, p.NeedsDiligence = len(held.Sanctioned) > 0, len(held.Sanctioned) == 0 && len(held.Unaccepted) > 0
 	p.Unjudged = p.Unjudged || held.OpenIn != ""
+	p.Cleared = hasClearedAlerts(p, c, r)
 	if first := c.Accepting(); first != nil && len(first.Diligence) > 0 && p.NeedsDiligence {
 		p.Accepting = v.Staff.Name(v.who.Tenant, first.By.GetId())
 	}

@@ -33,6 +33,16 @@ const refreshHeader = "Gatehouse-Refresh"
 
 func (v *requestContext) showQueue() error { return v.renderQueue(v.r.URL.Query(), "") }
 
+// queueQuery returns the tab and the filters of a form, for a redirect.
+func queueQuery(in url.Values) (query []string) {
+	for _, name := range []string{"view", "reason", "priority", "branch", "assignee", "desk", "order"} {
+		if value := in.Get(name); value != "" {
+			query = append(query, name, value)
+		}
+	}
+	return query
+}
+
 // searchQueue applies the queue's form. It is posted, because the search text is personal data and must not appear
 // in a URL. Without a text, the filters get one.
 func (v *requestContext) searchQueue() error {
@@ -40,16 +50,18 @@ func (v *requestContext) searchQueue() error {
 	if text := strings.TrimSpace(in.Get("text")); text != "" {
 		return v.renderQueue(in, text)
 	}
-	var query []string
-	for _, name := range []string{"view", "reason", "priority", "branch", "assignee", "desk", "order"} {
-		if value := in.Get(name); value != "" {
-			query = append(query, name, value)
-		}
-	}
-	return v.redirect("/console/queue", query...)
+	return v.redirect("/console/queue", queueQuery(in)...)
 }
 
 func (v *requestContext) renderQueue(in url.Values, text string) error {
+	p, err := v.queuePage(in, text)
+	if err != nil {
+		return err
+	}
+	return v.render("Cases", p)
+}
+
+func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error) {
 	f := review.Filter{View: review.View(in.Get("view")), Queue: in.Get("desk"), Reason: in.Get("reason"), Owner: in.Get("assignee"),
 		Branch: in.Get("branch"), Order: in.Get("order"), Limit: casesPerPage}
 	var found directory.Result
@@ -62,24 +74,24 @@ func (v *requestContext) renderQueue(in url.Values, text string) error {
 	for name, n := range map[string]*int{"priority": &f.Priority, "from": &f.Offset} {
 		var err error
 		if *n, err = strconv.Atoi(cmp.Or(in.Get(name), "0")); err != nil {
-			return problem.New(problem.BadValue, "%s must be a number", name).WithField(name)
+			return nil, problem.New(problem.BadValue, "%s must be a number", name).WithField(name)
 		}
 	}
 	w, err := v.Reviews.Worklist(v.ctx(), v.who, f)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	p := &ui.Queue{Form: newForm(), View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases),
 		Matches: w.Matches, Text: text, Indexing: found.Building, Decided: f.View == review.Decided}
 	p.NotUpgraded = p.Decided && !v.Reviews.CanAssign()
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
-		return err
+		return nil, err
 	}
 	addQueueLinks(p, in, w)
 	if p.Cases, err = v.caseRows(w.Cases); err != nil {
-		return err
+		return nil, err
 	}
-	return v.render("Cases", p)
+	return p, v.addQueueAssignees(p)
 }
 
 // addQueueLinks adds the tabs, which drop the filters, and the links to other pages, which keep them.

@@ -175,6 +175,13 @@ func flashMessage(what string) string {
 		"acknowledged":   "The alarm was acknowledged.",
 		"trust-proposed": "The change awaits approval by a second person.", "trust-approved": "The trust store was changed.",
 		"reversal": "You have proposed to reverse the true match. A second person must take the case and judge it a false positive, too.",
+
+		"correcting":         "The correction has a case. Enter the identity, then approve.",
+		"vote-withdrawn":     "Your vote no longer counts.",
+		"cases-assigned":     "The assignment of the selected cases was changed.",
+		"dismissed":          "The finding was dismissed, with whatever rested on it alone.",
+		"dismissal-proposed": "A second member of compliance must now dismiss the finding, too.",
+		"finding-kept":       "The finding stands.",
 	}[what]
 }
 

@@ -39,9 +39,8 @@ func (v *requestContext) sessionPage() (*ui.Session, error) {
 		p.Case = s.Case
 	}
 	if v.mayOpen("openCorrection") {
-		p.Form, p.Correction = newForm(), v.correctionText(s.Session)
+		p.Form, p.Reopenings = newForm(), v.reopenings(s)
 		p.MayDetach, p.CheckReference = s.State != state.Erased && !p.Monitoring, s.CheckReference
-		p.Imported, p.Rejected = state.IsImported(s.Session), s.State == state.Rejected
 	}
 	p.AlertsOf, p.Detached = s.AlertsOf, s.DetachedNs != 0
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")

@@ -264,6 +264,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "unlinkSubject", "deleteUser": // they need a link or a leaver: TestLinkIsUndone, TestLeaver
 			continue
+		case "withdrawVote", "correctCase", "dismissFinding": // they need a vote, an approval or a finding: TestMistakesAreUndone
+			continue
 		case "undoRetention": // it needs periods that have waited for a day: TestRetentionHasVersions
 			continue
 		case "resetTime": // it needs a wrong time: TestTwoPeopleBringBackASingleNode

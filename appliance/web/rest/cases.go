@@ -72,6 +72,7 @@ func (s *Server) addObjections(r *request, out *api.Case, c *review.Case) error 
 	}
 	all, err := s.Subjects.Objections(verdict.Objections...)
 	out.Objections, out.NeedsCompliance = opt.Slice(all), opt.Of(verdict.Compliance)
+	out.EarlierHolders = opt.Slice(verdict.EarlierHolders)
 	return err
 }
 
@@ -116,7 +117,28 @@ func (s *Server) releaseCase(r *request, id string) (*api.Case, error) {
 
 func (s *Server) decideCase(r *request, id string, in api.CaseDecision) (*api.Case, error) {
 	d := review.Decision{Outcome: string(in.Outcome), Reason: string(in.Reason), Note: opt.Value(in.Note), Diligence: opt.Value(in.DueDiligence)}
+	d.EarlierHolder = string(opt.Value(in.EarlierHolder))
 	return r.caseResult(s.Reviews.Decide(r.ctx, r.who, id, d, r.idem))
+}
+
+func (s *Server) withdrawVote(r *request, id string) (*api.Case, error) {
+	return r.caseResult(s.Reviews.WithdrawVote(r.ctx, r.who, id, r.idem))
+}
+
+func (s *Server) correctCase(r *request, id string, in api.CaseNote) (*api.Case, error) {
+	return r.caseResult(s.Reviews.Correct(r.ctx, r.who, id, opt.Value(in.Note), r.idem))
+}
+
+func (s *Server) dismissFinding(r *request, id string, in api.DismissalRequest) (*api.Dismissal, error) {
+	if !opt.Value(in.Withdraw) {
+		dismissed, err := s.Reviews.DismissFinding(r.ctx, r.who, id, opt.Value(in.Reason), r.idem)
+		return &api.Dismissal{Session: id, Dismissed: dismissed}, err
+	}
+
+	if in.Reason != nil {
+		return nil, problem.New(problem.BadValue, "a withdrawal takes no reason").WithField("reason")
+	}
+	return &api.Dismissal{Session: id}, s.Reviews.KeepFinding(r.ctx, r.who, id, r.idem)
 }
 
 func (s *Server) enterIdentity(r *request, id string, in api.CaseIdentity) (*api.Case, error) {
@@ -183,6 +205,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	if slices.ContainsFunc(c.Reasons, state.IsHitReason) && !slices.Contains(c.Reasons, screening.HitReason) {
 		out.Reasons = append(out.Reasons, screening.HitReason) // clients written for 0.3.0 know every alert by this code
 	}
+	var withdrawn []api.CaseStep
 	for i, one := range c.Steps {
 		if one.Action == state.StepIdentify || one.Action == state.StepRevote { // clients generated for 0.3.0 fail on an action that they do not know
 			continue
@@ -191,9 +214,17 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 		if c.Notes != nil {
 			step.Note, step.DueDiligence = opt.Of(c.Notes[i]), opt.Of(c.Diligence[i])
 		}
+		if one.Action == state.StepWithdrawnVote {
+			step.Action = api.CaseActionDecide
+			step.WithdrawnAt = opt.Time(one.WithdrawnNs)
+			withdrawn = append(withdrawn, step)
+			continue
+		}
 		out.Steps = append(out.Steps, step)
 	}
+	out.WithdrawnVotes = opt.Slice(withdrawn)
 	if c.State == state.CaseDecided {
+		out.FindingDismissed = opt.Of(c.LastReason() == state.StepReasonDismissed)
 		out.Review = reviewResponse(state.Votes(c.Case))
 	}
 	out.EarlierPictures = opt.Slice(convertAll(c.Replaced, evidenceResponse))
@@ -201,8 +232,15 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 }
 
 func caseStepResponse(s *command.Step) api.CaseStep {
-	return api.CaseStep{Action: api.CaseAction(s.Action), By: s.By.GetId(), At: timeFromNs(s.AtNs),
-		Outcome: opt.Of(api.CaseOutcome(s.Outcome)), Reason: opt.Of(s.Reason), Location: locationResponse(s.Location.Value())}
+	return api.CaseStep{
+		Action:        api.CaseAction(s.Action),
+		By:            s.By.GetId(),
+		At:            timeFromNs(s.AtNs),
+		Outcome:       opt.Of(api.CaseOutcome(s.Outcome)),
+		Reason:        opt.Of(s.Reason),
+		Location:      locationResponse(s.Location.Value()),
+		EarlierHolder: opt.Of(s.EarlierHolder),
+	}
 }
 
 // reviewResponse returns the outcome of the reviewers' votes, or nil if there are none.

@@ -166,6 +166,37 @@ func TestDetachmentIsAnnounced(t *testing.T) {
 	assert.Contains(t, string(b.post(b.officer, "/v1/subject-searches", "text", name).Want(t, 200).Body), successor, "search for the stranger")
 }
 
+func TestMistakesAreUndone(t *testing.T) {
+	testtier.Full(t)
+	b := newBank(t)
+	s := b.verify("K-1", "obama", 7, "biden", "rejected")
+	dismissal := "/v1/sessions/" + s.Id + "/finding-dismissal"
+	b.post(b.teller, dismissal, "reason", "a slip").Refused(t, "forbidden")
+	b.officer.Do(t, "POST", dismissal, appliancetest.JSON(`{}`)).Refused(t, "bad-value")
+	for range 2 {
+		a := b.officer.Do(t, "POST", dismissal, appliancetest.JSON(`{"reason":"a slip"}`), "Idempotency-Key: dismissal").Want(t, 200)
+		assert.Contains(t, string(a.Body), `"dismissed":true`, "the answer, also to a repetition")
+	}
+
+	b.post(b.officer, casePath(s.Id)+"/reopen", "note", "appeal").Want(t, 200)
+	b.vote(b.officer, s.Id, "rejected", "not_established").Want(t, 200)
+	for range 2 {
+		a := b.officer.Do(t, "POST", casePath(s.Id)+"/vote-withdrawal", nil, "Idempotency-Key: withdrawal").Want(t, 200)
+		assert.NotContains(t, string(a.Body), "not_established", "the case after a hidden vote was withdrawn")
+	}
+	b.vote(b.officer, s.Id, "approved", "confirmed").Want(t, 200)
+	var c api.Case
+	b.vote(b.colleague, s.Id, "approved", "confirmed").Want(t, 200).JSON(t, &c)
+	require.NotNil(t, c.WithdrawnVotes, "the withdrawn votes after the decision")
+	assert.Len(t, c.Review.Votes, 2, "the votes that count")
+
+	b.post(b.officer, casePath(s.Id)+"/correction", "note", "misread").Want(t, 200).JSON(t, &c)
+	assert.Equal(t, []string{"approval.correction"}, c.Reasons, "the reasons of the correction")
+	logged := appliancetest.Counts(b.Leaves(t))
+	assert.Equal(t, 1, logged["review.withdraw"], "withdrawals in the log")
+	assert.Equal(t, 1, logged["review.dismiss"], "dismissals in the log")
+}
+
 func TestAppealAndRectificationAreAnnounced(t *testing.T) {
 	testtier.Full(t)
 	b := newBank(t)

@@ -1408,6 +1408,20 @@ func (o operations) DetachSession(w http.ResponseWriter, req *http.Request, sess
 	})
 }
 
+func (o operations) DismissFinding(w http.ResponseWriter, req *http.Request, session string, params api.DismissFindingParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.DismissalRequest
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.dismissFinding(r, session, in)
+		return respond[api.Dismissal](r, out, err)
+	})
+}
+
 func (o operations) AddAttachment(w http.ResponseWriter, req *http.Request, session string, params api.AddAttachmentParams) {
 	o.s.serve(w, req, 201, params.IdempotencyKey, func(r *request) error {
 		out, err := o.s.addAttachment(r, session, params)
@@ -1726,6 +1740,19 @@ func (o operations) DecideCase(w http.ResponseWriter, req *http.Request, caseID 
 	})
 }
 
+func (o operations) WithdrawVote(w http.ResponseWriter, req *http.Request, caseID string, params api.WithdrawVoteParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := r.requireNoBody(); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.withdrawVote(r, caseID)
+		return respond[api.Case](r, out, err)
+	})
+}
+
 func (o operations) EscalateCase(w http.ResponseWriter, req *http.Request, caseID string, params api.EscalateCaseParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.CaseNote
@@ -1750,6 +1777,20 @@ func (o operations) ReopenCase(w http.ResponseWriter, req *http.Request, caseID 
 			return err
 		}
 		out, err := o.s.reopenCase(r, caseID, in)
+		return respond[api.Case](r, out, err)
+	})
+}
+
+func (o operations) CorrectCase(w http.ResponseWriter, req *http.Request, caseID string, params api.CorrectCaseParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.CaseNote
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.correctCase(r, caseID, in)
 		return respond[api.Case](r, out, err)
 	})
 }

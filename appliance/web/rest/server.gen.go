@@ -125,6 +125,9 @@ type ServerInterface interface {
 	// ClaimCase Claim a case for five minutes
 	// (POST /v1/cases/{case}/claim)
 	ClaimCase(w http.ResponseWriter, r *http.Request, pCase CaseID, params ClaimCaseParams)
+	// CorrectCase Reopen an approval to correct the name or the date of birth
+	// (POST /v1/cases/{case}/correction)
+	CorrectCase(w http.ResponseWriter, r *http.Request, pCase CaseID, params CorrectCaseParams)
 	// DecideCase Decide a case that you have claimed
 	// (POST /v1/cases/{case}/decision)
 	DecideCase(w http.ResponseWriter, r *http.Request, pCase CaseID, params DecideCaseParams)
@@ -149,6 +152,9 @@ type ServerInterface interface {
 	// RetakeCase Ask for new pictures
 	// (POST /v1/cases/{case}/retake)
 	RetakeCase(w http.ResponseWriter, r *http.Request, pCase CaseID, params RetakeCaseParams)
+	// WithdrawVote Withdraw your vote on an open case
+	// (POST /v1/cases/{case}/vote-withdrawal)
+	WithdrawVote(w http.ResponseWriter, r *http.Request, pCase CaseID, params WithdrawVoteParams)
 	// ListClients List the API clients
 	// (GET /v1/clients)
 	ListClients(w http.ResponseWriter, r *http.Request, params ListClientsParams)
@@ -473,6 +479,9 @@ type ServerInterface interface {
 	// PutEvidence Upload a picture
 	// (PUT /v1/sessions/{session}/evidence/{slot})
 	PutEvidence(w http.ResponseWriter, r *http.Request, session SessionID, slot SlotName, params PutEvidenceParams)
+	// DismissFinding Dismiss a session's finding as an error
+	// (POST /v1/sessions/{session}/finding-dismissal)
+	DismissFinding(w http.ResponseWriter, r *http.Request, session SessionID, params DismissFindingParams)
 	// GetSessionReport The KYC report of a session
 	// (GET /v1/sessions/{session}/report)
 	GetSessionReport(w http.ResponseWriter, r *http.Request, session SessionID, params GetSessionReportParams)
@@ -2034,6 +2043,56 @@ func (siw *ServerInterfaceWrapper) ClaimCase(w http.ResponseWriter, r *http.Requ
 	handler.ServeHTTP(w, r)
 }
 
+// CorrectCase operation middleware
+func (siw *ServerInterfaceWrapper) CorrectCase(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "case" -------------
+	var pCase CaseID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "case", r.PathValue("case"), &pCase, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "case", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params CorrectCaseParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.CorrectCase(w, r, pCase, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // DecideCase operation middleware
 func (siw *ServerInterfaceWrapper) DecideCase(w http.ResponseWriter, r *http.Request) {
 
@@ -2425,6 +2484,56 @@ func (siw *ServerInterfaceWrapper) RetakeCase(w http.ResponseWriter, r *http.Req
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.RetakeCase(w, r, pCase, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// WithdrawVote operation middleware
+func (siw *ServerInterfaceWrapper) WithdrawVote(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "case" -------------
+	var pCase CaseID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "case", r.PathValue("case"), &pCase, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "case", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params WithdrawVoteParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.WithdrawVote(w, r, pCase, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -6504,6 +6613,56 @@ func (siw *ServerInterfaceWrapper) PutEvidence(w http.ResponseWriter, r *http.Re
 	handler.ServeHTTP(w, r)
 }
 
+// DismissFinding operation middleware
+func (siw *ServerInterfaceWrapper) DismissFinding(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "session" -------------
+	var session SessionID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "session", r.PathValue("session"), &session, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "session", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params DismissFindingParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.DismissFinding(w, r, session, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetSessionReport operation middleware
 func (siw *ServerInterfaceWrapper) GetSessionReport(w http.ResponseWriter, r *http.Request) {
 
@@ -9297,6 +9456,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cases/{case}", wrapper.GetCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/assignment", wrapper.AssignCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/claim", wrapper.ClaimCase)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/correction", wrapper.CorrectCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/decision", wrapper.DecideCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/escalate", wrapper.EscalateCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/hits", wrapper.JudgeHit)
@@ -9305,6 +9465,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/release", wrapper.ReleaseCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/reopen", wrapper.ReopenCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/retake", wrapper.RetakeCase)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/vote-withdrawal", wrapper.WithdrawVote)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/next", wrapper.ClaimNextCase)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/clients", wrapper.ListClients)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/clients", wrapper.CreateClient)
@@ -9414,6 +9575,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/events", wrapper.StreamSession)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/evidence/{slot}", wrapper.GetEvidence)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/sessions/{session}/evidence/{slot}", wrapper.PutEvidence)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/finding-dismissal", wrapper.DismissFinding)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/report", wrapper.GetSessionReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/result", wrapper.GetResult)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/submit", wrapper.SubmitSession)

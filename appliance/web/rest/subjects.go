@@ -37,12 +37,22 @@ func (s *Server) eraseSubject(r *request, id string, params api.EraseSubjectPara
 	if err := checkErasureReason(params.Reason); err != nil {
 		return nil, err
 	}
+
+	others, searched := s.Subjects.OtherRecords(r.ctx, r.who, id) // first, because it takes the person's face
 	u, removed, err := s.Subjects.Erase(r.ctx, r.who, id, string(params.Reason))
 	if err != nil {
 		return nil, err
 	}
-	return &api.Erasure{Subject: u.Id, ErasedAt: timeFromNs(u.ErasedNs), EvidenceRemoved: &removed,
-		Linked: opt.Of(len(u.Linked)), Pending: []string{pendingErasure}, Warning: opt.If(lostFinding, u.LostFinding)}, nil
+	return &api.Erasure{
+		Subject:           u.Id,
+		ErasedAt:          timeFromNs(u.ErasedNs),
+		EvidenceRemoved:   &removed,
+		Linked:            opt.Of(len(u.Linked)),
+		Pending:           []string{pendingErasure},
+		Warning:           opt.If(lostFinding, u.LostFinding),
+		OtherRecords:      opt.Slice(others),
+		OthersNotSearched: opt.Of(!searched),
+	}, nil
 }
 
 func (s *Server) getErasureCertificate(r *request, id string) (*api.ErasureCertificate, error) {

@@ -18,6 +18,7 @@ const (
 	Lists     Topic = "lists"
 	TrueMatch Topic = "match"
 	Reopened  Topic = "reopened"
+	Corrected Topic = "corrected"
 	SetAside  Topic = "aside"
 	Blocklist Topic = "blocklist"
 	Finding   Topic = "finding"
@@ -57,6 +58,9 @@ func All() []Question {
 			{state.ReasonOtherPerson, "No, it is another person’s"},
 			{"document_not_valid", "The document is expired or not accepted"},
 			{NotEstablished, "It is not established"},
+		}},
+		{Corrected, "Are the name and the date of birth now as the document shows them?", []Answer{
+			{"same_person", "Yes"},
 		}},
 		{SetAside, "Is the document that was sent first genuine, and this person’s own?", []Answer{
 			{"same_person", "Yes"},
@@ -124,6 +128,8 @@ func TopicOf(code string) Topic {
 		return Lists
 	case is(state.ReasonDoubted, state.ReasonAppealed):
 		return Reopened
+	case is(state.ReasonCorrection):
+		return Corrected
 	case is("document.set_aside"):
 		return SetAside
 	case is("blocklist", "duty.blocklist"):

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -93,6 +94,15 @@ func Slot(slot string) string {
 
 // Step says what a reviewer did in a step of a case, and why. The reviewer's name belongs before it.
 func Step(action, outcome, reason string) string {
+	switch {
+	case action == state.StepWithdrawnVote:
+		return "has since withdrawn this vote: " + Step(state.StepDecide, outcome, reason)
+	case reason == state.StepReasonCorrection:
+		return "opened a correction of the name or the date of birth"
+	case reason == state.StepReasonDismissed:
+		return "closed the case: its finding was dismissed as an error"
+	}
+
 	text := lookup([]Label{{state.StepDecide, State(outcome)}, {state.StepEscalate, "escalated to compliance"}, {state.StepReopen, "reopened the case"},
 		{state.StepRetake, "asked for other pictures"}, {state.StepIdentify, "entered an identity"},
 		{state.StepRevote, "brought up a new finding or identity, which voids earlier votes"}}, action)
@@ -114,6 +124,32 @@ func Step(action, outcome, reason string) string {
 		}
 	}
 	return text
+}
+
+// ClosedBecause says why a case has ended without a vote. reason is that of its last step, if it has any.
+func ClosedBecause(reason string) string {
+	if reason == state.StepReasonDismissed {
+		return "the finding that had opened it was dismissed as an error"
+	}
+	return "the list entries of its alerts were removed or changed"
+}
+
+// EarlierHolders returns the answers to the question what the earlier holder of a reference or a document was.
+func EarlierHolders() []Label {
+	return []Label{
+		{state.EarlierSamePerson, "The same person"},
+		{state.EarlierMistake, "Somebody else, by mistake"},
+		{state.EarlierImpostor, "An impostor"},
+	}
+}
+
+// CaseStep is like Step, and adds what a vote has said about an earlier holder.
+func CaseStep(s *command.Step) string {
+	text := Step(s.Action, s.Outcome, s.Reason)
+	if s.EarlierHolder == "" {
+		return text
+	}
+	return text + "; the earlier holder was " + strings.ToLower(lookup(EarlierHolders(), s.EarlierHolder))
 }
 
 // WithoutAdvice removes from a rule's text the instruction that is meant for the customer.

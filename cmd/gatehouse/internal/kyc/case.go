@@ -86,6 +86,12 @@ first records the enhanced due diligence with --due-diligence-file.
 Two people must also approve in spite of a confirmed finding, or to replace a customer's
 face or whole identity. 'case show' says when that applies.
 
+If it names an earlier holder of the reference or the document, say with --earlier-holder
+what they were. Unless both approvers give the same answer, it counts as unknown.
+  same_person         the applicant; the earlier approvals stay
+  mistake             somebody else; they are rejected as not_established
+  impostor            they are rejected as other_person, which confirms a finding
+
 Reasons to approve:
   same_person         the document is genuine and belongs to the person
   confirmed           the identity was confirmed in another way
@@ -116,9 +122,24 @@ Example:
 			fs.StringVar(&o.outcome, "outcome", "", "decide with this `OUTCOME`: approved or rejected")
 			fs.StringVar(&o.reason, "reason", "", "`REASON`, as listed above")
 			fs.StringVar(&o.dueDiligenceFile, "due-diligence-file", "", "read the enhanced due diligence on a true match from this `FILE` (- is stdin)")
+			fs.StringVar(&o.earlierHolder, "earlier-holder", "", "`WHAT` the earlier holder was: same_person, mistake or impostor")
 			defineNote(fs, &o.note)
 		},
 		Idempotent: true, Run: o.runDecide,
+	}, {
+		Name:    "case withdraw-vote",
+		Args:    "CASE",
+		Online:  true,
+		Summary: "withdraw your vote on a case that is still open",
+		Manual: `
+Takes back your vote until the case is decided. It needs no claim. The other votes stand,
+and the case stays in its queue. You can then claim it and vote again. A hidden vote stays
+hidden until two people have voted.
+
+Example:
+  gatehouse case withdraw-vote cas_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Idempotent: true,
+		Run:        cli.Online(runWithdrawVote, describeCase),
 	}, {
 		Name: "case judge", Args: "CASE --judgement JUDGEMENT", Online: true, Summary: "judge a screening alert in a case that you have claimed",
 		Manual: `
@@ -203,12 +224,27 @@ Example:
 		Manual: `
 Returns the session to review and the case to its queue. For a session that the rules
 have decided, give its id with cas_ in place of ses_. Only compliance can reopen a
-case that compliance decided.
+case that compliance decided. Reopening an approval casts doubt on it; for a misread
+name, use 'case correct'.
 
 Example:
   gatehouse case reopen cas_06c2t0e6o1qk5f3b2a1s9d8f7g`,
 		Flags:      func(fs *flag.FlagSet) { defineNote(fs, &o.note) },
 		Idempotent: true, Run: o.runReopen,
+	}, {
+		Name:    "case correct",
+		Args:    "CASE",
+		Online:  true,
+		Summary: "reopen an approval to correct the name or the date of birth",
+		Manual: `
+Like 'case reopen', but raises no doubt, and the customer re-authenticates meanwhile.
+Then claim the case, enter the identity with 'case identify', and approve.
+
+Example:
+  gatehouse case correct cas_06c2t0e6o1qk5f3b2a1s9d8f7g --note-file why.txt`,
+		Flags:      func(fs *flag.FlagSet) { defineNote(fs, &o.note) },
+		Idempotent: true,
+		Run:        o.runCorrect,
 	}, {
 		Name: "case retake", Args: "CASE SLOT…", Online: true, Summary: "ask for new pictures in a case that you have claimed",
 		Manual: `
@@ -231,12 +267,13 @@ Example:
 			defineNote(fs, &o.note)
 		},
 		Idempotent: true, Requires: "CASE and at least one SLOT", Run: o.runRetake,
-	}}
+	}, dismissCommand()}
 }
 
 type caseOptions struct {
 	queue, cursor, outcome, reason, dueDiligenceFile, note string
 	group, judgement, rationaleFile, to, identityFile      string
+	earlierHolder                                          string
 	mine                                                   bool
 	limit                                                  int
 	alert                                                  api.HitJudgement
@@ -269,10 +306,18 @@ func runCaseRelease(ctx context.Context, c *cli.Call, n *client.Client, args []s
 	return n.ReleaseCase(ctx, c.Key, args[0])
 }
 
+func runWithdrawVote(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.Case, error) {
+	return n.WithdrawVote(ctx, c.Key, args[0])
+}
+
 func (o *caseOptions) runDecide(ctx context.Context, c *cli.Call, args []string) error {
 	d := api.CaseDecision{Outcome: api.CaseOutcome(o.outcome), Reason: api.CaseReason(o.reason)}
 	if !d.Outcome.Valid() || !d.Reason.Valid() {
 		return cli.Usagef("requires --outcome (approved or rejected) and a --reason: 'gatehouse help case decide' lists them")
+	}
+	d.EarlierHolder = cli.NonZero(api.EarlierHolder(o.earlierHolder))
+	if d.EarlierHolder != nil && !d.EarlierHolder.Valid() {
+		return cli.Usagef("--earlier-holder must be same_person, mistake or impostor, not %q", o.earlierHolder)
 	}
 	var err error
 	if d.Note, err = readNote(o.note); err != nil {
@@ -329,6 +374,10 @@ func (o *caseOptions) runEscalate(ctx context.Context, c *cli.Call, args []strin
 
 func (o *caseOptions) runReopen(ctx context.Context, c *cli.Call, args []string) error {
 	return sendNote(ctx, c, args[0], o.note, (*client.Client).ReopenCase)
+}
+
+func (o *caseOptions) runCorrect(ctx context.Context, c *cli.Call, args []string) error {
+	return sendNote(ctx, c, args[0], o.note, (*client.Client).CorrectCase)
 }
 
 func (o *caseOptions) runRetake(ctx context.Context, c *cli.Call, args []string) (err error) {

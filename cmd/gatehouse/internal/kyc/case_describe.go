@@ -69,6 +69,9 @@ func describeCase(c *api.Case) string {
 	for _, o := range cli.ValueOr(c.Objections, nil) {
 		w.Field("OBJECTION", describeObjection(o))
 	}
+	if c.EarlierHolders != nil {
+		w.Field("EARLIER HOLDER", "in "+strings.Join(*c.EarlierHolders, ", ")+"; if you approve, say with --earlier-holder what they were")
+	}
 	for _, m := range cli.ValueOr(c.EarlierMatches, nil) {
 		w.Field("EARLIER MATCH", m.Text+" See: gatehouse subject screening "+m.Subject+" --purpose review")
 	}
@@ -87,9 +90,15 @@ func describeCase(c *api.Case) string {
 	for _, s := range c.Steps {
 		describeStep(&w, string(s.Action), &s)
 	}
-	if c.Review != nil {
+	for _, s := range cli.ValueOr(c.WithdrawnVotes, nil) {
+		describeStep(&w, "withdrawn vote", &s)
+	}
+	switch {
+	case c.Review != nil:
 		w.Field("decision", describe(c.Review))
-	} else if c.State == "decided" { // only the withdrawal of its last hit closes a case without a vote
+	case cli.ValueOr(c.FindingDismissed, false):
+		w.Field("decision", "closed without a review: the finding that had opened it was dismissed as an error")
+	case c.State == api.CaseStateDecided:
 		w.Field("decision", "closed without a review: the list entries of its alerts were removed or changed")
 	}
 	if c.MonitoredCustomer != nil {
@@ -120,7 +129,7 @@ func describeVoters(c *api.Case) string {
 	switch n := len(votes); {
 	case c.State != api.CaseStateOpen:
 	case n == 2 && votes[0] != votes[1]:
-		return "one has approved and one has rejected; a third person decides"
+		return "one has approved and one has rejected; a third person decides, or one withdraws their vote"
 	case cli.ValueOr(c.Voted, false):
 		return "two people must agree; one has voted, and the case stays open until a second person decides"
 	}
@@ -131,6 +140,9 @@ func describeStep(w *cli.Text, name string, s *api.CaseStep) {
 	text := cli.FormatTime(s.At) + " by " + s.By
 	if s.Outcome != nil {
 		text += ": " + string(*s.Outcome) + " (" + cli.ValueOr(s.Reason, "") + ")"
+	}
+	if s.EarlierHolder != nil {
+		text += ", earlier holder: " + *s.EarlierHolder
 	}
 	if s.Note != nil {
 		text += "; " + *s.Note

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -103,6 +104,8 @@ cannot be erased ('gatehouse hold list').
 
 Findings are erased too. Without --yes, the command erases nothing, names the confirmed
 ones, and shows how to keep the face on the blocklist.
+
+Other records with the same face or document stay. The answer names them.
 
 Example:
   gatehouse subject erase sub_06c2t0e6o1qk5f3b2a1s9d8f7g --reason subject_request --yes`,
@@ -233,6 +236,9 @@ func describeSubject(s *api.Subject) string {
 	w.OptionalTime("last screened", s.LastScreenedAt)
 	for _, f := range cli.ValueOr(s.Findings, nil) {
 		w.Fieldf("FINDING", "%s Since %s, in %s", f.Text, cli.FormatTime(f.Since), cli.ValueOr(f.Session, "no session"))
+		if d := f.Dismissal; d != nil {
+			w.Fieldf("dismissal", "proposed by %s, %s: %s", d.By, cli.FormatTime(d.At), d.Reason)
+		}
 	}
 	w.Each("session", s.Sessions)
 	w.Each("same person", cli.ValueOr(s.Linked, nil))
@@ -250,6 +256,10 @@ func describeErasure(e *api.Erasure) string {
 	}
 	w.Each("pending", e.Pending)
 	w.Optional("WARNING", e.Warning)
+	for _, r := range cli.ValueOr(e.OtherRecords, nil) {
+		w.Fieldf("NOT ERASED", "%s has the same %s; erase it too if it is this person's", r.Subject, strings.Join(r.SharedBy, " and "))
+	}
+	w.FieldIf(cli.ValueOr(e.OthersNotSearched, false), "WARNING", "other records with this face or document could not be searched for")
 	return w.String()
 }
 

@@ -1,0 +1,143 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Dismissals says who has dismissed a finding as an error.
+type Dismissals struct {
+	// Done is false if the finding stands. A confirmed one may then have the first of its two dismissals.
+	Done bool
+	All  []Dismissal
+}
+
+// Dismissal is one person's dismissal of a finding.
+type Dismissal struct {
+	By     string
+	At     time.Time
+	Reason string // empty if it is damaged
+}
+
+// Dismissals returns the dismissals of a session's finding. It has none if there is no finding.
+func (s *Service) Dismissals(x *command.Session) (*Dismissals, error) {
+	out := &Dismissals{}
+	steps, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Step, error) {
+		f, err := v.Finding(x)
+		if err != nil {
+			return nil, err
+		}
+		out.Done = f.GetDismissed()
+		return v.Dismissals(x, f)
+	})
+	if len(steps) == 0 {
+		return out, err
+	}
+
+	u, err := s.Store.SubjectKey(x.Tenant, x.Subject)
+	if err != nil {
+		return nil, err
+	}
+	for _, step := range steps {
+		reason, _ := u.Open(records.Place("cases", "note", x.Id), step.Note) // damage must not hide who has dismissed it
+		out.All = append(out.All, Dismissal{By: step.By.GetId(), At: timeOf(step.AtNs), Reason: string(reason)})
+	}
+	return out, nil
+}
+
+// ProposedDismissal returns the first of the two dismissals that a confirmed finding takes, or nil.
+func (s *Service) ProposedDismissal(f *Finding) (*Dismissal, error) {
+	if len(f.row.GetDismissals()) == 0 {
+		return nil, nil
+	}
+
+	found, err := s.Dismissals(f.session)
+	if err != nil || len(found.All) == 0 {
+		return nil, err
+	}
+	return &found.All[0], nil
+}
+
+// releaseSharers undoes what the confirmed findings of a person had done to customers, if they have since been dismissed.
+func (s *Service) releaseSharers(ctx context.Context, tenant string, p *Standing) error {
+	for _, x := range p.Sessions {
+		row, err := state.Read(s.Store.State, func(v *state.View) (*command.Finding, error) { return v.Finding(x) })
+		if err != nil {
+			return err
+		}
+		if !state.WasConfirmedInError(row) {
+			continue
+		}
+
+		reach := &Finding{Confirmed: true, faces: []*command.Session{x}, documents: x.Marks.GetDocuments()}
+		dismissedNs := row.Dismissals[len(row.Dismissals)-1].AtNs
+		err = s.eachReached(ctx, tenant, p, []*Finding{reach}, func(sharer *Standing) error { return s.release(ctx, sharer, dismissedNs) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// release proposes the release of each session of a customer that a finding had reached before its dismissal, unless another
+// confirmed finding does too. Each has its own command, because an entry can enrol only one customer's face.
+func (s *Service) release(ctx context.Context, p *Standing, dismissedNs int64) error {
+	var leaders, followers []*command.Session
+	for _, x := range p.Sessions {
+		if state.IsCleared(x) || !state.IsOnFile(x) {
+			continue
+		}
+		c, err := s.caseOf(x)
+		switch {
+		case err != nil:
+			return err
+		case !wasReached(x, c, dismissedNs):
+		case c.State == state.CaseJoined:
+			followers = append(followers, x)
+		default:
+			leaders = append(leaders, x)
+		}
+	}
+
+	var failed error
+	for _, x := range slices.Concat(followers, leaders) { // or each follower would enter the queue first
+		failed = cmp.Or(failed, s.releaseSession(ctx, x))
+	}
+	return failed
+}
+
+// wasReached reports whether a follow-up had given a session's case c, which may be nil, its reason by some time.
+func wasReached(x *command.Session, c *command.Case, ns int64) bool {
+	if !slices.Contains(c.GetReasons(), state.ReasonSharedFinding) {
+		return false
+	}
+
+	hasOtherCause := func(step *command.Step) bool {
+		return step.Reason == state.StepReasonFinding && (step.AtNs > ns || step.By.GetType() != "node")
+	}
+	return !slices.ContainsFunc(state.StepsSinceApproval(x, c), hasOtherCause)
+}
+
+func (s *Service) releaseSession(ctx context.Context, x *command.Session) error {
+	r, err := s.assessStored(ctx, x)
+	if err != nil {
+		return err
+	}
+
+	holds := func(o Objection) bool {
+		if o.Finding == nil {
+			return o.Second
+		}
+		return o.Finding.Confirmed && !o.Victim
+	}
+	if slices.ContainsFunc(r.Objections, holds) {
+		return nil
+	}
+	return s.propose(ctx, x.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Release: x.Id, Basis: r.Basis})
+}

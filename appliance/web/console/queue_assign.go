@@ -1,0 +1,74 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+// nobody is the choice that withdraws an assignment. It is not empty, so that the form can require a choice.
+const nobody = "nobody"
+
+// addQueueAssignees adds the colleagues to whom the user can assign the cases of a page.
+func (v *requestContext) addQueueAssignees(p *ui.Queue) error {
+	if p.Decided || len(p.Cases) == 0 || !v.Reviews.CanAssign() {
+		return nil
+	}
+
+	all, err := v.Reviews.Colleagues(v.who.Tenant, state.QueueReview)
+	chosen := v.r.PostForm.Get("to")
+	p.Assignees = append(v.peopleOptions("Choose", chosen, all), ui.Option{Value: nobody, Text: "Nobody", Chosen: chosen == nobody})
+	return err
+}
+
+// assignCases assigns the selected cases. One that is refused does not keep the others back, and stays selected.
+func (v *requestContext) assignCases() error {
+	in := v.r.PostForm
+	selected, to := slices.Compact(slices.Sorted(slices.Values(in["case"]))), in.Get("to")
+	switch {
+	case len(selected) == 0 || len(selected) > casesPerPage:
+		return v.queueFormError(nil, problem.New(problem.BadValue, "select 1 to %d cases", casesPerPage).WithField("case"))
+	case to == "":
+		return v.queueFormError(selected, problem.New(problem.BadValue, "choose to whom the cases go").WithField("to"))
+	case to == nobody:
+		to = ""
+	}
+
+	var refused []string
+	var first error
+	for _, of := range selected {
+		idem, err := v.stepKey("assign " + of)
+		if err == nil {
+			_, err = v.Reviews.Assign(v.ctx(), v.who, of, to, idem)
+		}
+		if err != nil {
+			refused, first = append(refused, of), cmp.Or(first, err)
+		}
+	}
+	if first == nil {
+		return v.redirect("/console/queue", append(queueQuery(in), "done", "cases-assigned")...)
+	}
+
+	if why, ok := errors.AsType[*problem.Problem](first); ok {
+		first = why.WithHeading(fmt.Sprintf("%d of %d selected cases could not be assigned", len(refused), len(selected)))
+	}
+	return v.queueFormError(refused, first)
+}
+
+// queueFormError returns an error that shows the queue again, with some cases selected.
+func (v *requestContext) queueFormError(selected []string, cause error) error {
+	p, err := v.queuePage(v.r.PostForm, "")
+	if err != nil {
+		return cause
+	}
+
+	for i, c := range p.Cases {
+		p.Cases[i].Selected = slices.Contains(selected, c.ID)
+	}
+	return &formError{"Cases", p, cause}
+}

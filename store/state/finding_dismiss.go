@@ -1,0 +1,229 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// dismissalPrefix tells a proposed dismissal from a proposed detachment of the same session among a tenant's deletions.
+const dismissalPrefix = "finding/"
+
+// StepReasonDismissed is the reason of the step that closes a case whose finding was dismissed.
+const StepReasonDismissed = "finding_dismissed"
+
+// hasFirstDismissal reports whether one of two people has dismissed f, which may be nil. That proposal may have lapsed.
+func hasFirstDismissal(f *command.Finding) bool { return Stands(f) && len(f.Dismissals) > 0 }
+
+// WasConfirmedInError reports whether f, which may be nil, was confirmed until two people dismissed it.
+func WasConfirmedInError(f *command.Finding) bool {
+	return f.GetDismissed() && len(f.Dismissals) == twoPeople
+}
+
+// IsPassedOn reports whether f, which may be nil, is only the doubt that something else has cast on an approval.
+func IsPassedOn(f *command.Finding) bool { return IsDoubt(f) && !f.Face }
+
+// Dismissals returns the steps of those who have dismissed a session's finding f, or of the one who awaits a second person.
+func (v *View) Dismissals(s *command.Session, f *command.Finding) ([]*command.Step, error) {
+	if f.GetDismissed() {
+		return f.Dismissals, nil
+	}
+	if !hasFirstDismissal(f) {
+		return nil, nil
+	}
+
+	proposal, err := v.PendingDeletion(s.Tenant, dismissalPrefix+s.Id)
+	if proposal == nil {
+		return nil, err
+	}
+	return f.Dismissals, nil
+}
+
+// dismissFinding is the rule of DISMISS_FINDING. The session keeps its outcome and its case.
+func (a *applier) dismissFinding(p *command.DismissFinding) error {
+	s, f, err := a.loadFindingToDismiss(p)
+	if err != nil {
+		return err
+	}
+	defer func() { a.answer.Id = s.Id }()
+
+	if p.Withdraw {
+		f.Dismissals = nil
+		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.store(findings, findingKey(s), f))
+	}
+	if len(p.Note) == 0 {
+		return refuse(Malformed)
+	}
+	if err := a.requireOtherThanSender(s); err != nil {
+		return err
+	}
+
+	a.Events[0].Reason = StepApprove
+	addFact(a.Events[0], "finding", f.State)
+	step := &command.Step{By: a.Actor, AtNs: a.ProposedAtNs, Note: p.Note}
+	if f.State == FindingConfirmed {
+		isProposed, err := a.isDismissalProposed(s, f)
+		if err != nil {
+			return err
+		}
+		if !isProposed {
+			return a.proposeDismissal(s, f, step)
+		}
+		if err := a.stepDeletion(dismissalPrefix+s.Id, StepApprove); err != nil {
+			return err
+		}
+		a.requestFollowUp(s.Tenant, s.Subject) // only a confirmed finding has opened cases
+	}
+
+	f.State = FindingEnded
+	f.Dismissed = true
+	f.Dismissals = append(f.Dismissals, step)
+	a.revise(s.Tenant, s.Subject)
+	return a.store(findings, findingKey(s), f)
+}
+
+// loadFindingToDismiss returns a session with its finding, provided that this stands, and that the actor's role may judge it.
+func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Session, *command.Finding, error) {
+	s, err := a.loadLiveSession(p.Session)
+	if s == nil {
+		return nil, nil, cmp.Or(err, refuse(NoFinding))
+	}
+	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	if !Stands(f) {
+		return nil, nil, cmp.Or(err, refuse(NoFinding))
+	}
+	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	if err != nil {
+		return nil, nil, err
+	}
+
+	needsCompliance := f.Compliance || f.State == FindingConfirmed || c.GetDesk() == QueueCompliance
+	switch {
+	case needsCompliance && !p.Compliance:
+		return nil, nil, refuse(NeedsCompliance)
+	case IsPassedOn(f) && hasUndecidedCase(s): // or one person would lower the risk that a confirmed finding has raised
+		return nil, nil, refuse(HeldByOtherFinding)
+	}
+	return s, f, nil
+}
+
+// requireOtherThanSender refuses the actor who has sent a session, or the detached one whose finding it keeps.
+func (a *applier) requireOtherThanSender(s *command.Session) error {
+	sent, err := loadOptional[command.Session](a, sessions, key(s.Tenant, cmp.Or(s.AlertsOf, s.Id)))
+	if sent != nil && sent.CreatedBy == a.Actor.GetId() {
+		return refuse(OwnSession)
+	}
+	return err
+}
+
+// isDismissalProposed reports whether the dismissal of a confirmed finding awaits its second person.
+func (a *applier) isDismissalProposed(s *command.Session, f *command.Finding) (bool, error) {
+	t, err := a.loadTenant()
+	proposal := findDeletion(t, dismissalPrefix+s.Id).GetProposal()
+	if proposal == nil || !hasFirstDismissal(f) {
+		return false, err
+	}
+
+	lapse, err := lapseOf(a, ProposedDismissal, s.Tenant, proposal, a.monotonicTime())
+	return lapse == "", err
+}
+
+// proposeDismissal records the first of two dismissals, in place of any that has lapsed or was about an earlier finding.
+func (a *applier) proposeDismissal(s *command.Session, f *command.Finding, step *command.Step) error {
+	if err := a.dropDeletion(dismissalPrefix + s.Id); err != nil {
+		return err
+	}
+	if err := a.stepDeletion(dismissalPrefix+s.Id, StepPropose); err != nil {
+		return err
+	}
+
+	f.Dismissals = []*command.Step{step}
+	return a.store(findings, findingKey(s), f)
+}
+
+// release ends what a dismissed finding has done to a customer's session. Its proposer has found that it shares no other
+// confirmed finding. The approval returns only if nothing else has come up in the case.
+func (a *applier) release(p *command.FollowUp) error {
+	if p.Basis == nil {
+		return refuse(Malformed)
+	}
+	if err := a.checkBases(p.Basis); err != nil {
+		return err
+	}
+
+	s, err := a.loadLiveSession(p.Release)
+	if s == nil || !IsOnFile(s) {
+		return err
+	}
+	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	if c == nil || c.Disputed {
+		return err
+	}
+	record, err := loadRecord(a, s.Tenant, s.Subject)
+	if err != nil || record.IsRevoked(s.Id) {
+		return err
+	}
+
+	err = a.rule(s, func(r *Ruling) {
+		if IsPassedOn(r.Finding) {
+			r.Finding = nil
+		}
+	})
+	if err != nil || c.State == CaseDecided || !slices.Contains(c.Reasons, ReasonSharedFinding) {
+		return err
+	}
+	if len(c.Reasons) > 1 {
+		c.Reasons = slices.DeleteFunc(c.Reasons, func(code string) bool { return code == ReasonSharedFinding })
+		return a.saveCase(c)
+	}
+	return a.restoreApproval(s, c)
+}
+
+// markDisputed notes in the undecided cases of some sessions that the person's record calls for them, so that no dismissal closes them.
+func (a *applier) markDisputed(ids []string) error {
+	for _, id := range ids {
+		c, err := loadOptional[command.Case](a, cases, key(a.Tenant, id))
+		if err != nil {
+			return err
+		}
+		if c == nil || c.State == CaseDecided || c.Disputed {
+			continue
+		}
+
+		c.Disputed = true
+		if err := a.saveCase(c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreApproval closes a case that only a finding has opened, unless people or an alert stand against the approval.
+func (a *applier) restoreApproval(s *command.Session, c *command.Case) error {
+	if intact, err := isApprovalIntact(a, s, c, StepReasonFinding); !intact {
+		return err
+	}
+	if slices.ContainsFunc(StepsSinceApproval(s, c), func(step *command.Step) bool { return step.Action == StepIdentify }) {
+		return nil // nobody has accepted that identity
+	}
+	alerts, err := loadAlerts(a, s.Tenant, s.Subject)
+	if err != nil || slices.ContainsFunc(alerts.Standing, func(alert *Alert) bool { return !alert.OfStranger }) {
+		return err
+	}
+
+	a.revealVotes(c)
+	a.addStep(c, &command.Step{Action: StepRevote, Reason: StepReasonDismissed})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.deriveEventID(0),
+		Action:     string(audit.ReviewClose),
+		ObjectType: "case",
+		ObjectId:   CaseID(s.Id),
+		Subject:    s.Subject,
+		Result:     string(audit.OK),
+		Reason:     StepReasonDismissed,
+		Facts:      map[string]string{"session": s.Id, "outcome": Approved},
+	})
+	return a.concludeCase(c, Approved)
+}
