@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog"
@@ -75,6 +76,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("findings", func(ctx context.Context) { n.kyc.Standing.Run(ctx, n.raft.IsLeader) }),                // acts on the leader
 		task.Loop("screening", n.screening.Run),                                                                      // rescreening acts on the leader
 		task.Loop("clock and blob sweep", n.runMaintenance),                                                          // the clock acts on the leader
+		task.Periodic("expiring sessions", task.Schedule{On: task.Leader, Every: session.CheckExpiringEvery}, n.kyc.Sessions.CheckExpiring),
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),

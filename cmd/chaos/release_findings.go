@@ -13,7 +13,7 @@ type legacy struct {
 	alert api.Case
 }
 
-// populateLegacy records what the upgrade must turn into findings.
+// populateLegacy records the customers and findings that the upgrade must keep.
 func (t *trial) populateLegacy() {
 	b := &bank{name: "legacy"}
 	t.enrol(b, "")
@@ -34,7 +34,7 @@ func (t *trial) populateLegacy() {
 	t.remember(b.compliance("session list"), b.compliance("case show %s --purpose review", t.legacy.alert.Id))
 }
 
-// useFindings waits until the old decisions are findings, judges the old alert, and gives an imported customer a face.
+// useFindings waits for the report on the old decisions, judges the old alert, and gives an imported customer a face.
 func (t *trial) useFindings() {
 	b, alert := t.legacy.bank, t.legacy.alert
 	awaitJSON(t, b.compliance("report faces"), func(r api.FaceChanges) bool { return r.Contradictions != nil })

@@ -16,7 +16,6 @@ func (t *trial) upgrade() {
 	t.rollOut("release", t.key(load.profile("sender")), rollout{bundle: t.built("now/*.bundle"), commands: []string{"apply", "back", "apply"}})
 	t.compare()
 	t.remember(load.compliance("session list --state review --limit 200"))
-	t.refused(exitRefused, "finalise", t.legacy.compliance("customers import customers.csv"))
 }
 
 // finalise finalises the upgrade, and brings the package and the unit up to date.

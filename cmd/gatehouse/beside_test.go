@@ -45,6 +45,7 @@ func TestEverythingBesideTheRelease(t *testing.T) {
 	t.Run("0.3.0", func(t *testing.T) { runBesideRelease(t, earlier.Version4, 4) })
 	t.Run("0.4.0", func(t *testing.T) { runBesideRelease(t, earlier.Version5, 5) })
 	t.Run("0.5.0", func(t *testing.T) { runBesideRelease(t, earlier.Version6, 6) })
+	t.Run("0.6.0", func(t *testing.T) { runBesideRelease(t, earlier.Version7, 7) })
 }
 
 // runBesideRelease runs this build beside a release with the given command version.

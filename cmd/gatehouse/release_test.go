@@ -240,8 +240,8 @@ func TestUpgradeFromTheRelease(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(run(t, exec.Command(program, "version", "--json")).stdout), &v))
 		return v.Version
 	}
-	before, now := version(old), version(binary)
-	file := writeBundle(t, binary, now, releaseKey())
+	before, now := version(old), nextVersion // until the release, this program has the version of the previous one
+	file := writeBundle(t, nextRelease(t), now, releaseKey())
 	for _, s := range c.nodes {
 		mustRun(t, "upgrade", "stage", file, "--root", s.install(t, before).Root)
 	}

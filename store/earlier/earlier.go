@@ -25,7 +25,7 @@ const (
 )
 
 // Previous is the commit of the release before this one, from which upgrades are tried.
-const Previous = Version6
+const Previous = Version7
 
 // ExtractSource extracts a commit, or the given paths of it, into dir. The calling test must be in a package
 // two folders below the repository root.

@@ -255,17 +255,8 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if !isCollecting(s) {
 		return refuse(SessionClosed)
 	}
-	if AwaitsStaff(s) {
-		waiveRetakes(s)
-	}
-	a.leaveSidesToVerification(s)
-	for _, slot := range RequiredSlots(s.Kind) {
-		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
-			return refuse(EvidenceMissing)
-		}
-	}
-	if s.Retakes && firstSlotToRetake(s) != "" {
-		return refuse(EvidenceMissing)
+	if err := a.closeEvidence(s); err != nil {
+		return err
 	}
 	if err := a.beginAttempt(s, p.MaxReauthentications); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -77,13 +78,21 @@ const maxSetAside = 8
 
 // keepsReplaced reports whether evidence that has left its slot may show a name, which must still be screened.
 func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
+	if s.Ticket == nil && !a.isVersionActive(sinceRecords) {
+		return false
+	}
+	isSentAgain := len(e.Request) > 0 && bytes.Equal(e.Request, EvidenceIn(s, e.Slot).GetRequest())
+	if isSentAgain && a.isVersionActive(sinceRecords) {
+		return false
+	}
+
 	kept := 0
 	for _, other := range s.Evidence {
 		if IsSetAside(other) {
 			kept++
 		}
 	}
-	return a.isVersionActive(sinceSetAside) && s.Ticket != nil && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
+	return a.isVersionActive(sinceSetAside) && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
 }
 
 // MayShowName reports whether evidence is a side of a real document, and not a file that the decoder has refused.

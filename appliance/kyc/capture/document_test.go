@@ -233,6 +233,28 @@ func TestAbandonedDocumentCountsInTheNextSession(t *testing.T) {
 	}
 }
 
+func TestCustomerWhoLeavesIsScreened(t *testing.T) {
+	for want, p := range map[string]banktest.Person{state.InReview: ingrid, state.Expired: emeka} {
+		b := banktest.New(t)
+		b.ActivateList(banktest.Entry("1", ingrid, "sanctions"))
+		for i, pictures := range [][]banktest.Picture{{expiredPassport(p)}, {p.Passport(), p.Selfie().With("selfie.no_face")}} {
+			a := newApplicant(t, b, state.KindIdentity)
+			require.NotEmpty(t, a.send(pictures...).Retake, "advice in journey %d of %s", i, p.Name())
+			assert.Equal(t, want, b.Abandon(a.session).State, "state after journey %d of %s", i, p.Name())
+		}
+	}
+}
+
+func TestOwnExpiredDocumentsAreNoFinding(t *testing.T) {
+	b, r := banktest.New(t), session.Request{Kind: state.KindDocument, Reference: "K-1"}
+	older := emeka
+	older.Number = "PA0000001"
+	newApplicantFor(t, b, r).send(expiredPassport(older))
+	s := newApplicantFor(t, b, r).submit(expiredPassport(older), expiredPassport(emeka), emeka.Passport())
+	assert.Equal(t, state.Approved, s.State, "state, with the reasons %v", s.Reasons)
+	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of a later verification")
+}
+
 func TestBackOfARefusedCardDoesNotHoldUpAPassport(t *testing.T) {
 	a, card := newApplicant(t, banktest.New(t), state.KindDocument), emeka.Passport().With(state.ReasonNotTaken)
 	a.submit(card, backOf(card))

@@ -65,6 +65,10 @@ func (m *Memo) pages(in Input, data []byte, decode func() ([]*shot, error)) ([]*
 
 // openPages returns the pages of a file, of which a scan may have two.
 func (v *verification) openPages(ctx context.Context, m *Memo, in Input, data []byte) ([]*shot, error) {
+	if data == nil && v.partial {
+		const width, height = 640, 480 // any size will do
+		return []*shot{newShot(picture.New(width, height))}, nil
+	}
 	return m.pages(in, data, func() (pages []*shot, err error) {
 		all, err := timedDecode(v, in, 0, func() ([]*picture.Picture, error) { return v.v.engine.DecodePages(ctx, data) })
 		for _, p := range all {

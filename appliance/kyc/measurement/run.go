@@ -36,7 +36,7 @@ func (v *Verifier) Start(ctx context.Context, in Evidence) (*Run, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	w := &verification{v: v, clock: newStopwatch(), expected: in.Expected}
+	w := &verification{v: v, clock: newStopwatch(), expected: in.Expected, partial: in.Partial}
 	r := newRun(w, cancel, w.buildResult)
 	go func() {
 		err := w.measure(ctx, in)

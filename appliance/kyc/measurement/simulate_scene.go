@@ -40,6 +40,12 @@ func (v *Verifier) WithScenes(sceneOf func(Evidence) Scene) *Verifier {
 // simulateScene is like Simulate, but the scene chooses the holder and the faces.
 func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	scene := v.sceneOf(in)
+	if in.Partial && in.Selfie == nil {
+		scene.SelfieFault = "selfie.no_face"
+	}
+	if in.Partial && in.Document == nil {
+		scene.DocumentFault, scene.Portrait = "document.unread", scene.Selfie
+	}
 	faults := []Specimen{{Input: DocumentFront, Name: scene.DocumentFault}, {Input: Selfie, Name: scene.SelfieFault}}
 	r, err := v.newSimulationOf(&scene.Holder, [sha256.Size]byte{}, faults)
 	if err != nil {

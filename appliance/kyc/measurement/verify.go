@@ -59,6 +59,24 @@ type Evidence struct {
 	Nonce                          []byte      // the challenge that the chip had to answer; nil if there was none
 	CloneSuspected                 bool        // an earlier reading of the chip gave a wrong response
 	ChallengeFace                  []byte      // a frame of a passed challenge, to compare with the selfie; may be nil
+	// Partial means that Document or Selfie may be nil, and then counts as a blank picture.
+	Partial bool
+}
+
+// LeaveOut removes a picture, or all frames, and makes the evidence partial. It reports whether there was anything to remove.
+func (e *Evidence) LeaveOut(in Input) (had bool) {
+	e.Partial = true
+	switch in {
+	case DocumentFront:
+		had, e.Document = e.Document != nil, nil
+	case DocumentBack:
+		had, e.DocumentBack = e.DocumentBack != nil, nil
+	case Selfie:
+		had, e.Selfie = e.Selfie != nil, nil
+	case Frame:
+		had, e.Frames = e.Frames != nil, nil
+	}
+	return had
 }
 
 // Result is the result of a verification.
@@ -124,7 +142,7 @@ func (r *Result) Pictures(signal string) []Input {
 	}
 }
 
-// AsksForRetake reports whether a node would answer a first try with a request for another picture, instead of a case.
+// AsksForRetake reports whether the rules ask for another picture instead of a case. A finding overrules them (standing.AsksForRetake).
 func (r *Result) AsksForRetake() bool {
 	canRetake := func(reason ruleset.Reason) bool {
 		return reason.Class == ruleset.Retake && len(r.Pictures(reason.Signal)) > 0
@@ -285,6 +303,7 @@ type verification struct {
 	clock *stopwatch
 	// onArrival leaves out the search for copies and screens, of which a customer is never told.
 	onArrival bool
+	partial   bool // as Evidence.Partial
 
 	chip        *chipCheck // nil if none was sent
 	code        codeCheck

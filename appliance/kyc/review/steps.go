@@ -107,7 +107,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkMonitoringReason(row, d.Reason); err != nil {
+	if err := cmp.Or(s.checkMonitoringReason(row, d.Reason), s.checkComplete(row, d.Outcome)); err != nil {
 		return nil, err
 	}
 	for {

@@ -10,16 +10,21 @@ import (
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // ReasonSetAside is the reason of a session whose customer has replaced a document, if something speaks against that one.
 const ReasonSetAside = "document.set_aside"
 
+// reasonOtherPerson is the reason of a selfie that clearly shows another person than the portrait.
+const reasonOtherPerson = "match.other_person"
+
 // JudgeSetAside returns what stays of the result for a document that was set aside: its suspicions under every rule set, and other
 // signs of a fake if the rules act on them. A poor picture or a doubtful match does not stay, because the document proves nothing.
 func JudgeSetAside(r *measurement.Result) records.SetAside {
 	out := records.SetAside{Document: r.Document}
-	c := checks{Decision: &records.Decision{Signals: r.Signals}}
+	c := checksOf(r)
 	signs := []string{ruleset.NotPhotocopy, ruleset.NotScreen, ruleset.Validity, ruleset.NotSpecimen, ruleset.NotDocument}
 	doubt := func(signal string) {
 		text := fmt.Sprintf("the check %q failed", ruleset.Lookup(signal).Label)
@@ -29,14 +34,13 @@ func JudgeSetAside(r *measurement.Result) records.SetAside {
 		out.Doubts = append(out.Doubts, text)
 	}
 	for _, reason := range r.Reasons {
-		c.Reasons = append(c.Reasons, records.Reason{Signal: reason.Signal, Class: reason.Class})
 		if slices.Contains(signs, reason.Signal) && c.failed(reason.Signal) {
 			doubt(reason.Signal)
 		}
 	}
 	for _, one := range suspicions() {
 		isOfDocument := strings.HasPrefix(one.signal, "document.") || one.signal == ruleset.PossibleFace
-		if isOfDocument && c.failed(one.signal) && !c.isExcused(one.signal) {
+		if isOfDocument && c.raises(one) {
 			out.Suspicions = append(out.Suspicions, one.reason)
 			doubt(one.signal)
 		}
@@ -50,15 +54,85 @@ func JudgeReplaced(r *measurement.Result, isBack bool) records.SetAside {
 	if r.Document.UsableIdentity() == nil {
 		return records.SetAside{Unsure: true}
 	}
-	isPoor := slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool {
-		part := ruleset.Lookup(reason.Signal).Picture
-		isOfPicture := part != "" && part != ruleset.Selfie && part != ruleset.MissingSide
-		return reason.Class == ruleset.Retake && isOfPicture && reason.Signal != ruleset.DocumentAccepted && reason.Signal != ruleset.Unexpired
-	})
-	if isPoor || isBack {
+	if isPoor, _ := poorPictures(r); isPoor || isBack {
 		return records.SetAside{Document: r.Document, Unsure: true}
 	}
 	return JudgeSetAside(r)
+}
+
+// poorPictures reports whether the rules ask for a better picture of the document, and for a better selfie. A retake that they
+// make of a suspicion does not count.
+func poorPictures(r *measurement.Result) (document, selfie bool) {
+	c := checksOf(r)
+	for _, reason := range r.Reasons {
+		isSuspicion := slices.ContainsFunc(suspicions(), func(one suspicion) bool { return one.signal == reason.Signal && c.raises(one) })
+		isUnaccepted := reason.Signal == ruleset.DocumentAccepted || reason.Signal == ruleset.Unexpired
+		isOfAttack := reason.Signal == ruleset.Liveness && c.failed(ruleset.NoAttack) // an attack fails both checks
+		if reason.Class != ruleset.Retake || isSuspicion || isUnaccepted || isOfAttack {
+			continue
+		}
+		switch ruleset.Lookup(reason.Signal).Picture {
+		case "", ruleset.MissingSide:
+		case ruleset.Selfie:
+			selfie = true
+		default:
+			document = true
+		}
+	}
+	return document, selfie
+}
+
+func checksOf(r *measurement.Result) checks {
+	c := checks{Decision: &records.Decision{Signals: r.Signals}}
+	for _, reason := range r.Reasons {
+		c.Reasons = append(c.Reasons, records.Reason{Signal: reason.Signal, Class: reason.Class})
+	}
+	return c
+}
+
+func (c checks) raises(one suspicion) bool { return c.failed(one.signal) && !c.isExcused(one.signal) }
+
+// HasFinding reports whether the result for a session has an alert, a blocked face, or a suspicion that no poor picture explains.
+// Such a session must be decided, because a retake, a cancellation or its expiry would drop the finding. What a reviewer has seen
+// already does not count.
+func HasFinding(session *command.Session, r *measurement.Result, setAside []records.SetAside) bool {
+	return hasFinding(r, setAside, state.HasUndecidedDocument(session), state.EvidenceIn(session, state.SlotSelfie).GetTries() > 0)
+}
+
+// AsksForRetake reports whether a node would answer a first try with a request for another picture, instead of a case.
+func AsksForRetake(r *measurement.Result) bool {
+	return r.AsksForRetake() && !hasFinding(r, nil, true, true)
+}
+
+func hasFinding(r *measurement.Result, setAside []records.SetAside, isDocumentNew, isSelfieNew bool) bool {
+	c := checksOf(r)
+	if c.failed(ruleset.NoHit) || c.failed(ruleset.NotListed) {
+		return true
+	}
+
+	isDocumentPoor, isSelfiePoor := poorPictures(r)
+	if isDocumentNew && slices.ContainsFunc(setAside, func(d records.SetAside) bool { return raisesSuspicion(d, isSelfiePoor) }) {
+		return true
+	}
+	return slices.ContainsFunc(suspicions(), func(one suspicion) bool {
+		hasReason := slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool { return reason.Signal == one.signal })
+		switch {
+		case !hasReason || !c.raises(one):
+			return false
+		case one.signal == ruleset.Unique || one.signal == ruleset.Attempts: // only the decision can tell a customer who has returned
+			return false
+		case one.signal == ruleset.NoAttack || one.signal == ruleset.SamePerson || one.signal == ruleset.ChallengePerson:
+			return isSelfieNew && !isSelfiePoor
+		case strings.HasPrefix(one.signal, "document.") && one.signal != ruleset.RegistryFace:
+			return isDocumentNew && !isDocumentPoor
+		}
+		return (isDocumentNew || isSelfieNew) && !isDocumentPoor && !isSelfiePoor
+	})
+}
+
+// raisesSuspicion reports whether a document that was set aside has a suspicion that a better selfie could not end.
+func raisesSuspicion(d records.SetAside, isSelfiePoor bool) bool {
+	return slices.ContainsFunc(d.Suspicions, func(code string) bool { return code != reasonOtherPerson || !isSelfiePoor })
 }
 
 // differenceFrom compares a document with the applicant. An unsure reading counts only if a trusted MRZ has a wholly different identity.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -24,6 +25,8 @@ type asideDocument struct {
 	evidence []*command.Evidence
 	loaded   *measurement.Evidence // nil if that has failed
 	isExcess bool                  // it stands for all beyond maxAbandoned
+	// isOnlyScreened is set for another session's document that staff or a program have sent. It may be another customer's, by mistake.
+	isOnlyScreened bool
 }
 
 func (d *asideDocument) id() string         { return records.DocumentOf(d.evidence[0]) }
@@ -52,36 +55,48 @@ func setAsideDocuments(row *command.Session, isAbandoned bool) (all []*asideDocu
 	return all
 }
 
-// findSetAside returns what a session has set aside, and what its subject has left in capture sessions that were never decided.
+// findSetAside returns what a session has set aside and, once it is submitted, what its subject has left in undecided sessions.
 func (p *Pipeline) findSetAside(row *command.Session) ([]*asideDocument, error) {
-	if !state.NeedsDocument(row.Kind) || !p.store.SupportsSetAside() {
+	if !state.NeedsDocument(row.Kind) || row.State != state.Submitted || !p.store.SupportsSetAside() {
 		return setAsideDocuments(row, false), nil
 	}
 	others, err := state.Read(p.store.State, func(v *state.View) ([]*command.Session, error) { return v.SessionsOfPerson(row.Tenant, row.Subject) })
-	var unaccepted, rest []*asideDocument
+	var unaccepted, rest, uploaded []*asideDocument
 	for _, other := range others {
-		if other.Id == row.Id || other.Subject != row.Subject || other.Ticket == nil || other.Outcome != "" {
+		if other.Id == row.Id || other.Subject != row.Subject || other.Outcome != "" {
 			continue
 		}
 		for _, d := range setAsideDocuments(other, true) {
-			if d.isUnaccepted() {
+			switch {
+			case other.Ticket == nil && p.isLeftUnfinished(other):
+				d.isOnlyScreened = true
+				uploaded = append(uploaded, d)
+			case other.Ticket == nil:
+			case d.isUnaccepted():
 				unaccepted = append(unaccepted, d)
-			} else {
+			default:
 				rest = append(rest, d)
 			}
 		}
 	}
+
 	abandoned := slices.Concat(unaccepted, rest)
 	if len(abandoned) > maxAbandoned {
 		abandoned = abandoned[:maxAbandoned+1]
 		abandoned[maxAbandoned].isExcess = true
 	}
-	return append(setAsideDocuments(row, false), abandoned...), err
+	return slices.Concat(setAsideDocuments(row, false), abandoned, uploaded[:min(len(uploaded), maxAbandoned)]), err
+}
+
+// isLeftUnfinished reports whether an undecided session has no verification ahead, and is recent. A failed one keeps its pictures for years.
+func (p *Pipeline) isLeftUnfinished(row *command.Session) bool {
+	return row.State != state.Submitted && p.store.Now().Before(time.Unix(0, row.ExpiresNs).Add(state.EvidenceAfterExpiry))
 }
 
 // examineSetAside checks each document that the customer has replaced, as if it had been submitted with the selfie.
 func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 	v.setAside, v.asidePortraits = nil, map[int]face.Template{}
+	var counted []*asideDocument
 	for _, d := range v.asideDocuments {
 		found, err := p.examine(ctx, v, d)
 		if wrong, ok := errors.AsType[*measurement.InputError](err); ok && wrong.Input != measurement.Selfie { // no retake can replace it
@@ -91,13 +106,35 @@ func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 		} else if err != nil {
 			return err
 		}
+		if d.isOnlyScreened {
+			found = records.SetAside{Document: found.Document, Unsure: true}
+			isListed, err := p.namesListedPerson(ctx, v.session, found)
+			if err != nil {
+				return err
+			}
+			if !isListed {
+				continue
+			}
+		}
+
 		found.Front = d.id()
 		if d.session.Id != v.session.Id { // another person may have had that link, so it gives no finding against this face
 			found.Session, found.Suspicions = d.session.Id, nil
 		}
-		v.setAside = append(v.setAside, found)
+		v.setAside, counted = append(v.setAside, found), append(counted, d)
 	}
+	v.asideDocuments = counted
 	return nil
+}
+
+// namesListedPerson reports whether a document would raise an alert for the subject of a session.
+func (p *Pipeline) namesListedPerson(ctx context.Context, row *command.Session, d records.SetAside) (bool, error) {
+	queries := records.WithSetAside(nil, []records.SetAside{d})
+	if len(queries) == 0 {
+		return false, nil
+	}
+	result, err := p.screening.Search(ctx, row.Tenant, row.Subject, queries...)
+	return result != nil && result.Alerts() > 0, err
 }
 
 func (p *Pipeline) examine(ctx context.Context, v *verification, d *asideDocument) (none records.SetAside, err error) {
@@ -116,6 +153,7 @@ func (p *Pipeline) examine(ctx context.Context, v *verification, d *asideDocumen
 		return none, err
 	}
 	in.Selfie, in.CloneSuspected = v.evidence.Selfie, false // the session's own document answers for an earlier reading
+	in.Partial = v.evidence.Partial
 	if v.evidence.Memo != nil {
 		in.Memo = v.evidence.Memo.Clone()
 	}
@@ -127,6 +165,9 @@ func (p *Pipeline) examine(ctx context.Context, v *verification, d *asideDocumen
 	r, err := m.Decide(ctx, nil)
 	if err != nil {
 		return none, err
+	}
+	if d.isOnlyScreened {
+		return records.SetAside{Document: r.Document}, nil
 	}
 	found := standing.JudgeReplaced(r, isBack)
 	if d.isUnaccepted() {

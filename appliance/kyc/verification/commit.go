@@ -18,8 +18,13 @@ import (
 )
 
 // commit proposes the decision and adds the face to this node's galleries. If some pictures
-// cannot be judged it asks for new ones instead; then nothing is decided and nobody is enrolled.
+// cannot be judged and nothing was found, it asks for new ones instead; then nothing is decided and nobody is enrolled.
 func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
+	mustDecide := v.hasFinding() || state.IsIncomplete(v.session)
+	if v.unusable != nil && !mustDecide {
+		return v.unusable
+	}
+
 	var askForBack bool
 	if err := p.store.State.View(func(s *state.View) error { askForBack = s.SupportsExpectedIdentity(); return nil }); err != nil {
 		return err
@@ -33,7 +38,7 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 	if code := reasonForOtherDocument(v.session, v.result); code != "" && v.caller.Test != state.SpecimenTenant && p.store.SupportsSetAside() {
 		again[state.SlotFront] = code
 	}
-	if len(again) > 0 && attempts > 0 {
+	if len(again) > 0 && attempts > 0 && !mustDecide {
 		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started), v.result.Chip.SuspectsClone())
 	} else {
 		err = p.complete(ctx, v)
@@ -66,7 +71,8 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
 		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
 		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
-	cmd.DiscardFrames, cmd.DiscardSelfie = by.Settings.Discard.Frames, by.Settings.Discard.Selfie
+	cmd.DiscardFrames = by.Settings.Discard.Frames
+	cmd.DiscardSelfie = by.Settings.Discard.Selfie && !state.IsIncomplete(row) // or a selfie that never came would pass for a discarded one
 	if a := r.Assurance; a.Document != measurement.VisualCheck || a.Presence != ruleset.PresencePhoto {
 		cmd.Assurance, cmd.Presence, cmd.CloningExcluded = a.Document, a.Presence, a.IsCloningExcluded()
 	}

@@ -20,7 +20,7 @@ func (p *Pipeline) connect(ctx context.Context, v *verification) error {
 		return err
 	}
 	asked := slices.DeleteFunc(slices.Clone(by.Settings.Connectors), func(d connector.Definition) bool { return !d.Scope().Covers(v.session.Kind) })
-	if len(asked) == 0 {
+	if len(asked) == 0 || v.isPartial() { // such a session is decided only for its finding
 		return nil
 	}
 	if v.evidence != nil {

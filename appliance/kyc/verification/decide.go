@@ -36,7 +36,9 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 	var searchResult *measurement.SearchResult
 	if v.found != nil {
 		found := v.assessed.WithoutJudged(v.found.SearchResult)
-		p.attempts.countDocuments(&found, v.document)
+		if err := p.countAttempts(v, &found); err != nil {
+			return err
+		}
 		if err := p.standing.LegacyLimit(v.assessed, &found, v.document); err != nil {
 			return err
 		}

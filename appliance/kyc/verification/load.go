@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
@@ -34,15 +36,28 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 			return err
 		}
 	}
-	if v.evidence, err = p.loadEvidence(ctx, v.session, v.session.Evidence); err != nil {
+	if v.evidence, err = p.loadEvidence(ctx, v.session, evidenceToVerify(v.session)); err != nil {
 		return err
 	}
+	v.evidence.Partial = state.IsIncomplete(v.session)
 	if v.reusesMemo {
 		v.evidence.Memo = p.memos.Clone(v.session)
 	}
 	p.observeSince(v, "gather", start)
 	p.metrics.AddPictureBytes(size)
 	return nil
+}
+
+// evidenceToVerify returns a session's evidence. If the session is not submitted, that includes the pictures that it is to replace.
+func evidenceToVerify(row *command.Session) []*command.Evidence {
+	if row.State == state.Submitted {
+		return row.Evidence
+	}
+	all := proto.CloneOf(row).Evidence
+	for _, e := range all {
+		e.Refused = ""
+	}
+	return all
 }
 
 // evidenceSize returns the memory to reserve for a session's evidence.

@@ -20,6 +20,32 @@ import (
 	"gatehouse/store/state"
 )
 
+// measureAll measures the documents that were set aside and the session's own evidence, searches for the face, and screens the names.
+func (p *Pipeline) measureAll(ctx context.Context, v *verification) error {
+	if err := p.examineSetAside(ctx, v); err != nil {
+		return err
+	}
+
+	// The models run in the background. Search and screen start as soon as their input is ready.
+	run, err := p.measure(ctx, v)
+	if err != nil {
+		return err
+	}
+	defer run.Stop()
+	if err := p.search(ctx, v, run); err != nil {
+		return err
+	}
+	if err := p.screen(ctx, v, run); err != nil {
+		return err
+	}
+	if v.measured, err = run.Wait(); err != nil {
+		return err
+	}
+
+	v.markRetakes()
+	return v.compareSetAside()
+}
+
 // measure starts the models on the evidence.
 func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.Run, error) {
 	verifier, err := p.verifierFor(ctx, v)
@@ -56,6 +82,7 @@ func (p *Pipeline) verifierFor(ctx context.Context, v *verification) (*measureme
 func (p *Pipeline) search(ctx context.Context, v *verification, run *measurement.Run) (err error) {
 	template, ok := run.Template()
 	if !ok {
+		v.probe, v.found = faces.Probe{}, nil
 		return nil
 	}
 	v.probe = faces.Probe{Template: template, Calibration: &v.pack.Calibration().Match, Second: sync.OnceValue(func() face.Template {

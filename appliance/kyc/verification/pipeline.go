@@ -1,5 +1,6 @@
 // Package verification verifies submitted sessions. Pipeline.verify is the whole verification; each
 // of its steps has a file of the same name, except that measure.go also has search and screen.
+// A session with a finding is decided even if its pictures are poor or missing (unfinished.go).
 //
 // The package also moves jobs between nodes when one stops or is lost (assign.go).
 package verification
@@ -113,10 +114,11 @@ type verification struct {
 	// onMeasured, if set, is called before the decision.
 	onMeasured func()
 
-	evidence  *measurement.Evidence // nil for a specimen tenant
-	reserved  int64                 // bytes reserved from Store.Memory
-	probe     faces.Probe           // the selfie's face
-	found     *faces.Result         // nil if the selfie has no face
+	evidence  *measurement.Evidence   // nil for a specimen tenant
+	unusable  *measurement.InputError // the first picture that was left out, or nil
+	reserved  int64                   // bytes reserved from Store.Memory
+	probe     faces.Probe             // the selfie's face
+	found     *faces.Result           // nil if the selfie has no face
 	measured  *measurement.Measurements
 	answers   []engine.Signal // from the connectors
 	document  []byte          // blind index of the document; nil without a face or a reliable MRZ
@@ -138,27 +140,7 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 	if err := p.load(ctx, v); err != nil {
 		return err
 	}
-	if err := p.examineSetAside(ctx, v); err != nil {
-		return err
-	}
-
-	// The models run in the background. Search and screen start as soon as their input is ready.
-	run, err := p.measure(ctx, v)
-	if err != nil {
-		return err
-	}
-	defer run.Stop()
-	if err := p.search(ctx, v, run); err != nil {
-		return err
-	}
-	if err := p.screen(ctx, v, run); err != nil {
-		return err
-	}
-	if v.measured, err = run.Wait(); err != nil {
-		return err
-	}
-	v.markRetakes()
-	if err := v.compareSetAside(); err != nil {
+	if err := p.measureReadable(ctx, v); err != nil {
 		return err
 	}
 	if v.onMeasured != nil {

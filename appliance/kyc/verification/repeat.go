@@ -32,6 +32,9 @@ type repetition struct {
 
 // enqueueRepeat hands a committed verification to the pack that did not decide it.
 func (p *Pipeline) enqueueRepeat(v *verification, s models.Session) {
+	if v.isPartial() {
+		return
+	}
 	r := &repetition{Session: s, row: v.session, measured: v.measured.Repetition(), verdict: v.verdict(), template: v.result.Template,
 		answers: v.answers, rules: v.policy.RulesVersion, settings: v.policy.SettingsVersion}
 	if v.found != nil {

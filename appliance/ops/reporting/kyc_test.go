@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
@@ -75,7 +76,7 @@ func newBank(t *testing.T) *bank {
 		Policies: policies, Results: st})
 	log, err := auditlog.Open(auditlog.Config{Backend: st.Backend, Dir: t.TempDir()})
 	b.must(nil, err)
-	people := &standing.Service{Store: st, Screening: lists, Policies: policies, Faces: noSelfies{}}
+	people := &standing.Service{Store: st, Screening: lists, Policies: policies, Models: &packs.Set{}, Faces: noSelfies{}}
 	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(people), Screening: lists, AuditLog: log,
 		Customers: customers.New(people, nil, nil), Pictures: b, Names: b, Version: "test"})
 	b.subject = st.NewID(id.Subject)

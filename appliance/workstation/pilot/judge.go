@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/standing"
 )
 
 // askedAgain is the outcome of a retake. The others are those of a list.History.
@@ -144,7 +145,7 @@ func outcomeOf(r *measurement.Result) string {
 		return list.Approved
 	case r.Decision == ruleset.Rejected:
 		return list.Rejected
-	case r.AsksForRetake():
+	case standing.AsksForRetake(r):
 		return askedAgain
 	}
 	return list.Review

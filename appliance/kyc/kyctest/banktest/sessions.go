@@ -93,6 +93,19 @@ func (b *Bank) Work(s *session.Session) {
 	require.NoError(b.t, b.pipeline.Work(b.t.Context(), job), "running the pipeline")
 }
 
+// Abandon lets the time pass until a session has expired, or the node has submitted and verified it. It returns the session as
+// compliance sees it.
+func (b *Bank) Abandon(s *session.Session) *session.Session {
+	b.t.Helper()
+	b.Cluster.Advance(time.Unix(0, b.Cluster.Session(s.Id).ExpiresNs).Sub(b.Cluster.Now()) - time.Minute)
+	b.Sessions.CheckExpiring(b.t.Context())
+	b.Work(s)
+
+	b.Cluster.Advance(time.Minute)
+	b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
+	return b.Get(b.Officer, s)
+}
+
 // Get returns a session as the caller sees it now.
 func (b *Bank) Get(by access.Caller, s *session.Session) *session.Session {
 	b.t.Helper()

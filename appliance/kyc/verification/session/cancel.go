@@ -13,7 +13,7 @@ import (
 )
 
 // Cancel ends a session that is not submitted, and returns it. It changes nothing if the session has expired or was
-// cancelled already.
+// cancelled already. A session whose document has a finding is submitted instead, and the cancellation is refused.
 func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (*Session, error) {
 	x, err := s.Get(ctx, c, session)
 	if err != nil {
@@ -22,6 +22,10 @@ func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (
 	if err := s.requireKinds("a session cannot be cancelled", "let it expire"); err != nil {
 		return nil, err
 	}
+	if err := s.checkBeforeCancelling(ctx, c, x.Id); err != nil {
+		return nil, err
+	}
+
 	e := proposal.Event(c, audit.SessionCancel, "session", x.Id)
 	e.Subject = x.Subject
 	_, err = s.store.Propose(ctx, c, command.Type_CANCEL_SESSION, &command.CancelSession{Session: x.Id}, nil, e)
@@ -35,6 +39,18 @@ func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (
 	}
 	s.jobs.NotifyChanged(x.Id)
 	return s.Get(ctx, c, session)
+}
+
+func (s *Service) checkBeforeCancelling(ctx context.Context, c access.Caller, session string) error {
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil || !state.IsCancellable(row) || s.store.Now().UnixNano() >= row.ExpiresNs {
+		return err
+	}
+	if _, err := s.checkUnfinished(ctx, row, false); err != nil {
+		return problem.New(problem.Unavailable, "the session's document cannot be checked now").WithCause(err).
+			WithAdvice("try again later, or let the session expire")
+	}
+	return nil
 }
 
 // cancelError explains why a session cannot be cancelled. It tells no more than the session's state does.

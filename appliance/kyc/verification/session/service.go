@@ -73,6 +73,7 @@ type Service struct {
 	peers     peer.Members
 	metrics   verification.Metrics
 	forwarded atomic.Int32 // checks that other nodes are running for this one
+	checked   checkedSessions
 
 	precheckTimeout time.Duration
 }

@@ -38,15 +38,16 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 	}
 	asItIs := state.AwaitsStaff(row) // staff may leave unusable pictures to a reviewer
 	if row.State == state.Collecting && row.BackMissing != "" && !asItIs {
-		return problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).WithAdvice("upload it as " +
-			state.SlotBack + " and submit again")
+		return s.refuseSubmission(ctx, c, row, problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).
+			WithAdvice("upload it as "+state.SlotBack+" and submit again"))
 	}
 	again := Retakes(row)
 	if c.Authn == access.ByTicket { // the state leaves these to the verification
 		again = slices.DeleteFunc(again, func(r Retake) bool { return state.IsRefusedSide(state.EvidenceIn(row, r.Slot)) })
 	}
 	if row.Retakes && len(again) > 0 && !asItIs {
-		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).WithField(again[0].Slot)
+		slot := again[0].Slot
+		return s.refuseSubmission(ctx, c, row, problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", slot).WithField(slot))
 	}
 	batch := verification.IsLowPriority(c.Test, row.Batch)
 	if !admitted {
