@@ -16,7 +16,7 @@ func findNewestApprovedFace(r scanner, tenant, subject string) (*command.Session
 		if r.get(templates, key(tenant, id)) == nil {
 			continue
 		}
-		if s, err := load[command.Session](r, sessions, key(tenant, id)); err != nil || s.State == Approved && VerifiesPerson(s) {
+		if s, err := load[command.Session](r, sessions, key(tenant, id)); err != nil || (s.State == Approved && VerifiesPerson(s)) {
 			return s, err
 		}
 	}
@@ -64,7 +64,7 @@ func (a *applier) holdLaterApprovals(s *command.Session) error {
 	}
 	replaced := false
 	later, err := a.clearedSessions(s.Subject, func(o *command.Session) bool {
-		replaced = replaced || o.Id > s.Id && o.Marks.GetOtherFace()
+		replaced = replaced || (o.Id > s.Id && o.Marks.GetOtherFace())
 		return o.Id > s.Id && VerifiesPerson(o) && !replaced
 	})
 	if err != nil {

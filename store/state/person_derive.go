@@ -119,7 +119,7 @@ func (r *Record) addDerived(s *command.Session, steps []*command.Step, weighed [
 	r.add(s, e)
 }
 
-// mostApprovals returns the most people who have agreed on one approval of a case.
+// mostApprovals returns the most people who have voted for one approval of a case.
 func mostApprovals(steps []*command.Step) (people uint32) {
 	for i, step := range steps {
 		if step.Outcome == Approved {

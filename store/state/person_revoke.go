@@ -166,7 +166,14 @@ func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answ
 	a.addStep(c, &command.Step{Action: StepReopen, Reason: StepReasonReplaced})
 	for _, vote := range Votes(by) {
 		if vote.Outcome == Approved {
-			c.Steps = append(c.Steps, &command.Step{Action: StepDecide, By: vote.By, AtNs: vote.AtNs, Outcome: Rejected, Reason: reason, Location: vote.Location})
+			c.Steps = append(c.Steps, &command.Step{
+				Action:   StepDecide,
+				By:       vote.By,
+				AtNs:     vote.AtNs,
+				Outcome:  Rejected,
+				Reason:   reason,
+				Location: vote.Location,
+			})
 		}
 	}
 

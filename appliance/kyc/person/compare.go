@@ -2,12 +2,12 @@ package person
 
 import "slices"
 
-// Likeness is the result of comparing two faces.
-type Likeness int
+// Similarity is the result of comparing two faces.
+type Similarity int
 
 // Results of a comparison.
 const (
-	NotCompared Likeness = iota // one of the faces is not kept
+	NotCompared Similarity = iota // one of the faces is not kept
 	Same
 	Doubtful
 	Different
@@ -22,8 +22,8 @@ type Proposal struct {
 	// Read is the one among them that a document proves, if there is one.
 	Read []Identity
 
-	// Likeness is how its face compares with ComparedWith, the first of the record's faces that is still kept.
-	Likeness     Likeness
+	// Similarity is how its face compares with ComparedWith, the first of the record's faces that is still kept.
+	Similarity   Similarity
 	ComparedWith *Entry
 	// Holders holds the other people who are on file with its documents.
 	Holders []Holder
@@ -32,8 +32,8 @@ type Proposal struct {
 // Holder is an entry of another person that has a proposal's document.
 type Holder struct {
 	*Entry
-	Likeness Likeness
-	ByNumber bool // only a number in the bank's file says so
+	Similarity Similarity
+	ByNumber   bool // only a number in the bank's file says so
 }
 
 // Change is one difference between a proposal and a record.
@@ -122,7 +122,7 @@ func compareFace(r Record, p *Proposal) Changes {
 	switch {
 	case had == nil:
 		return compareFirstFace(r, p)
-	case p.Likeness == Same && p.ComparedWith.Face != Portrait:
+	case p.Similarity == Same && p.ComparedWith.Face != Portrait:
 		return nil
 	case faces[0].Face == Portrait:
 		return Changes{{RetiredFace, had.Session}}
@@ -133,15 +133,15 @@ func compareFace(r Record, p *Proposal) Changes {
 // differsFromFace reports whether the comparison speaks against the proposal. A portrait or an archive's picture may be ten years
 // old, so only a clear mismatch counts if one of them is on either side, except that a selfie must match an imported face.
 func (p *Proposal) differsFromFace() bool {
-	if p.Likeness == Doubtful {
+	if p.Similarity == Doubtful {
 		return p.Face == Selfie && p.ComparedWith.Face != Portrait
 	}
-	return p.Likeness == Different || p.Likeness == Unreadable
+	return p.Similarity == Different || p.Similarity == Unreadable
 }
 
 func compareFirstFace(r Record, p *Proposal) Changes {
 	current := r.Current()
-	if current == nil || p.Likeness == Same {
+	if current == nil || p.Similarity == Same {
 		return Changes{{Kind: FirstFace}}
 	}
 
@@ -158,11 +158,11 @@ func compareFirstFace(r Record, p *Proposal) Changes {
 func compareHolders(p *Proposal) (all Changes) {
 	for _, h := range p.Holders {
 		switch {
-		case h.Likeness == Same:
-		case !h.ByNumber && h.Likeness != NotCompared:
+		case h.Similarity == Same:
+		case !h.ByNumber && h.Similarity != NotCompared:
 			all = append(all, Change{OtherHolder, h.Session})
 		case !h.ByNumber, p.differ(h.Spellings) == OtherIdentity: // countries issue the same numbers
-		case h.Likeness == Different:
+		case h.Similarity == Different:
 			all = append(all, Change{ImportedHolder, h.Session})
 		default:
 			all = append(all, Change{ImportedDocument, h.Session})
@@ -218,7 +218,7 @@ func Accept(r Record, p *Proposal, changes Changes) *Entry {
 	}
 
 	// Later faces must not be compared with a portrait that nobody could match.
-	if e.Face == Portrait && len(r.Faces()) > 0 && p.Likeness != Same && !changes.ReplacesFace() {
+	if e.Face == Portrait && len(r.Faces()) > 0 && p.Similarity != Same && !changes.ReplacesFace() {
 		e.Face = NoFace
 	}
 	return &e

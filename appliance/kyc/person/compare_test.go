@@ -26,9 +26,9 @@ func replaced(e *person.Entry) { e.Replaced = true }
 func portrait(e *person.Entry) { e.Face = person.Portrait }
 func file(e *person.Entry)     { e.FromFile, e.Face = true, person.NoFace }
 
-func propose(r person.Record, e *person.Entry, likeness person.Likeness) *person.Proposal {
-	p := &person.Proposal{Entry: *e, Claims: [][]person.Identity{e.Spellings}, Read: e.Spellings, Likeness: likeness}
-	if likeness != person.NotCompared {
+func propose(r person.Record, e *person.Entry, similarity person.Similarity) *person.Proposal {
+	p := &person.Proposal{Entry: *e, Claims: [][]person.Identity{e.Spellings}, Read: e.Spellings, Similarity: similarity}
+	if similarity != person.NotCompared {
 		p.ComparedWith = r.Faces()[0]
 	}
 	return p
@@ -46,10 +46,10 @@ func TestWhoAcceptsAChange(t *testing.T) {
 	oldPassport := again(func(e *person.Entry) { e.Documents = anna().Documents })
 
 	for name, c := range map[string]struct {
-		record   person.Record
-		proposal *person.Entry
-		likeness person.Likeness
-		want     person.Approvers
+		record     person.Record
+		proposal   *person.Entry
+		similarity person.Similarity
+		want       person.Approvers
 	}{
 		"a new person":                      {nil, anna(), person.NotCompared, person.Rules},
 		"a further document":                {person.Record{anna()}, again(), person.Same, person.Rules},
@@ -74,7 +74,7 @@ func TestWhoAcceptsAChange(t *testing.T) {
 		"a first face with another name": {person.Record{anna(file)}, married, person.NotCompared, person.TwoPeople},
 		"a first face after a renaming":  {person.Record{renamedFile}, entry("new", "Bea Holm", born), person.NotCompared, person.TwoPeople},
 	} {
-		changes := person.Compare(c.record, propose(c.record, c.proposal, c.likeness))
+		changes := person.Compare(c.record, propose(c.record, c.proposal, c.similarity))
 		assert.Equal(t, c.want, changes.Approvers(), "who accepts %s, which changes %v", name, changes)
 	}
 }
@@ -85,10 +85,10 @@ func TestWhoAwardsADocument(t *testing.T) {
 		holder person.Holder
 		want   person.Approvers
 	}{
-		"the same face":                 {person.Holder{Entry: holder, Likeness: person.Same}, person.Rules},
-		"another face":                  {person.Holder{Entry: holder, Likeness: person.Different}, person.TwoPeople},
+		"the same face":                 {person.Holder{Entry: holder, Similarity: person.Same}, person.Rules},
+		"another face":                  {person.Holder{Entry: holder, Similarity: person.Different}, person.TwoPeople},
 		"a file without a face":         {person.Holder{Entry: holder, ByNumber: true}, person.OnePerson},
-		"a file with another face":      {person.Holder{Entry: holder, ByNumber: true, Likeness: person.Different}, person.TwoPeople},
+		"a file with another face":      {person.Holder{Entry: holder, ByNumber: true, Similarity: person.Different}, person.TwoPeople},
 		"a stranger's identical number": {person.Holder{Entry: stranger, ByNumber: true}, person.Rules},
 	} {
 		p := propose(nil, entry("new", "Anna Berg", born), person.NotCompared)

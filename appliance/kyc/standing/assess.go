@@ -129,10 +129,23 @@ func (r *Assessment) read(v *state.View) error {
 
 // isWeighed reports whether people have approved this person in view of something. Another face inherits none of that.
 func (r *Assessment) isWeighed(key string) bool {
-	if r.proposed != nil && r.proposed.own.ReplacesFace() {
+	return !r.bringsOtherFace() && slices.ContainsFunc(r.own, func(p *Standing) bool { return p.weighed[key] })
+}
+
+func (r *Assessment) bringsOtherFace() bool {
+	return r.proposed != nil && r.proposed.own.ReplacesFace()
+}
+
+// hasDisplaced reports whether two people have put the customer in the place of a finding's session, and so have weighed it.
+// Another face inherits that only for the sessions under the same reference, which stay on the record as replaced.
+func (r *Assessment) hasDisplaced(f *Finding) bool {
+	if f.Kind != Fraud || f.Source == r.applicant.Session.Id {
 		return false
 	}
-	return slices.ContainsFunc(r.own, func(p *Standing) bool { return p.weighed[key] })
+
+	record := r.own[0].Record
+	isInherited := !r.bringsOtherFace() || record.Entry(f.row.Origin) != nil
+	return isInherited && record.HasDisplaced(f.row.Origin)
 }
 
 // knowsLookAlike reports whether people have told this person apart from a subject with a similar face.
@@ -203,8 +216,7 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	if err != nil {
 		return o, err
 	}
-	// The two people who have put the customer in that session's place have weighed it.
-	if f.Kind == Fraud && sameFace == "" && f.Source != r.applicant.Session.Id && r.own[0].Record.HasDisplaced(f.row.Origin) {
+	if sameFace == "" && r.hasDisplaced(f) {
 		return o, nil
 	}
 
@@ -250,7 +262,7 @@ func (s *Service) sharedFace(ctx context.Context, r *Assessment, f *Finding, isR
 			return x.Id, nil
 		}
 		if isRelated && state.NeedsSelfie(r.applicant.Session.Kind) {
-			if k, err := s.compare(ctx, r.applicant, x, fromTemplate); err != nil || k != nil && k.Comparison.Match {
+			if k, err := s.compare(ctx, r.applicant, x, fromTemplate); err != nil || (k != nil && k.Comparison.Match) {
 				return x.Id, err
 			}
 		}

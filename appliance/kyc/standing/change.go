@@ -193,12 +193,12 @@ func (s *Service) compareWithRecord(ctx context.Context, r *Assessment, a *Appli
 
 	bySelfies := known != nil && p.Face == person.Selfie && p.ComparedWith.Face != person.Portrait
 	switch {
-	case bySelfies && (r.KnownFace == nil || p.Likeness != person.Same):
+	case bySelfies && (r.KnownFace == nil || p.Similarity != person.Same):
 		r.KnownFace = known
 	case !bySelfies && p.Face == person.Selfie && len(record) > 0:
 		r.KnownFace = cmp.Or(r.KnownFace, &measurement.KnownFace{Session: append(record.Faces(), record[len(record)-1])[0].Session})
 	}
-	if !bySelfies && p.Likeness == person.Different {
+	if !bySelfies && p.Similarity == person.Different {
 		r.otherPortrait = true
 	}
 	return changes, nil

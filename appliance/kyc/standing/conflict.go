@@ -94,8 +94,8 @@ func (s *Service) replayEntry(ctx context.Context, tenant string, record person.
 	if _, err := s.compareFace(ctx, a, record[:i], p); err != nil {
 		return nil, err
 	}
-	if p.Likeness == person.Doubtful || p.Likeness == person.Unreadable {
-		p.Likeness = person.NotCompared
+	if p.Similarity == person.Doubtful || p.Similarity == person.Unreadable {
+		p.Similarity = person.NotCompared
 	}
 
 	if p.Holders, err = s.findHolders(ctx, r, a, record[:i]); err != nil {
@@ -104,7 +104,7 @@ func (s *Service) replayEntry(ctx context.Context, tenant string, record person.
 	p.Holders = slices.DeleteFunc(p.Holders, func(h person.Holder) bool {
 		knowsThem := record.Newest(func(own *person.Entry) bool { return slices.Contains(h.TakenFrom, own.Session) }) != nil
 		prevails := h.AcceptedBy == person.TwoPeople || h.Session < e.Session
-		return h.Likeness != person.Different || knowsThem || !prevails
+		return h.Similarity != person.Different || knowsThem || !prevails
 	})
 	return person.Compare(record[:i], p), nil
 }

@@ -94,18 +94,22 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		v.EarlierHolders = slices.Concat(v.EarlierHolders, p.replaced, p.changes().EarlierHolders())
 	}
 	if x.Past.GetRejected() {
-		r.Objections = append(r.Objections, Objection{Reason: state.ReasonAppealed, Second: true,
-			Text: "this session was rejected, and is open only for its alert; reject it again unless that rejection was wrong"})
+		r.Objections = append(r.Objections, Objection{
+			Reason: state.ReasonAppealed,
+			Second: true,
+			Text:   "this session was rejected, and is open only for its alert; reject it again unless that rejection was wrong",
+		})
 	}
 	for _, o := range r.Objections {
 		v.Second = v.Second || o.Second
 		if o.Reason != screening.HitReason { // the state refuses an approval until compliance has judged the alert
 			v.Compliance = v.Compliance || o.Compliance
 		}
-		if o.Reason != screening.HitReason || o.Finding != nil && r.isDelisted(o.Finding) {
+		if o.Reason != screening.HitReason || (o.Finding != nil && r.isDelisted(o.Finding)) {
 			v.weighed = append(v.weighed, o.keys...)
 		}
-		isShown := o.Reason == screening.HitReason || o.Finding != nil && !o.Second && slices.Contains(sessions, o.Finding.Source)
+		isOwnDoubt := o.Finding != nil && !o.Second && slices.Contains(sessions, o.Finding.Source)
+		isShown := o.Reason == screening.HitReason || isOwnDoubt
 		covers := func(was Objection) bool {
 			return was.Reason == o.Reason && was.Session == o.Session && (was.Second || !o.Second)
 		}
@@ -161,7 +165,10 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 		return err
 	}
 	slices.Sort(v.weighed)
-	p.Bases, p.Weighed, p.Second, p.Compliance = v.bases, slices.Compact(v.weighed), v.Second, v.Compliance
+	p.Bases = v.bases
+	p.Weighed = slices.Compact(v.weighed)
+	p.Second = v.Second
+	p.Compliance = v.Compliance
 	return nil
 }
 

@@ -32,14 +32,14 @@ func (s *Service) compareFace(ctx context.Context, a *Applicant, record person.R
 			return nil, err
 		}
 		if k != nil {
-			p.Likeness, p.ComparedWith = likenessOf(k), e
+			p.Similarity, p.ComparedWith = similarityOf(k), e
 			return k, nil
 		}
 	}
 	return nil, nil
 }
 
-func likenessOf(k *measurement.KnownFace) person.Likeness {
+func similarityOf(k *measurement.KnownFace) person.Similarity {
 	switch {
 	case k == nil:
 		return person.NotCompared
@@ -86,7 +86,7 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 		}
 
 		holder := person.Holder{Entry: opened[0], ByNumber: !holdsWithFace(stored, documents)}
-		if holder.Likeness, err = s.compareWithHolder(ctx, a, holder); err != nil {
+		if holder.Similarity, err = s.compareWithHolder(ctx, a, holder); err != nil {
 			return nil, err
 		}
 		holders = append(holders, holder)
@@ -110,7 +110,7 @@ func holderRank(e *command.PersonEntry) int {
 	return slices.Index([]string{state.FaceSelfie, state.FaceImported, state.FacePortrait, ""}, e.Face)
 }
 
-func (s *Service) compareWithHolder(ctx context.Context, a *Applicant, h person.Holder) (person.Likeness, error) {
+func (s *Service) compareWithHolder(ctx context.Context, a *Applicant, h person.Holder) (person.Similarity, error) {
 	switch {
 	case h.FromFile && !h.HasFace():
 		return person.NotCompared, nil
@@ -118,7 +118,7 @@ func (s *Service) compareWithHolder(ctx context.Context, a *Applicant, h person.
 		return person.Different, nil
 	}
 	k, err := s.compareWithEntry(ctx, a, h.Entry)
-	return likenessOf(k), err
+	return similarityOf(k), err
 }
 
 // compareWithEntry compares the applicant with the face that was accepted in an entry. It returns nil if either is not kept. A
