@@ -66,11 +66,8 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 
 	var held []*command.PersonEntry
 	for _, other := range r.others {
-		for _, e := range slices.Backward(other.Record.Entries) {
-			if state.IsLive(e) && (holdsWithFace(e, documents) || shareAny(e.Numbers, numbers)) {
-				held = append(held, e)
-				break
-			}
+		if e := holdingEntry(other.Record, documents, numbers); e != nil {
+			held = append(held, e)
 		}
 	}
 	slices.SortStableFunc(held, func(a, b *command.PersonEntry) int { return cmp.Compare(holderRank(a), holderRank(b)) })
@@ -92,6 +89,21 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 		holders = append(holders, holder)
 	}
 	return holders, nil
+}
+
+// holdingEntry returns a record's newest entry that has one of some documents, or else one of their numbers. A file that has only
+// the number must not hide the face that the document came with.
+func holdingEntry(record *state.Record, documents, numbers [][]byte) (byNumber *command.PersonEntry) {
+	for _, e := range slices.Backward(record.Entries) {
+		switch {
+		case !state.IsLive(e):
+		case holdsWithFace(e, documents):
+			return e
+		case byNumber == nil && shareAny(e.Numbers, numbers):
+			byNumber = e
+		}
+	}
+	return byNumber
 }
 
 // holdsWithFace reports whether an entry has one of some documents. A file counts only while its pictures do.
