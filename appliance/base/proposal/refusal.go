@@ -152,7 +152,8 @@ func Refusal(r state.Refusal) error {
 	case state.TooManyHolds:
 		return problem.New(problem.Exists, "%d sessions of the person are on hold", state.MaxHolds).WithAdvice("put the person on hold")
 	case state.NoProposal:
-		return problem.New(problem.NoProposal, "these retention periods were never proposed, or the proposal was withdrawn or has lapsed")
+		return problem.New(problem.NoProposal,
+			"these retention periods were never proposed, or the proposal was withdrawn or has lapsed; repeat the periods of the waiting proposal")
 	case state.ProposalPending:
 		return problem.New(problem.ProposalPending, "other retention periods have already been proposed, or this proposal was already approved")
 	case state.TooManyClaims:

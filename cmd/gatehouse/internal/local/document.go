@@ -146,7 +146,10 @@ func (r documentResult) describe() string {
 		}
 		describeMRZFields(&w, &m.Fields)
 		if len(m.Hidden) > 0 {
-			w.Printf("  %d characters cannot be seen, each shown as ?\n", len(m.Hidden))
+			w.Printf("  characters that cannot be seen, each shown as ?: %d\n", len(m.Hidden))
+		}
+		if m.MayBeCutOff() {
+			w.WriteString("  the MRZ may be cut off on the right, so its format and the names may be wrong\n")
 		}
 		if r.OtherZones > 0 {
 			w.WriteString("  the picture also shows another document\n")

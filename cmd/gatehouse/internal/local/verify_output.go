@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
@@ -65,7 +66,7 @@ func nameDecision(r *measurement.Result) string {
 	switch {
 	case r.Decision == ruleset.Accepted:
 		return "APPROVED"
-	case r.AsksForRetake():
+	case standing.AsksForRetake(r):
 		return "RETAKE"
 	}
 	return strings.ToUpper(string(r.Decision))
@@ -78,7 +79,7 @@ func listReasons(r *measurement.Result) (texts []string) {
 		if r.Document.InvalidMRZ != nil && (reason.Signal == ruleset.MRZ || reason.Signal == ruleset.Visible) {
 			reason.Text = "the machine-readable zone is invalid, misread or not wholly in view"
 		}
-		if reason.Class == ruleset.Retake && !r.AsksForRetake() {
+		if reason.Class == ruleset.Retake && !standing.AsksForRetake(r) {
 			reason.Text, _, _ = strings.Cut(reason.Text, "; take ")
 		}
 		if !listed[reason.Code] {
@@ -122,7 +123,7 @@ func (v *VerifyFiles) stepForReasons(r *measurement.Result) string {
 		return "add the card's other side with --document-back FILE."
 	case r.Document.InvalidMRZ != nil, hasReason("document.check_digits"):
 		return "compare the lines above with the document. If they differ, take another picture; if not, its MRZ is invalid, as on many specimens."
-	case r.AsksForRetake():
+	case standing.AsksForRetake(r):
 		return "take another picture for " + strings.Join(flagsToRetake(r), " and ") + ". A node asks again, and opens a case after the last try."
 	case hasReason("document.no_mrz"):
 		return "on a node, a reviewer decides, unless a signed code or your registry proves the document; see 'gatehouse manual proofs'."
