@@ -440,7 +440,8 @@ paths:
       description: |
         The session ends as if it had expired, and its capture link stops working. Has no further
         effect if it has expired or was cancelled already. A session that is submitted, decided
-        or has a case cannot be cancelled.
+        or has a case cannot be cancelled. Its pictures are examined first: if they give a
+        finding, the session is decided as it is, and the answer is `session-closed`.
       responses:
         "200": {description: Ended, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}

@@ -21,7 +21,7 @@ func TestEveryMemberIsListedOrWithheld(t *testing.T) {
 		"Session":          "alerts_of",
 		"Detachment":       "alerts_kept_in",
 		"Decision":         "nearest",
-		"CaseStep":         "note due_diligence",
+		"CaseStep":         "note due_diligence earlier_holder withdrawn_at",
 		"Result":           "chip challenge earlier_session monitored_customer likeness screening",
 		"ScreeningHit":     "judgement new_facts accepted reversal_proposed_by monitored_at",
 		"ListEntry":        "remarks",
