@@ -21,8 +21,13 @@ type action struct {
 
 var actions = []action{
 	{60, "NEW shows PASSPORT and the face SELFIE under REFERENCE", (*world).apply, "createSession putEvidence submitSession"},
+	{8, "NEW shows PASSPORT and the face SELFIE under REFERENCE without retakes", (*world).applyOnce, ""},
+	{10, "NEW sends PASSPORT and the face SELFIE under REFERENCE by link", (*world).followLink, ""},
+	{8, "NEW shows PASSPORT under REFERENCE and the teller attaches the selfie of VERIFIED", (*world).attachPreviousSelfie, ""},
+	{8, "NEW shows the passport of LISTED and an unusable selfie under REFERENCE", (*world).sendUnusableSelfie, ""},
+	{8, "NEW uploads the passport of LISTED under REFERENCE and is cancelled", (*world).cancelAfterDocument, ""},
 	{10, "NEW shows only PASSPORT under REFERENCE", (*world).apply, ""},
-	{16, "NEW re-authenticates the face SELFIE under CUSTOMER", (*world).apply, ""},
+	{30, "NEW re-authenticates the face SELFIE under CUSTOMER", (*world).apply, ""},
 	{25, "WAITING is retaken", (*world).retake, ""},
 	{10, "WAITING is retaken with PASSPORT and the face SELFIE", (*world).retake, ""},
 	{3, "WAITING is cancelled", (*world).cancel, "cancelSession"},
@@ -34,6 +39,7 @@ var actions = []action{
 	{30, "imported FACES may re-authenticate", (*world).allowImportedFaces, ""},
 
 	{40, "STAFF approves CASE as APPROVAL", onCase((*world).vote), "claimCase releaseCase decideCase"},
+	{25, "STAFF approves CASE as APPROVAL and calls the earlier holder EARLIER", onCase((*world).vote), ""},
 	{26, "STAFF rejects CASE as REJECTION", onCase((*world).vote), ""},
 	{40, "OFFICER judges ALERTED a JUDGEMENT", onCase((*world).judge), "judgeHit"},
 	{4, "STAFF escalates CASE", onCase((*world).escalate), "escalateCase"},
@@ -41,6 +47,9 @@ var actions = []action{
 	{5, "STAFF types IDENTITY into CASE", onCase((*world).enterIdentity), "enterIdentity"},
 	{1, "STAFF writes a note on CASE", onCase((*world).note), "noteCase"},
 	{14, "OFFICER reopens DECIDED", (*world).reopen, "reopenCase"},
+	{8, "OFFICER corrects VERIFIED", (*world).correct, "correctCase"},
+	{20, "STAFF withdraws the vote on VOTED", (*world).withdrawVote, "withdrawVote"},
+	{10, "STAFF dismisses the finding of SUSPECT", (*world).dismiss, "dismissFinding"},
 
 	{4, "SESSION is detached", (*world).detach, "detachSession"},
 	{6, "LINKED is unlinked", (*world).unlink, "unlinkSubject"},
@@ -60,6 +69,7 @@ var actions = []action{
 	{16, "UNLISTED is put on a list", (*world).list, "importList activateList"},
 	{2, "LISTED is delisted", (*world).delist, ""},
 	{6, "the entry of LISTED gets a new id", (*world).renumber, ""},
+	{20, "the list of STALE is renewed", (*world).renewList, ""},
 	{5, "DAYS days pass", (*world).wait, ""},
 	{3, "a backup is made", (*world).backUp, ""},
 	{4, "the BACKUP is restored", (*world).restore, ""},
@@ -102,6 +112,9 @@ var sessionWords = map[string]func(*model, *visit) bool{
 	"DECIDED": func(_ *model, v *visit) bool {
 		return v.state == state.Approved || v.state == state.Rejected || v.isImportedFace()
 	},
+	"VOTED":    func(_ *model, v *visit) bool { return v.queued && len(v.voters) > 0 },
+	"SUSPECT":  func(m *model, v *visit) bool { return len(m.dismissibleIn(v)) > 0 },
+	"VERIFIED": (*model).hasFiledSelfie,
 	"IMPORTED": func(_ *model, v *visit) bool { return v.kind == imported },
 	"LINKED":   func(_ *model, v *visit) bool { return v.person != v.subject },
 	"HELD":     func(m *model, v *visit) bool { return m.held[v.subject] },
@@ -132,7 +145,7 @@ func (a *author) pickOf(words []string) string {
 }
 
 func (a *author) opening() string {
-	return fmt.Sprintf(opening, a.pick("new new new new old"), a.pick("default default lax harsh"))
+	return fmt.Sprintf(opening, a.pick("new new new new recent old"), a.pick("default default lax harsh"))
 }
 
 func (a *author) next(w *world) string {
@@ -160,6 +173,7 @@ var choices = map[string]string{
 	"OFFICER":      "officer other-officer",
 	"APPROVAL":     "same_person confirmed other_on_file not_listed same_on_file match_accepted",
 	"REJECTION":    strings.Join(fraudReasons, " ") + " document_not_valid not_established withdrawn withdrawn",
+	"EARLIER":      "same_person mistake impostor",
 	"JUDGEMENT":    "false_positive false_positive true_match",
 	"RELATIONSHIP": "active ended",
 	"RISK":         "low low low medium high",
@@ -197,7 +211,7 @@ func (a *author) word(w *world, who, placeholder string) string {
 		return name
 	case "CUSTOMER":
 		for _, v := range w.visits {
-			add(v.reference, (v.state == state.Approved || v.wasPictured) && strings.Contains(habit.references, v.reference))
+			add(v.reference, (v.wasAccepted() || v.wasPictured) && strings.Contains(habit.references, v.reference))
 		}
 	case "LISTED", "UNLISTED":
 		add(who, (topics[who] != "" || who == "impostor") && w.listed[who] == (placeholder == "LISTED"))
@@ -211,10 +225,12 @@ func (a *author) word(w *world, who, placeholder string) string {
 		}
 	case "FACES":
 		add("faces", len(w.files) > 0 && !w.allowsImportedFaces)
+	case "STALE":
+		return w.staleList()
 	case "BACKUP":
 		add("backup", w.backup != nil)
 	case "UPGRADE":
-		add("upgrade", w.old)
+		add("upgrade", !w.hasRecords())
 	default:
 		return a.pick(choices[placeholder])
 	}

@@ -24,6 +24,7 @@ var passports = map[string]banktest.Person{
 	"forger-as-emeka": passport("forger", "EMEKA ZOLTOWSKA", "1974-08-12", banktest.Emeka.Number),
 	"listed":          passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VD4471209"),
 	"listed-renewed":  passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VE9035518"),
+	"listed-redated":  passport("listed", "VIKTOR DRAGOMIROV", "1971-07-17", "VF6120873"), // halfway to the alias
 	"listed-alias":    passport("listed", "HORATIO FENWICK", "1971-07-17", "HF2768054"),
 }
 
@@ -42,8 +43,19 @@ var faults = map[string]string{
 	"misprinted": "document.print",
 	"ghost":      measurement.OtherGhost,
 	"doubtful":   specimen.Review,
+	"smeared":    "selfie.blurred",
 	"dim":        "liveness.doubtful",
 	"replayed":   measurement.Replayed,
+}
+
+func passportPicture(word string) banktest.Picture {
+	name, fault, _ := strings.Cut(word, "/")
+	return passports[name].Passport().With(faults[fault])
+}
+
+func selfiePicture(word string) banktest.Picture {
+	name, fault, _ := strings.Cut(word, "/")
+	return passports[name].Selfie().With(faults[fault])
 }
 
 // habits holds what each person may send. A repeated word is more likely.
@@ -66,7 +78,11 @@ var habits = map[string]struct{ passports, selfies, references string }{
 		"forger forger forger forger/doubtful",
 		"K-forger K-forger K-forger K-emeka K-new nothing",
 	},
-	"listed": {"listed listed listed-renewed listed-alias", "listed listed listed/dim", "K-listed K-listed K-listed K-listed K-new K-emeka nothing"},
+	"listed": {
+		"listed listed listed-renewed listed-redated listed-alias",
+		"listed listed listed/dim",
+		"K-listed K-listed K-listed K-listed K-new K-emeka nothing",
+	},
 }
 
 // identity is what a document, a file or a list says about somebody. Only the name is always known.
@@ -82,19 +98,21 @@ func identityOf(word string) identity {
 	return identity{p.Name(), p.Birth, p.Number}
 }
 
-func (i identity) differsFrom(o identity) bool { return i.name != o.name }
+func (i identity) differsFrom(o identity) bool {
+	return i.name != o.name || (i.birth != "" && o.birth != "" && i.birth != o.birth)
+}
 
 // isStrangerTo reports whether the whole identity differs. Only the respelled name shares a word with another, the first.
 func (i identity) isStrangerTo(o identity) bool {
 	given, _, _ := strings.Cut(i.name, " ")
-	return !strings.HasPrefix(o.name, given)
+	return !strings.HasPrefix(o.name, given) && !same(i.birth, o.birth)
 }
 
 // evidence returns how many of the name, the date of birth and the number agree with a party's entry. In this cast, each
 // of them implies the ones before.
 func (i identity) evidence(party string) int {
 	switch entry := identityOf(party); {
-	case i.name != entry.name:
+	case i.differsFrom(entry): // another date of birth rules the party out
 		return 0
 	case i.birth != entry.birth:
 		return 1
@@ -117,6 +135,9 @@ var staff = map[string][]access.Caller{
 	"reviewer-pair": {banktest.Staff("reviewer", access.Reviewer), banktest.Staff("second_reviewer", access.Reviewer)},
 	"officer-pair":  {banktest.Staff("officer", access.Compliance), banktest.Staff("second_officer", access.Compliance)},
 }
+
+// settings lets a teller vouch for a customer with a capture link, because a challenge cannot be simulated.
+const settings = "minimum_presence: {capture_link: attended}\n"
 
 // ruleSets holds changes to the default rules. The lax set drops what it may, and the harsh one rejects under names of its own.
 var ruleSets = map[string]string{

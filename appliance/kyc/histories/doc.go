@@ -9,12 +9,16 @@
 //	F  Honest people are not punished.
 //	G  Erasure stays erasure.
 //	H  An import adds to what is on file, and can be repeated and undone.
+//	I  Only the person whom the bank has last established for a reference is its customer.
+//	J  Honest customers are served, and staff can do their work.
+//	K  Two careful officers can put everything right.
 //
 // The model knows who is who, and follows docs/compliance/findings.md. It must never take its expectations from the
 // product's standing logic. It does not predict decisions, but bounds them from both sides: what certainly speaks
-// against a session must hold it, and whatever holds a session must have a cause.
+// against a session must hold it, and whatever holds a session must have a cause. For I, it keeps one owner for each
+// reference. For K, each history gets an ending in which the officers close all cases, and the honest customers come again.
 //
-// A history is a story with one sentence for each step. A failing one is shrunk and printed. Add it to
-// testdata/stories.txt, and it is played from then on. SEED=N plays one history, and HISTORIES=N that many from there.
-// INVARIANT=B checks only that one.
+// A history is a story with one sentence for each step. A failing one is shrunk and printed, with a plus before
+// the steps of its ending. Add it to testdata/stories.txt, and it is played from then on. SEED=N plays one history, and
+// HISTORIES=N that many from there. INVARIANT=B checks only that one.
 package histories

@@ -25,9 +25,14 @@ func (w *world) submitted(v *visit) {
 	}
 	stolen := v.kind == state.KindIdentity && v.face != v.portrait && documentFault != "blurred"
 	suspect := stolen || !v.live || documentFault == "misprinted"
+	v.submissions++
+	v.cameFrom(carrierOf(v.passport, v.selfie))
 	w.checkRules(v)
+	w.checkNoticed(v)
+	w.checkServed(v)
 	w.compareWithFile(v)
 	if v.state == state.Approved {
+		w.establish(v, verdict{})
 		w.approved(v)
 		return
 	}
@@ -65,6 +70,8 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	mayBeMistyped := some(own, func(o *visit) bool { return some(o.names, v.read.differsFrom) })
 	hasOtherFace := func(o *visit) bool { return o.look() != "" && o.look() != v.look() || o.wasRetaken }
 	switch {
+	case v.isSlip && v.submissions == 1: // a teller's slip need not be a finding
+		w.raise(v, suspicion, possible)
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
 	case v.has("match.other_person"), // a re-authentication on appeal
@@ -75,6 +82,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 
 	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
 	isKnown := some(alike, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
+	isKnown = isKnown || only(alike, w.mayVouchInReview) // while that customer's case is open, the review need have no finding
 	documents := map[string]bool{}
 	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
 		documents[o.document] = true
@@ -83,6 +91,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	case v.has("blocklist.face", "duplicate.attempts"), v.has("duplicate.face") && !isKnown:
 		w.raise(v, similar, certain)
 	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2, w.old,
+		some(alike, func(o *visit) bool { return o.accepted.hasEnded() || o.accepted.isRenamed }),
 		some(alike, func(o *visit) bool { return some(o.names, v.read.isStrangerTo) }): // the bank's files disagree on who that is
 		w.raise(v, similar, possible)
 	}
@@ -195,23 +204,27 @@ func (w *world) importedRow(v *visit, row identity) {
 		v.read, v.approved, v.owns = row, []identity{row}, true
 	}
 	v.customer = true
+	w.nameFromFile(v, row)
 	w.named(v, row)
 }
 
 // verdict is a decision by staff.
 type verdict struct {
 	reason           string
-	people, officers int // who voted for the outcome
-	agreeing         int // who gave the reason
+	people, officers int    // who voted for the outcome
+	agreeing         int    // who gave the reason
+	earlierHolder    string // what their answers have in common
 }
 
 func (w *world) approvedByStaff(by verdict) {
 	all := filter(w.visits, func(v *visit) bool { return v.isCleared() && v.before.inCase })
 	for _, v := range all {
 		w.checkApproval(v, by)
+		w.establish(v, by)
 	}
+	w.displace(all, by)
 	for _, v := range all {
-		w.overrule(v, by.reason)
+		w.overrule(v, by)
 		for _, along := range all { // one decision covers them all, and outlasts the detachment of one
 			for _, f := range w.findings {
 				v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(along, f)})
@@ -221,8 +234,36 @@ func (w *world) approvedByStaff(by verdict) {
 	}
 }
 
+// displace takes in what two people have said about those who had the reference or the document of the approved sessions.
+func (w *world) displace(approved []*visit, by verdict) {
+	if by.people < 2 {
+		return
+	}
+
+	for _, o := range filter(w.visits, func(o *visit) bool { return o.customer && o.state != state.Erased && !slices.Contains(approved, o) }) {
+		isDisplaced := some(approved, func(v *visit) bool {
+			hasOtherFace := o.look() != v.look() || o.wasRetaken || v.wasRetaken || w.isFaded(o) || w.isFaded(v)
+			return hasOtherFace && (o.person == v.person || o.hasShown(v.document) || same(o.read.number, v.document))
+		})
+		if !isDisplaced {
+			continue
+		}
+		if by.earlierHolder != state.EarlierSamePerson {
+			w.displaced = append(w.displaced, o.person)
+		}
+		for _, v := range approved {
+			v.earlierHolders = append(slices.Clip(v.earlierHolders), o.id)
+		}
+	}
+
+	reason := map[string]string{state.EarlierMistake: "not_established", state.EarlierImpostor: "other_person"}[by.earlierHolder]
+	if reason != "" && w.hasRecords() {
+		w.rejectedByStaff(nil, verdict{reason: reason, people: by.people, agreeing: by.people})
+	}
+}
+
 // overrule notes the findings and the look-alikes in view of which staff have approved a session.
-func (w *world) overrule(v *visit, reason string) {
+func (w *world) overrule(v *visit, by verdict) {
 	isInformed := !w.old && !v.wasRetaken && !w.isFaded(v)
 	against := w.against(v)
 	for _, f := range w.findings {
@@ -230,13 +271,16 @@ func (w *world) overrule(v *visit, reason string) {
 		if w.mayShare(v, f) && (v.wasRetaken || w.visit(f.source).wasRetaken || f.kind == alert) {
 			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
 		}
-		if f.kind == alert && w.isOwn(v, f) && reason == state.ReasonMatchAccepted {
+		if w.mayShowInPortrait(v, f) && (!f.confirmed || by.officers > 1) {
+			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace})
+		}
+		if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
 			f.certain = false // an acceptance can be revoked
 			w.cover(v, f.entry, true)
 		}
 	}
 	v.lookAlikes = nil
-	if reason != "other_on_file" || v.kind != state.KindIdentity || !isInformed {
+	if by.reason != "other_on_file" || v.kind != state.KindIdentity || !isInformed {
 		return
 	}
 	for _, o := range w.visits {
@@ -257,12 +301,13 @@ func (w *world) approved(v *visit) {
 	}
 }
 
-// rejectedByStaff also takes in the sessions that were rejected along with the one that has the case.
+// rejectedByStaff also takes in the sessions that were rejected along with the one that has the case, which is nil for earlier holders.
 func (w *world) rejectedByStaff(decided *visit, by verdict) {
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.state == state.Rejected && v.before.state != state.Rejected }) {
 		if slices.Contains(revokingReasons, by.reason) {
 			v.owns, v.overruled = v.owns && v.kind == imported, nil
 			v.revoked = v.kind == imported
+			w.revoke(v)
 		}
 		v.disputed = v.disputed || v.notLive
 		if by.reason == "not_live" || by.reason == "other_person" && (v.face == "" || v.unproven) {
@@ -274,7 +319,7 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 		}):
 			w.raise(v, fraud, possible) // the true match is the finding
 		case slices.Contains(fraudReasons, by.reason):
-			w.raise(v, fraud, v == decided && w.find(v, fraud) == nil)
+			w.raise(v, fraud, (v == decided || decided == nil) && w.find(v, fraud) == nil)
 		case by.reason == "document_not_valid":
 			w.foundNotValid(v, by.agreeing > 1)
 		}
@@ -322,6 +367,13 @@ func (w *world) reopened(v *visit) {
 		if o.before.isCleared() && o.inCase {
 			w.raise(o, doubt, o == v)
 		}
+	}
+	w.screenReopened(v)
+}
+
+// screenReopened screens the sessions of v's person that have returned to review in this step.
+func (w *world) screenReopened(v *visit) {
+	for _, o := range w.visitsOf(v) {
 		for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 			if o.inCase && !o.before.inCase {
 				w.screen(o, party, possible)
@@ -335,6 +387,7 @@ func (w *world) separated(v *visit) {
 	w.corrected = v.before.person
 	w.observe()
 	together := filter(w.visits, func(o *visit) bool { return o.before.person == v.before.person || o.id == v.successor })
+	w.separateOwners(together)
 	wasShared := func(id string) bool { return slices.Contains(together, w.visit(id)) }
 	judgements := filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) })
 	matches := filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) })

@@ -19,13 +19,16 @@ type guard struct{ invariant, file, with, without string }
 
 var guards = []guard{
 	{"A", "appliance/kyc/standing/assess.go", "s.checkFindings, ", ""},
-	{"B", "appliance/kyc/standing/assess.go", "s.checkFile, ", ""},
+	{"B", "appliance/kyc/standing/assess.go", "s.checkChanges, ", ""},
 	{"C", "appliance/kyc/screening/coverage.go", "j *command.Judgement) (bool, error) {", "j *command.Judgement) (bool, error) { return false, nil"},
 	{"D", "appliance/kyc/screening/rescreen.go", "f.through == nil {", "f.through == nil || s.State == state.Rejected {"},
 	{"E", "appliance/kyc/customers/attachments.go", "!info.Internal && !info.Disclose", "false"},
-	{"F", "appliance/kyc/standing/assess.go", "o.Victim && ", "false && "},
+	{"F", "appliance/kyc/standing/assess.go", "isSpared || o.Victim", "false"},
 	{"G", "store/state/subject_erase.go", "a.unmark(s)", ""},
 	{"H", "appliance/kyc/customers/imported.go", "slices.MinFunc(dates", "slices.MaxFunc(dates"},
+	{"I", "appliance/kyc/person/table.go", "case NameOrBirth, ", "case NameOrBirth, WholeIdentity, "},
+	{"J", "appliance/kyc/standing/change.go", "c.Kind.Approvers() != person.Rules", "true"}, // the rules approve nobody
+	{"K", "appliance/kyc/standing/verdict.go", "case v.isSwapped:", "case true:"},           // staff approve nobody
 }
 
 // overlay returns a file for go's flag -overlay that removes the guard.

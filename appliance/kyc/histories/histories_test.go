@@ -80,7 +80,7 @@ func (t *tally) add(seed uint64, counts map[string]int, broken *violation) bool 
 		return false
 	}
 	t.failed[broken.rule] = append(t.failed[broken.rule], seed)
-	return len(t.failed[broken.rule]) <= 5
+	return len(t.failed[broken.rule]) <= 2
 }
 
 func (t *tally) String() string {

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/store/state"
 )
 
@@ -23,6 +24,27 @@ func (w *world) expect(rule string, holds bool, format string, args ...any) {
 	if !holds {
 		panic(&violation{rule, fmt.Sprintf(format, args...)})
 	}
+}
+
+// objections prints what the product holds against a session. It only explains a violation.
+type objections struct {
+	*world
+	of *visit // may be nil
+}
+
+func (o objections) String() string {
+	if o.of == nil || o.of.state != state.InReview {
+		return "it is not in review"
+	}
+	verdict, err := o.bank.Standing.AssessCase(o.ctx, kyctest.Bank, []string{o.of.id}, "")
+	if err != nil {
+		return err.Error()
+	}
+	var texts []string
+	for _, objection := range verdict.Objections {
+		texts = append(texts, fmt.Sprintf("%s (%v)", objection.Text, o.visit(objection.Session)))
+	}
+	return strings.Join(texts, "; ")
 }
 
 // conflicts says in what a session differs from everything on file.
@@ -53,7 +75,7 @@ func (m *model) conflicts(v *visit) (c conflicts) {
 	isOther := func(o *visit) bool { return o.look() != v.look() && !m.isFaded(o) && !m.isFaded(v) && !o.wasRetaken }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
 	c.face = c.face || v.kind != state.KindReauthentication && only(filter(owners, func(o *visit) bool { return o.look() != "" }), isOther)
-	holders := filter(m.visits, func(o *visit) bool { return o.showsOwner() && same(o.document, v.document) })
+	holders := filter(m.visits, func(o *visit) bool { return o.showsOwner() && !o.accepted.hasEnded() && same(o.document, v.document) })
 	c.documentFace = only(holders, isOther)
 	return c
 }
@@ -75,9 +97,10 @@ func (w *world) checkRules(v *visit) {
 		w.expect("B: the rules do not replace a revoked customer", held, "%s is approved", v)
 	}
 	if v.kind == state.KindReauthentication && !held {
-		onFile := some(w.visitsOf(v), func(o *visit) bool { return o.customer && o.state == state.Approved && o.face == v.face })
-		w.expect("B: only an approved face re-authenticates", onFile || some(w.visitsOf(v), func(o *visit) bool { return w.vouchesFor(o) && o.face == v.face }),
-			"%s has passed", v)
+		stands := func(o *visit) bool { return o.state == state.Approved || w.mayVouchInReview(o) }
+		onFile := some(w.visitsOf(v), func(o *visit) bool { return o.customer && stands(o) && o.face == v.face })
+		isImported := some(w.visitsOf(v), func(o *visit) bool { return w.mayVouchFor(o) && o.face == v.face })
+		w.expect("B: only an approved face re-authenticates", onFile || isImported, "%s has passed", v)
 	}
 }
 
@@ -110,12 +133,13 @@ func (w *world) checkCauses(v *visit) {
 			rule = "G: an erased finding holds nobody"
 		}
 		isRevoked := v.has("finding.shared") && some(w.recognisedAs(v), (*visit).wasRevoked) && !some(w.visitsOf(v), (*visit).hasVerifiedFace)
-		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
+		isRevoked = isRevoked || (v.has("finding.shared") && w.hasLostAnything(v) && !w.ownerOf(v).hasStandingFace())
+		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held: %s", v, objections{w, v})
 	}
 	if v.has("duplicate.face") {
 		isNew := func(o *visit) bool {
 			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
-			return o.isCleared() && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+			return (o.isCleared() || w.mayVouchInReview(o)) && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
 		}
 		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}
@@ -123,7 +147,8 @@ func (w *world) checkCauses(v *visit) {
 	hasOtherFace := func(o *visit) bool { return o.look() != v.look() || o.wasRetaken }
 	const rule = "B: rejected and abandoned attempts own nothing"
 	if v.has("subject.changed") {
-		w.expect(rule, some(onFile, func(o *visit) bool { return some(o.names, v.read.differsFrom) }), "%s has the identity on file", v)
+		isOther := some(onFile, func(o *visit) bool { return some(o.names, v.read.differsFrom) })
+		w.expect(rule, isOther || w.hasLostAnything(v), "%s has the identity on file", v)
 	}
 	if v.has("subject.other_face") {
 		w.expect(rule, some(onFile, hasOtherFace), "%s has the face on file", v)
@@ -139,7 +164,7 @@ func (w *world) checkCauses(v *visit) {
 func (w *world) checkRefusal(v *visit, err error) {
 	if errors.Is(err, problem.New(problem.NoFaceOnFile, "")) && !strings.Contains(err.Error(), "consent") {
 		verified := some(w.visits, func(o *visit) bool {
-			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless
+			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless && !o.accepted.hasEnded()
 		})
 		w.expect("F: a verified customer can re-authenticate", !verified || w.days > retentionDays, "%s has no face on file", v.reference)
 		isImported := some(w.visits, func(o *visit) bool { return o.reference == v.reference && w.vouchesFor(o) && !w.isFaded(o) })
@@ -158,6 +183,7 @@ func (w *world) checkStep(named *visit) {
 		if v.state == state.Erased {
 			continue
 		}
+		w.noticeApproval(v)
 		if v.before.isCleared() && v.customer {
 			w.checkReach(v)
 		}
@@ -167,7 +193,11 @@ func (w *world) checkStep(named *visit) {
 		if v.state != v.before.state {
 			w.checkChange(v)
 		}
-		if v == named || v.state != v.before.state || some(w.findings, func(f *finding) bool { return f.since == w.now && w.shares(v, f) }) {
+		hasMoved := v.state != v.before.state || v.person != v.before.person
+		if o := w.ownerOf(v); o != nil && o.isNameOpen {
+			hasMoved = true
+		}
+		if v == named || hasMoved || some(w.findings, func(f *finding) bool { return f.since == w.now && w.shares(v, f) }) {
 			changed = append(changed, v)
 		}
 	}
@@ -198,7 +228,7 @@ func (w *world) checkReach(v *visit) {
 			w.expect("A: a customer's alert has a case", w.hasCase(v) || !v.isCleared(), "%s is approved in spite of %s", v, w.name(f))
 		}
 	}
-	if v.isCleared() || w.corrected == v.before.person {
+	if v.isCleared() || w.corrected == v.before.person || slices.Contains(w.displaced, v.person) {
 		return
 	}
 	hasCause := some(w.findings, func(f *finding) bool {
@@ -208,8 +238,9 @@ func (w *world) checkReach(v *visit) {
 	})
 	// What was approved by comparison with a stranger's face falls with the stranger's approval.
 	hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.customer && !o.owns && o.differs && o.before.inCase && o.face == v.face })
+	hasCause = hasCause || v.accepted.hasLapsed || v.accepted.isDisputed
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
-	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
+	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() && !o.accepted.isDisputed })
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
 }
 
@@ -261,7 +292,9 @@ func (w *world) checkRecords(visits []*visit) {
 	for _, v := range visits {
 		if !w.old && v.state != state.Erased && !seen[v.person] {
 			seen[v.person] = true
-			w.checkRisk(v, w.record(v))
+			record := w.record(v)
+			w.checkRisk(v, record)
+			w.checkName(v, record.Name)
 		}
 	}
 }
@@ -274,7 +307,7 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		}
 	}
 	hasCause := some(w.judgements, func(j *judgement) bool { return j.accepted && w.visit(j.source).person == v.person }) // rightly or not
-	faces := filter(w.owners(v), func(o *visit) bool { return o.face != "" })
+	faces := filter(w.owners(v), func(o *visit) bool { return o.face != "" && !o.accepted.hasEnded() })
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })

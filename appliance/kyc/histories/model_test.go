@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -17,31 +18,42 @@ type model struct {
 	now, days int // the number of the step, and the days that have passed
 	finalised int // the step of the upgrade
 
-	listed   map[string]bool // by party
-	entryIDs map[string]int  // how often a party's entry has got a new ID
-	gone     map[string]bool // the IDs of erased sessions and of removed blocklist entries
-	held     map[string]bool // by subject; false once it was lifted, which a restore may undo
-	lowered  map[string]int  // the step in which a subject was last rated low
+	listed    map[string]bool // by party
+	entryIDs  map[string]int  // how often a party's entry has got a new ID
+	published map[string]int  // the day on which a party's list was last published
+	gone      map[string]bool // the IDs of erased sessions and of removed blocklist entries
+	held      map[string]bool // by subject; false once it was lifted, which a restore may undo
+	lowered   map[string]int  // the step in which a subject was last rated low
 
 	files               []*importFile
 	allowsImportedFaces bool
+	isNewTenant         bool // it was created on the newest version
 }
 
-func newModel() model {
-	return model{listed: map[string]bool{}, entryIDs: map[string]int{}, gone: map[string]bool{}, held: map[string]bool{}, lowered: map[string]int{}}
+func newModel(version uint32) model {
+	return model{
+		isNewTenant: version > recentVersion,
+		listed:      map[string]bool{},
+		entryIDs:    map[string]int{},
+		published:   map[string]int{},
+		gone:        map[string]bool{},
+		held:        map[string]bool{},
+		lowered:     map[string]int{},
+	}
 }
 
 // memory is the part of the model that a restore rolls back.
 type memory struct {
-	visits     []*visit
-	findings   []*finding
-	erased     []*finding
-	judgements []*judgement
+	visits      []*visit
+	findings    []*finding
+	erased      []*finding
+	judgements  []*judgement
+	established []*owner // at most one for each subject
 }
 
 // clone copies no slice inside an element, so those must only be appended to.
 func (m memory) clone() memory {
-	return memory{cloneAll(m.visits), cloneAll(m.findings), cloneAll(m.erased), cloneAll(m.judgements)}
+	return memory{cloneAll(m.visits), cloneAll(m.findings), cloneAll(m.erased), cloneAll(m.judgements), cloneAll(m.established)}
 }
 
 func cloneAll[T any](all []*T) (copies []*T) {
@@ -75,6 +87,19 @@ type visit struct {
 	shown                    []string   // all faces and documents
 	wasRetaken               bool       // other pictures have replaced those of its case
 
+	submissions    int
+	selfieFile     banktest.Picture
+	carrier        string   // the person of the cast whose own pictures and data it has; empty if it has any others
+	isTainted      bool     // it has had others
+	isUnfinished   bool     // it has had no usable selfie
+	isCorrecting   bool     // its open case is a correction
+	dismissers     []string // the officers who have called its finding an error
+	isSlip         bool     // a teller has attached another customer's selfie
+	wasRejected    bool
+	earlierHolders []string // the IDs of the visits whose reference or document two people have given to it
+	answers        []answer
+	accepted       acceptance
+
 	differs bool     // from an identity or a face that was on file when it came
 	victims []string // the IDs of the approvals whose reference or document it has used with another face, or a replay
 
@@ -96,7 +121,7 @@ type visit struct {
 // observed is what the product says about a visit.
 type observed struct {
 	state, person, relationship, decidedIn string
-	reasons                                []string
+	reasons, voters                        []string
 	inCase, queued, hasAlertCase, detached bool
 }
 
@@ -292,7 +317,7 @@ func (m *model) mayShare(v *visit, f *finding) bool {
 func (m *model) hasAbused(by, v *visit) bool {
 	return !by.owns && !by.wasRetaken &&
 		some(m.owners(v), func(o *visit) bool {
-			return slices.Contains(by.victims, o.id) && o.face == v.face && !m.isFaded(o) && !o.revoked
+			return slices.Contains(by.victims, o.id) && o.face == v.face && !m.isFaded(o) && !o.revoked && !o.accepted.hasEnded()
 		})
 }
 
@@ -318,6 +343,10 @@ func (m *model) mayBeVictim(v *visit, f *finding) bool {
 // Clearing a victim's reference and document does not clear the impostor's face.
 func (m *model) overruled(v *visit, f *finding) (surely, maybe int) {
 	for _, in := range m.visitsOf(v) {
+		hasDisplaced := func(id string) bool { return id == f.source || m.visit(id).successor == f.source }
+		if f.kind != alert && f.source != v.id && some(in.earlierHolders, hasDisplaced) { // two people have put it in that session's place
+			maybe |= byReference | byDocument
+		}
 		for _, o := range in.overruled {
 			if o.key != f.key {
 				continue
@@ -337,6 +366,9 @@ func (m *model) against(v *visit) []*finding {
 		if v.kind == state.KindReauthentication && !same(v.face, f.face) && f.source != v.id {
 			return false
 		}
+		if m.isExemptAlert(v, f) {
+			return false
+		}
 		_, overruled := m.overruled(v, f)
 		if m.isFaded(v) {
 			overruled |= byFace
@@ -349,6 +381,7 @@ func (m *model) against(v *visit) []*finding {
 func (m *model) mayHold(v *visit, f *finding) bool {
 	overruled, _ := m.overruled(v, f)
 	isExact := f.certain && f.kind != alert && !v.wasRetaken && !m.visit(f.source).wasRetaken && !m.visit(f.source).disputed
+	isExact = isExact && m.peopleFor(v) < 2 // what was overruled for the owner is not for whoever would replace them
 	if isExact && m.shares(v, f) && m.ways(v, f)&^overruled == 0 {
 		return false
 	}
@@ -361,7 +394,22 @@ func (m *model) mayHold(v *visit, f *finding) bool {
 	if f.kind == alert && f.confirmed && some(m.recognisedAs(v), hasAlerted) { // the two may be one person
 		return true
 	}
-	return m.mayShare(v, f) || some(m.recognisedAs(v), func(o *visit) bool { return m.isOwn(o, f) })
+	isJudged := func(j *judgement) bool { return j.party == f.entry && m.visit(j.source).person == v.person }
+	if f.kind == alert && f.confirmed && some(m.judgements, isJudged) { // even if the session with that name was detached
+		return true
+	}
+	return m.mayShare(v, f) || m.mayShowInPortrait(v, f) || some(m.recognisedAs(v), func(o *visit) bool { return m.isOwn(o, f) })
+}
+
+// mayShowInPortrait reports whether v is a document check whose portrait may be the face of a finding.
+func (m *model) mayShowInPortrait(v *visit, f *finding) bool {
+	if v.kind != state.KindDocument {
+		return false
+	}
+	withFace := *v
+	withFace.face = v.portrait
+	withFace.shown = append(slices.Clip(v.shown), v.portrait)
+	return m.mayShare(&withFace, f)
 }
 
 // recognisedAs returns the visits of v's person, and of those whom the product may take v for if it has no reference.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -38,6 +39,14 @@ func (w *world) renumber(s step) error {
 	return nil
 }
 
+func (w *world) renewList(s step) error {
+	if _, exists := w.published[s.words["STALE"]]; !exists {
+		return errImpossible
+	}
+	w.publish(s.words["STALE"])
+	return nil
+}
+
 // publish activates a new version of the list that may name a party. Each party has a list of its own, with one more
 // entry that matches nobody and differs in each version.
 func (w *world) publish(party string) {
@@ -58,6 +67,7 @@ func (w *world) publish(party string) {
 		file += entry
 	}
 	w.bank.ActivateFile("watch-"+party, name, file)
+	w.published[party] = w.days
 	w.settle()
 	w.listChanged(party)
 }
@@ -108,7 +118,11 @@ func (w *world) restore(step) error {
 	w.bank.Restart()
 	newest, wasOld := w.memory, w.backup.old
 	w.memory, w.backup, w.wasRestored = w.backup.memory, nil, true
+	attached := filter(w.visits, func(v *visit) bool { return !v.detached })
 	w.observe()
+	for _, v := range filter(attached, func(v *visit) bool { return v.detached }) { // a restore repeats that
+		w.separateOwners(filter(w.visits, func(o *visit) bool { return o == v || (o.person == v.person && !o.detached) }))
+	}
 	w.restored(newest)
 	w.forgetUndone()
 	if wasOld {
@@ -122,11 +136,16 @@ func (w *world) restore(step) error {
 }
 
 func (w *world) finalise(step) error {
-	if !w.old {
+	if w.hasRecords() {
 		return errImpossible
 	}
 	w.bank.Cluster.Finalise()
-	w.old = false
-	w.upgraded()
+	w.version = command.Version
+	if w.old {
+		w.old = false
+		w.upgraded()
+	}
+	w.settle()
+	w.disputeContradictions()
 	return nil
 }

@@ -36,6 +36,8 @@ func (w *world) importRow(s step) error {
 	if len(v.names) == 0 {
 		v.name = s.words["NEW"]
 	}
+	document, _, _ := strings.Cut(s.words["ROW"], "/")
+	v.cameFrom(carrierOf(document, ""))
 	w.importedRow(v, row)
 	return nil
 }
@@ -44,6 +46,7 @@ func (w *world) endMonitoring(s step) error {
 	_, err := w.bank.Batch.End(w.ctx, w.bank.Officer, s.visit.subject)
 	if err == nil {
 		s.visit.owns, s.visit.customer = false, false
+		w.releaseFromFile(s.visit)
 	}
 	return err
 }

@@ -22,6 +22,7 @@ type importFile struct {
 	name, id, reference, risk string
 	row                       identity
 	photograph, scan          string // names of passports; may be empty
+	carrier                   string // as in visit
 	plan                      *imports.Plan
 	created                   int // the step in which it has created its customer, or 0
 	undone, erased            bool
@@ -36,10 +37,18 @@ func (f *importFile) isMixedUp() bool {
 
 func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentity }
 
-// vouchesFor reports whether the imported face of v may re-authenticate.
+// vouchesFor reports whether the imported face of v must re-authenticate.
 func (m *model) vouchesFor(v *visit) bool {
-	later := v.files[slices.Index(v.files, v.faceFrom)+1:]
-	if some(later, func(f *importFile) bool { return f.face() != "" && !f.undone }) { // it may have been a correction
+	return m.mayVouchFor(v) && !some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" }) // it may have been a correction
+}
+
+func (v *visit) laterFiles() []*importFile {
+	return filter(v.files[slices.Index(v.files, v.faceFrom)+1:], func(f *importFile) bool { return !f.undone })
+}
+
+// mayVouchFor is like vouchesFor, but allows for a later file that has only repeated the face.
+func (m *model) mayVouchFor(v *visit) bool {
+	if some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" && f.face() != v.face }) {
 		return false
 	}
 	return m.allowsImportedFaces && v.isImportedFace() && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
@@ -61,6 +70,9 @@ func (w *world) bring(s step) error {
 		case "scan":
 			f.scan, row.Pictures = name, append(row.Pictures, passports[name].Passport())
 		}
+	}
+	if who := carrierOf(s.words["IDENTITY"], f.photograph); f.scan == "" || carrierOf(f.scan, "") == who {
+		f.carrier = who
 	}
 	f.plan = w.bank.Plan(row)
 	f.id = w.bank.ApproveImport(f.plan)
@@ -108,6 +120,7 @@ func (w *world) send(f *importFile) error {
 		f.created = w.now
 	}
 	v.name, v.files = cmp.Or(v.name, f.name), append(slices.Clip(v.files), f)
+	v.cameFrom(f.carrier)
 	w.checkPictures(v, f, got.Face != nil)
 	if got.Face != nil {
 		w.pictured(v, f)
@@ -178,6 +191,7 @@ func (w *world) pictured(v *visit, f *importFile) {
 		v.face, v.document, v.day, v.wasPictured, v.faceless = f.face(), passports[f.scan].Number, w.days, true, false
 	}
 	v.shown = []string{v.face, v.document}
+	w.faceFromFile(v)
 	for _, own := range filter(w.findings, func(o *finding) bool { return o.source == v.id && o.kind != blocked }) {
 		own.face, own.document = v.face, v.document
 	}
@@ -212,9 +226,13 @@ func (w *world) undo(s step) error {
 // forgetUndone takes from each record what undone imports have given it.
 func (w *world) forgetUndone() {
 	for _, v := range w.visits {
+		wasUndone := some(v.files, func(f *importFile) bool { return f.undone })
 		v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
 		if v.faceFrom != nil && v.faceFrom.undone {
 			w.pictured(v, nil)
+		}
+		if wasUndone {
+			w.releaseFromFile(v)
 		}
 	}
 }
@@ -223,7 +241,7 @@ func (w *world) allowImportedFaces(step) error {
 	if w.old || w.allowsImportedFaces {
 		return errImpossible
 	}
-	w.bank.AllowImportedFaces()
+	w.bank.AgreeSettings(settings + "reauthentication: {imported_faces: true}\n")
 	w.allowsImportedFaces = true
 	return nil
 }

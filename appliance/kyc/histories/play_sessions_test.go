@@ -20,26 +20,41 @@ import (
 // This file plays the steps of applicants and reviewers, and tells the model what was done.
 
 func (w *world) apply(s step) error {
-	v := &visit{name: s.words["NEW"], kind: state.KindIdentity, reference: referenceOf(s)}
+	v, err := w.create(s, mayRetake(s.words["SELFIE"]))
+	if err != nil {
+		return err
+	}
+	return w.submit(v, s.words["PASSPORT"], s.words["SELFIE"])
+}
+
+// mayRetake is false for the selfies that would otherwise only cause a retake.
+func mayRetake(selfie string) bool {
+	return !strings.HasSuffix(selfie, "/replayed") && !strings.HasSuffix(selfie, "/dim")
+}
+
+func (w *world) create(s step, hasRetakes bool) (*visit, error) {
+	v := &visit{name: s.words["NEW"], kind: state.KindIdentity, reference: referenceOf(s), selfie: s.words["SELFIE"]}
 	switch {
 	case s.words["SELFIE"] == "":
 		v.kind = state.KindDocument
 	case s.words["PASSPORT"] == "":
 		v.kind = state.KindReauthentication
 	}
-	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, session.Request{
-		Kind:      v.kind,
-		Reference: v.reference,
-		Consent:   &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: w.bank.Cluster.Now().UnixNano()},
-		Retakes:   !strings.HasSuffix(s.words["SELFIE"], "/replayed") && !strings.HasSuffix(s.words["SELFIE"], "/dim"), // or they would only cause a retake
-	}, nil)
+
+	request := session.Request{Kind: v.kind, Reference: v.reference, Consent: w.consent(), Retakes: hasRetakes}
+	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, request, nil)
 	if err != nil {
 		w.checkRefusal(v, err)
-		return err
+		w.checkTurnedAway(v, err)
+		return nil, err
 	}
 	v.id = created.Id
 	w.visits = append(w.visits, v)
-	return w.submit(v, s.words["PASSPORT"], s.words["SELFIE"])
+	return v, nil
+}
+
+func (w *world) consent() *command.Consent {
+	return &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: w.bank.Cluster.Now().UnixNano()}
 }
 
 func referenceOf(s step) string {
@@ -49,6 +64,7 @@ func referenceOf(s step) string {
 // retake sends the same pictures in good quality, unless the step names others.
 func (w *world) retake(s step) error {
 	passport, selfie := strings.TrimSuffix(s.visit.passport, "/blurred"), strings.TrimSuffix(s.visit.selfie, "/doubtful")
+	selfie = strings.TrimSuffix(selfie, "/smeared")
 	if s.visit.state != state.Collecting || passport+selfie == "" {
 		return errImpossible
 	}
@@ -59,17 +75,18 @@ func (w *world) retake(s step) error {
 }
 
 func (w *world) submit(v *visit, passport, selfie string) error {
-	if name, fault, _ := strings.Cut(passport, "/"); v.kind != state.KindReauthentication {
-		if err := w.bank.Put(v.session(), passports[name].Passport().With(faults[fault])); err != nil {
+	if v.kind != state.KindReauthentication {
+		if err := w.bank.Put(v.session(), passportPicture(passport)); err != nil {
 			return err
 		}
 		v.passport = passport
 	}
-	if name, fault, _ := strings.Cut(selfie, "/"); v.kind != state.KindDocument {
-		if err := w.bank.Put(v.session(), passports[name].Selfie().With(faults[fault])); err != nil {
+	if v.kind != state.KindDocument {
+		file := w.bank.Take(selfiePicture(selfie))
+		if err := w.bank.Put(v.session(), file); err != nil {
 			return err
 		}
-		v.selfie = selfie
+		v.selfie, v.selfieFile = selfie, file
 	}
 	if err := w.bank.TrySubmit(v.session()); err != nil {
 		return err
@@ -94,6 +111,9 @@ func onCase(act func(w *world, by access.Caller, of string, s step) error) func(
 		var errs []error
 		for _, by := range staff[cmp.Or(s.words["STAFF"], s.words["OFFICER"])] {
 			_, err := w.bank.Reviews.Claim(w.ctx, by, of, nil)
+			if len(errs) == 0 { // a colleague's step may have changed the case since it was observed
+				w.checkClaim(s.visit, by, err)
+			}
 			if err == nil {
 				err = act(w, by, of, s)
 				w.requireNoFault(errorOf(w.bank.Reviews.Release(w.ctx, by, of, nil)))
@@ -112,7 +132,7 @@ func onCase(act func(w *world, by access.Caller, of string, s step) error) func(
 }
 
 func (w *world) vote(by access.Caller, of string, s step) error {
-	d := review.Decision{Outcome: state.Approved, Reason: s.words["APPROVAL"]}
+	d := review.Decision{Outcome: state.Approved, Reason: s.words["APPROVAL"], EarlierHolder: s.words["EARLIER"]}
 	switch d.Reason {
 	case "":
 		d.Outcome, d.Reason = state.Rejected, s.words["REJECTION"]
@@ -120,20 +140,27 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 		d.Diligence = confidential
 	}
 	c, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil)
-	if err != nil || c.State != state.CaseDecided {
+	w.checkVote(s.visit, by, d, c, err)
+	if err != nil {
 		return err
 	}
-	verdict := verdict{reason: d.Reason}
+	s.visit.answers = append(slices.Clip(s.visit.answers), answer{by.Client, d.EarlierHolder})
+	w.observe()
+	if c.State != state.CaseDecided {
+		return nil
+	}
+
+	verdict := verdict{reason: d.Reason, earlierHolder: d.EarlierHolder}
 	for _, vote := range state.Votes(c.Case) {
 		if vote.Outcome == d.Outcome {
 			verdict.people++
 			if vote.Reason == d.Reason {
 				verdict.agreeing++
 			}
+			verdict.earlierHolder = agreeOn(verdict.earlierHolder, s.visit.lastAnswerOf(vote.By.GetId()))
 			verdict.officers += strings.Count(vote.By.GetId(), "officer")
 		}
 	}
-	w.observe()
 	if s.visit.person != s.visit.before.person && s.visit.person == s.visit.subject {
 		defer w.separated(s.visit)
 	}
@@ -143,6 +170,29 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 		w.rejectedByStaff(s.visit, verdict)
 	}
 	return nil
+}
+
+// answer is what a voter has said about the earlier holder. It may be empty.
+type answer struct{ voter, earlierHolder string }
+
+// agreeOn returns what two answers about the earlier holder have in common. An impostor was also a mistake.
+func agreeOn(a, b string) string {
+	switch wrong := []string{state.EarlierMistake, state.EarlierImpostor}; {
+	case a == b:
+		return a
+	case slices.Contains(wrong, a) && slices.Contains(wrong, b):
+		return state.EarlierMistake
+	}
+	return ""
+}
+
+func (v *visit) lastAnswerOf(voter string) (last string) {
+	for _, a := range v.answers {
+		if a.voter == voter {
+			last = a.earlierHolder
+		}
+	}
+	return last
 }
 
 // alerts returns the alerts that a session's case shows.
@@ -199,6 +249,7 @@ func (w *world) enterIdentity(by access.Caller, of string, s step) error {
 	_, err := w.bank.Reviews.EnterIdentity(w.ctx, by, of, records.Identity{Name: i.name, Birth: i.birth, Number: i.number}, nil)
 	if err == nil {
 		s.visit.typed = i
+		s.visit.cameFrom(carrierOf(s.words["IDENTITY"], ""))
 		w.named(s.visit, i)
 	}
 	return err

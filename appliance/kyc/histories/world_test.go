@@ -25,11 +25,17 @@ import (
 	"gatehouse/store/state"
 )
 
-// opening is the first line of a story. An old cluster is at oldVersion, and nothing is checked until it is finalised.
+// opening is the first line of a story. An old cluster is at oldVersion, and nothing is checked until it is finalised. A recent
+// one is at recentVersion, where only the rules that need stored records wait for that.
 const opening = "the cluster is %s and the rules are %s"
 
-// oldVersion is the last command version without findings.
-const oldVersion = 6
+// oldVersion is the last command version without findings, and recentVersion the last without a record for each person.
+const oldVersion, recentVersion = 6, 7
+
+var versions = map[string]uint32{"old": oldVersion, "recent": recentVersion, "new": command.Version}
+
+// endingMark begins the lines that the ending adds to a story. They are not replayed, because every story gets its own ending.
+const endingMark = "+ "
 
 // violation ends a history, as a panic.
 type violation struct{ rule, detail string }
@@ -45,6 +51,8 @@ type stage struct {
 	log       bytes.Buffer          // the errors that the bank has logged in this history
 	banks     map[string]*emptyBank // by opening
 	counts    map[string]int        // how often each action has succeeded, and each rule has applied
+	// skipsEnding saves time while a story is shrunk that has failed before its ending.
+	skipsEnding bool
 }
 
 type emptyBank struct {
@@ -83,15 +91,24 @@ func (s *stage) newWorld(line string) *world {
 		b.Cluster.Rewind(b.empty)
 		b.Restart()
 	} else {
-		s.banks[line] = s.newBank(map[string]uint32{"old": oldVersion, "new": command.Version}[age], rules)
+		s.banks[line] = s.newBank(versions[age], rules)
 	}
-	return &world{t: s, ctx: s.Context(), bank: s.banks[line].Bank, model: newModel(), old: age == "old", story: []string{line}}
+	return &world{
+		model:   newModel(versions[age]),
+		t:       s,
+		ctx:     s.Context(),
+		bank:    s.banks[line].Bank,
+		story:   []string{line},
+		version: versions[age],
+		old:     age == "old",
+	}
 }
 
 func (s *stage) newBank(version uint32, rules string) *emptyBank {
 	b := banktest.NewAt(s, version)
 	b.Cluster.Store.Log = slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelError}))
 	b.Restart()
+	b.AgreeSettings(settings)
 	if rules != "default" {
 		b.SetRules(1, ruleSets[rules])
 	}
@@ -118,6 +135,10 @@ func (s *stage) run(opening string, next func(*world) string) (story []string, b
 	for line := next(w); line != ""; line = next(w) {
 		w.play(line)
 	}
+	w.checkRecords(w.visits)
+	if !s.skipsEnding {
+		w.putRight()
+	}
 	w.checkEnd()
 	return
 }
@@ -134,6 +155,7 @@ func (s *stage) invent(seed uint64) ([]string, *violation) {
 }
 
 func (s *stage) replay(story []string) ([]string, *violation) {
+	story = withoutEnding(story)
 	return s.run(story[0], func(w *world) string {
 		if len(w.story) == len(story) {
 			return ""
@@ -143,12 +165,20 @@ func (s *stage) replay(story []string) ([]string, *violation) {
 	})
 }
 
+func withoutEnding(story []string) []string {
+	return filter(story, func(line string) bool { return !strings.HasPrefix(line, endingMark) })
+}
+
 // shrink removes steps for as long as the story breaks the same rule.
 func (s *stage) shrink(story []string, broken *violation) ([]string, *violation) {
+	s.skipsEnding = len(withoutEnding(story)) == len(story)
+	defer func() { s.skipsEnding = false }()
 	for _, size := range []int{6, 3, 1, 2, 1} {
-		for i := len(story) - size; i > 0; i = min(i, len(story)) - size {
-			if shorter, b := s.replay(slices.Concat(story[:i], story[i+size:])); b != nil && b.rule == broken.rule {
+		steps := withoutEnding(story)
+		for i := len(steps) - size; i > 0; i = min(i, len(steps)) - size {
+			if shorter, b := s.replay(slices.Concat(steps[:i], steps[i+size:])); b != nil && b.rule == broken.rule {
 				story, broken = shorter, b
+				steps = withoutEnding(story)
 			}
 		}
 	}
@@ -162,11 +192,15 @@ type world struct {
 	ctx         context.Context
 	bank        *banktest.Bank
 	story       []string
+	version     uint32
 	old         bool
+	isEnding    bool
 	backup      *backup
 	wasRestored bool
 	// corrected is the person whose sessions staff have reopened or moved in this step, or everybody.
 	corrected string
+	// displaced holds the people whose reference or document two people have given to another in this step.
+	displaced []string
 }
 
 const everybody = "everybody"
@@ -177,11 +211,15 @@ func (w *world) play(line string) {
 	require.NotNil(w.t.TB, s.action, "the action of %q", line)
 	w.now++
 	w.corrected = ""
+	w.displaced = nil
 	w.bank.Cluster.Advance(time.Minute)
 	for _, v := range w.visits {
 		v.before = v.observed
 	}
 	var err error
+	if w.isEnding {
+		line = endingMark + line
+	}
 	defer func() { w.story[w.now] = fmt.Sprintf("%-72s # %s", line, w.describe(err)) }()
 	for placeholder, name := range s.words {
 		if sessionWords[placeholder] == nil {
@@ -232,6 +270,7 @@ func (w *world) observe() {
 					v.id, v.name, v.kind, from.successor = row.Id, from.name+"-kept", kept, row.Id
 					v.customer, v.owns, v.before = false, false, observed{}
 					v.overruled = nil
+					v.accepted = acceptance{}
 					if w.old { // the old version keeps only the name
 						v.face, v.document = "", ""
 					}
@@ -240,6 +279,8 @@ func (w *world) observe() {
 			}
 			v.subject = row.Subject
 			v.observed = observeSession(view, row)
+			v.isCorrecting = v.isCorrecting && v.state == state.InReview
+			v.wasRejected = v.wasRejected || v.state == state.Rejected
 		}
 		return err
 	}), "reading the sessions")
@@ -259,6 +300,9 @@ func observeSession(view *state.View, row *command.Session) observed {
 		o.decidedIn = state.DecidingCaseID(c)
 		o.inCase = c.State != state.CaseDecided
 		o.queued = c.State == state.CaseOpen
+		for _, vote := range state.Votes(c) {
+			o.voters = append(o.voters, vote.By.GetId())
+		}
 		o.hasAlertCase = o.inCase && (slices.Contains(c.Reasons, "screening.hit") || slices.Contains(c.Reasons, "screening.pep"))
 	}
 	return o

@@ -104,8 +104,5 @@ func (b *Bank) UndoImport(of string) *api.CustomerImport {
 // AllowImportedFaces lets both officers replace the settings with ones that allow re-authentication against imported faces.
 func (b *Bank) AllowImportedFaces() {
 	b.t.Helper()
-	waiting := b.SetSettings("reauthentication: {imported_faces: true}\n").Standing.Waiting
-	require.NotNil(b.t, waiting, "the proposal")
-	_, err := b.Policies.ResolveChange(b.t.Context(), b.SecondOfficer, state.Settings, waiting.Change, true, nil)
-	require.NoError(b.t, err, "approving the settings")
+	b.AgreeSettings("reauthentication: {imported_faces: true}\n")
 }

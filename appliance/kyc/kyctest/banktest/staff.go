@@ -60,6 +60,17 @@ func (b *Bank) SetSettings(yaml string) *policy.Document {
 	return b.publish(state.Settings, "format: 1\n"+yaml)
 }
 
+// AgreeSettings replaces the settings, and lets the second officer approve them if they need four eyes.
+func (b *Bank) AgreeSettings(yaml string) {
+	b.t.Helper()
+	waiting := b.SetSettings(yaml).Standing.Waiting
+	if waiting == nil {
+		return
+	}
+	_, err := b.Policies.ResolveChange(b.t.Context(), b.SecondOfficer, state.Settings, waiting.Change, true, nil)
+	require.NoError(b.t, err, "approving the settings")
+}
+
 // SetRules is like SetSettings, for a rule set that extends the default.
 func (b *Bank) SetRules(version int, yaml string) *policy.Document {
 	b.t.Helper()

@@ -1,0 +1,121 @@
+package histories
+
+import (
+	"strings"
+
+	"gatehouse/store/state"
+)
+
+// This file checks invariant I: only the person whom the bank has last established for a reference is its customer.
+
+// hasRecords reports whether the cluster stores a record for each person. Until then, the state must act as the previous release does.
+func (w *world) hasRecords() bool { return w.version > recentVersion }
+
+// expectOfRecord is expect for a rule that needs the stored records.
+func (w *world) expectOfRecord(rule string, holds bool, format string, args ...any) {
+	if w.hasRecords() {
+		w.expect(rule, holds, format, args...)
+	}
+}
+
+// checkAuthority checks that enough people have approved what v changes. current may be nil.
+func (w *world) checkAuthority(v *visit, by verdict, current *owner, holders []*visit) {
+	if len(holders) > 0 {
+		w.expect("I: a document gets another holder only from two people", by.people > 1, "%v have that of %s", holders, v)
+	}
+
+	switch needed := w.peopleFor(v); {
+	case needed == 1:
+		w.expect("I: the rules change no name or date of birth", by.people > 0, "%s renames %s", v, current.name.name)
+	case needed > 1 && current.hasOtherFace(v):
+		w.expect("I: only two people change a face", by.people > 1, "%s has %d votes, and the owner is %+v", v, by.people, *current)
+	case needed > 1:
+		w.expect("I: only two people change an identity", by.people > 1, "%s has %d votes, and the owner is %+v", v, by.people, *current)
+	}
+}
+
+// checkNoticed checks that the rules have approved no session that takes a customer's document or a fraudster's portrait elsewhere.
+func (w *world) checkNoticed(v *visit) {
+	isHeld := v.state != state.Approved
+	if v.isSlip && v.submissions == 1 {
+		w.expect("I: another customer's selfie file is a replay", isHeld, "%s is approved", v)
+	}
+
+	for _, o := range filter(w.visits, func(o *visit) bool { return o.state == state.Monitored && o.person != v.person }) {
+		isKnown := some(w.visitsOf(v), func(own *visit) bool { return own.accepted.read.number == v.document || own.kind == imported })
+		// The customer's own face under a second reference is a matter for the duplicate search.
+		isHolder := some(w.visitsOf(o), func(own *visit) bool { return own.hasBroughtPictures() && own.look() == v.look() })
+		if same(o.read.number, v.document) && !isKnown && !isHolder {
+			w.expectOfRecord("I: an imported document under a new reference is noticed", isHeld, "%s has that of %s", v, o)
+		}
+	}
+
+	for _, f := range w.findings {
+		_, overruled := w.overruled(v, f)
+		isNew := !some(w.visitsOf(v), (*visit).wasAccepted)
+		if v.kind == state.KindDocument && f.certain && same(f.face, v.portrait) && overruled == 0 && isNew {
+			w.expect("I: a document check's portrait is searched among the findings", isHeld, "%s shows the face in %s", v, w.name(f))
+		}
+	}
+}
+
+// checkReauthenticated checks an approved re-authentication. Two people may overrule the comparison, which changes no owner.
+func (w *world) checkReauthenticated(v *visit, by verdict) {
+	if by.people > 1 {
+		return
+	}
+
+	o := w.ownerOf(v)
+	w.expectOfRecord("I: only the owner re-authenticates", o != nil && o.face == v.face, "%s has passed, and the owner is %+v", v, o)
+	w.expectOfRecord("I: a retired face does not re-authenticate", o == nil || !o.isRetired, "%s has passed", v)
+}
+
+// checkName checks the name in the profile of v's person.
+func (w *world) checkName(v *visit, shown string) {
+	o := w.ownerOf(v)
+	if o == nil || o.name.name == "" {
+		return
+	}
+
+	isRevoked := func(own *visit) bool { return own.kind != imported && (!own.wasAccepted() || own.accepted.hasLapsed) }
+	wasAccepted := func(own *visit) bool { return own.wasAccepted() && strings.EqualFold(shown, own.accepted.read.name) }
+	if all := w.visitsOf(v); only(all, isRevoked) && !some(all, wasAccepted) { // with no approval left, it may show an applicant
+		return
+	}
+
+	if o.isNameOpen {
+		w.chooseName(o, v, shown)
+	}
+	o.isNameOpen = false
+	w.expect("I: the profile has the name that was last accepted", strings.EqualFold(shown, o.name.name), "that of %s has %q, not %q", v, shown, o.name.name)
+}
+
+// chooseName gives an owner the name that the profile shows, if that was once accepted or imported for the person.
+func (m *model) chooseName(o *owner, v *visit, shown string) {
+	isNamed := func(own *visit) bool {
+		return own.kind == imported || own.accepted.read.name+own.accepted.typed.name != ""
+	}
+	if !some(m.visitsOf(v), isNamed) {
+		o.name = identity{}
+	}
+
+	for _, own := range m.visitsOf(v) {
+		names := []identity{own.accepted.read, own.accepted.typed}
+		if own.kind == imported {
+			names = own.names
+		}
+		for _, i := range names {
+			if i.name != "" && strings.EqualFold(i.name, shown) {
+				o.name = i
+			}
+		}
+	}
+}
+
+// noticeApproval takes in an approval that neither a submission nor a vote has brought, as when an alert is withdrawn.
+func (w *world) noticeApproval(v *visit) {
+	isNew := v.state == state.Approved && v.before.state != state.Approved
+	if isNew && v.kind != state.KindReauthentication && w.corrected != everybody && v.accepted.evidence != v.currentEvidence() {
+		w.establish(v, verdict{})
+	}
+}

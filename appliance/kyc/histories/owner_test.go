@@ -1,0 +1,423 @@
+package histories
+
+import (
+	"slices"
+
+	"gatehouse/store/state"
+)
+
+// This file knows whom the bank has established for each reference. It follows the table of changes in
+// docs/compliance/findings.md, and learns from the product only which sessions were decided, and which references are linked.
+
+// owner is the person whom the bank has last established for a reference.
+type owner struct {
+	subject string
+	since   int // orders the owners of linked references
+
+	name   identity
+	anchor identity // the identity that was first established, or last accepted by two people
+	// isNameOpen lets the profile choose among the accepted names once, after a change for which the manual names none.
+	isNameOpen bool
+	// isReleased means that only a file has named the owner, and that its monitoring has ended or its import was undone.
+	isReleased bool
+
+	face      string   // from a selfie or an import
+	faceFrom  string   // the ID of the visit that has brought it
+	portraits []string // of the owner's document checks
+	isRetired bool     // the face was revoked or replaced, and two people have accepted none since
+}
+
+// evidence is what a session puts before those who decide it.
+type evidence struct {
+	submission  int
+	read, typed identity
+}
+
+// acceptance is a visit's last approval.
+type acceptance struct {
+	evidence
+	look       string
+	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
+	isReplaced bool // two people have put another face on file since
+	isRenamed  bool // or another identity
+	isDisputed bool // the upgrade has opened a case, because it contradicts another approval
+	isBorrowed bool // only the owner of a linked reference has that identity or face
+}
+
+func (v *visit) currentEvidence() evidence { return evidence{v.submissions, v.read, v.typed} }
+
+func (v *visit) wasAccepted() bool { return v.accepted.submission > 0 }
+
+func (v *visit) hasBroughtPictures() bool { return v.wasAccepted() || v.faceFrom != nil }
+
+// hasEnded reports whether what an approval has brought is no longer on the record.
+func (a acceptance) hasEnded() bool { return a.hasLapsed || a.isReplaced }
+
+// hasLostAnything reports whether a face or an identity was taken off the record of v's person, or of one whom v may be taken for.
+func (m *model) hasLostAnything(v *visit) bool {
+	return some(m.recognisedAs(v), func(own *visit) bool {
+		isLost := func(o *visit) bool {
+			return o.subject == own.subject && (o.accepted.hasEnded() || o.accepted.isDisputed)
+		}
+		return some(m.visits, isLost) || some(m.ownersOf(own), func(o *owner) bool { return o.isRetired })
+	})
+}
+
+// ownerOf returns the owner of v's person, or nil.
+func (m *model) ownerOf(v *visit) (newest *owner) {
+	for _, o := range m.ownersOf(v) {
+		if newest == nil || o.since > newest.since {
+			newest = o
+		}
+	}
+	return newest
+}
+
+// ownersOf returns the owners of v's reference and of those that are linked to it.
+func (m *model) ownersOf(v *visit) []*owner {
+	visits := m.visitsOf(v)
+	return filter(m.established, func(o *owner) bool {
+		return some(visits, func(own *visit) bool { return own.subject == o.subject })
+	})
+}
+
+// takeOver makes the owner of v's person that of v's own reference, and returns it for a change.
+func (m *model) takeOver(v *visit) *owner {
+	o := &owner{}
+	if current := m.ownerOf(v); current != nil {
+		o = new(*current)
+	}
+	o.subject = v.subject
+	for _, other := range m.established {
+		o.since = max(o.since, other.since+1)
+	}
+
+	m.established = append(filter(m.established, func(other *owner) bool { return other.subject != v.subject }), o)
+	return o
+}
+
+// hasOtherFace reports whether approving v would change the owner's face.
+func (o *owner) hasOtherFace(v *visit) bool {
+	switch {
+	case v.face == "" && slices.Contains(o.portraits, v.portrait):
+		return false
+	case o.isRetired:
+		return v.face != "" || v.portrait != o.face
+	case o.face != "":
+		return v.look() != o.face
+	}
+	return len(o.portraits) > 0 && !slices.Contains(o.portraits, v.look())
+}
+
+func (o *owner) hasStandingFace() bool { return o != nil && o.face != "" && !o.isRetired }
+
+func (o *owner) hasOtherIdentity(i identity) bool {
+	if i.name == "" || o.name.name == "" || !i.differsFrom(o.name) {
+		return false
+	}
+	return i.isStrangerTo(o.name) || (o.anchor.name != "" && i.isStrangerTo(o.anchor))
+}
+
+// showsAcceptedDocument reports whether v has the name and date of birth that an approval among some visits has read. That renames nobody.
+func (v *visit) showsAcceptedDocument(among []*visit) bool {
+	return v.typed.name == "" && some(among, func(o *visit) bool {
+		isRenamed := o.accepted.isRenamed || (o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.read))
+		return o.wasAccepted() && !o.accepted.read.differsFrom(v.read) && !o.accepted.hasLapsed && !isRenamed
+	})
+}
+
+// peopleFor returns how many people it takes to approve v, if o is the owner of some visits. o may be nil.
+func (o *owner) peopleFor(v *visit, own []*visit) int {
+	switch i := v.identity(); {
+	case o == nil:
+		return 0
+	case o.hasOtherFace(v):
+		return 2
+	case v.showsAcceptedDocument(own):
+		return 0
+	case o.hasOtherIdentity(i):
+		return 2
+	case i.name != "" && o.name.name != "" && i.differsFrom(o.name):
+		return 1
+	}
+	return 0
+}
+
+func (m *model) peopleFor(v *visit) int { return m.ownerOf(v).peopleFor(v, m.visitsOf(v)) }
+
+// establish takes in the approval of a session. The rules' verdict has no people.
+func (w *world) establish(v *visit, by verdict) {
+	switch {
+	case v.kind == state.KindReauthentication:
+		w.checkReauthenticated(v, by)
+		return
+	case v.kind == imported || v.kind == kept:
+		w.restoreImportedFace(v, by)
+		return
+	}
+
+	w.join(v, by)
+	if v.accepted.evidence == v.currentEvidence() && !v.accepted.hasLapsed { // approving it again changes nothing
+		return
+	}
+
+	current, holders := w.ownerOf(v), w.otherHolders(v)
+	needed, isKnownDocument := w.peopleFor(v), v.showsAcceptedDocument(w.visitsOf(v))
+	w.checkAuthority(v, by, current, holders)
+	own := first(w.established, func(o *owner) bool { return o.subject == v.subject })
+	v.accepted = acceptance{
+		evidence:   v.currentEvidence(),
+		look:       v.look(),
+		hasLapsed:  by.people < needed && needed > 1, // only before the upgrade
+		isBorrowed: by.people < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
+	}
+	if v.accepted.hasLapsed {
+		current.isNameOpen = true
+		return
+	}
+
+	w.takeFace(v, by)
+	w.takeName(v, by, isKnownDocument)
+	if by.people > 1 && by.earlierHolder != state.EarlierSamePerson {
+		w.award(holders)
+	}
+}
+
+func (m *model) isJustJoined(v *visit) bool {
+	return some(m.visitsOf(v), func(o *visit) bool { return o.before.person != "" && o.person != o.before.person })
+}
+
+// join takes in that the approval of v has linked two references, if it has. Each may have had an owner.
+func (w *world) join(v *visit, by verdict) {
+	if !w.isJustJoined(v) || !v.wasAccepted() {
+		return
+	}
+
+	for _, o := range filter(w.ownersOf(v), func(o *owner) bool { return o.subject != v.subject }) {
+		own := filter(w.visitsOf(v), func(own *visit) bool { return own.subject == o.subject })
+		if o.peopleFor(v, own) > 1 {
+			w.expect("I: only two people join different customers", by.people > 1, "%s is joined to %+v", v, *o)
+		}
+	}
+	o := w.takeOver(v)
+	o.isNameOpen = true
+	o.anchor = identity{}
+}
+
+// disputeContradictions takes in the cases that the upgrade has opened for approvals that contradict each other.
+func (m *model) disputeContradictions() {
+	for _, v := range filter(m.visits, func(v *visit) bool { return v.state != state.Erased && v.hasBroughtPictures() }) {
+		contradicts := func(o *visit) bool {
+			if o.person == v.person {
+				return o.accepted.hasLapsed
+			}
+			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
+		}
+		if v.inCase && some(m.visits, contradicts) {
+			v.accepted.isDisputed = true
+			m.ownerOf(v).isNameOpen = true
+		}
+	}
+}
+
+// otherHolders returns the standing approvals of other people that have v's document with another face.
+func (m *model) otherHolders(v *visit) []*visit {
+	return filter(m.visits, func(o *visit) bool {
+		stands := o.state != state.Erased && o.wasAccepted() && !o.accepted.hasEnded()
+		return stands && o.person != v.person && same(o.accepted.read.number, v.document) && o.accepted.look != v.look() && !m.isFaded(o)
+	})
+}
+
+func (w *world) takeFace(v *visit, by verdict) {
+	o := w.takeOver(v)
+	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson
+	if o.hasOtherFace(v) && !isOldPortrait {
+		for _, replaced := range w.ownersOf(v) {
+			replaced.isRetired = replaced.face != ""
+			replaced.portraits = nil
+		}
+		for _, earlier := range filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
+			earlier.accepted.isReplaced = true
+		}
+	}
+
+	switch {
+	case v.face == "":
+		o.portraits = append(slices.Clip(o.portraits), v.portrait)
+	case o.face == "" || o.isRetired:
+		o.giveFace(v)
+	}
+}
+
+func (o *owner) giveFace(v *visit) {
+	o.face = v.face
+	o.faceFrom = v.id
+	o.isRetired = false
+}
+
+func (m *model) takeName(v *visit, by verdict, isKnownDocument bool) {
+	o := m.ownerOf(v)
+	others := filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.wasAccepted() })
+	if i := v.identity(); i.name != "" && !isKnownDocument {
+		for _, earlier := range others {
+			earlier.accepted.isRenamed = earlier.accepted.isRenamed || (o.hasOtherIdentity(i) && i.isStrangerTo(earlier.accepted.read))
+		}
+		o.name = i
+	}
+	// The manual does not say whether a document is still known after its holder was replaced, or two were joined.
+	o.isNameOpen = m.isJustJoined(v) || some(others, func(own *visit) bool {
+		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed)
+	})
+
+	if by.people > 1 || o.anchor.name == "" {
+		o.anchor = o.name
+	}
+	o.isReleased = false
+}
+
+// award takes in that two people have given a document to another holder.
+func (w *world) award(holders []*visit) {
+	for _, holder := range holders {
+		w.expectOfRecord("I: the earlier holder of a document loses the approval", holder.state != state.Approved, "%s is approved", holder)
+		if w.hasRecords() {
+			w.revoke(holder)
+		}
+	}
+}
+
+// revoke retires what a visit has brought.
+func (w *world) revoke(v *visit) {
+	if !v.wasAccepted() && v.kind != imported {
+		return
+	}
+
+	v.accepted.hasLapsed = true
+	for _, o := range w.established {
+		if o.faceFrom != v.id || o.isRetired {
+			continue
+		}
+		if !w.hasRecords() && w.sourceOfFace(o, v) != nil { // the previous release lets a later approval keep the face
+			w.findFaceAgain(o, v)
+			continue
+		}
+		o.isRetired = true
+		for _, resting := range filter(w.visitsOf(v), func(own *visit) bool { return own.wasAccepted() && own.face == o.face }) {
+			resting.accepted.hasLapsed = resting.accepted.hasLapsed || !resting.accepted.isReplaced
+		}
+	}
+}
+
+// restoreImportedFace takes in that two people have overturned the rejection of an imported customer.
+func (m *model) restoreImportedFace(v *visit, by verdict) {
+	if o := m.ownerOf(v); o != nil && o.faceFrom == v.id && by.people > 1 && v.accepted.hasLapsed {
+		o.isRetired = false
+		v.accepted.hasLapsed = false
+	}
+}
+
+// nameFromFile takes in a row of the bank's file, which names only somebody whom no approval has named.
+func (m *model) nameFromFile(v *visit, row identity) {
+	isNamed := some(m.visitsOf(v), func(o *visit) bool {
+		return o.wasAccepted() && (o.accepted.read.name != "" || o.accepted.typed.name != "")
+	})
+	current := m.ownerOf(v)
+	if isNamed || (current != nil && current.hasOtherIdentity(row) && !current.isReleased) {
+		return
+	}
+
+	o := m.takeOver(v)
+	if o.anchor.name == "" || o.isReleased {
+		o.anchor = row
+	}
+	o.isNameOpen = o.name.name != ""
+	o.isReleased = false
+	o.name = row
+}
+
+// releaseFromFile takes in that the bank no longer stands by the row of a customer who has neither a face nor an approval.
+func (m *model) releaseFromFile(v *visit) {
+	if o := m.ownerOf(v); o != nil && o.face == "" && !some(m.visitsOf(v), (*visit).wasAccepted) {
+		o.isReleased = true
+	}
+}
+
+// faceFromFile takes in that an import, which two people approve, has given v a face or taken it away.
+func (m *model) faceFromFile(v *visit) {
+	if v.state == state.Erased {
+		return
+	}
+
+	o := m.takeOver(v)
+	switch {
+	case v.face != "":
+		o.giveFace(v)
+		v.accepted = acceptance{}
+	case o.faceFrom == v.id && !o.isRetired:
+		m.findFaceAgain(o, v)
+	}
+}
+
+// sourceOfFace returns the first standing approval or import of v's person that has the owner's face, or nil.
+func (m *model) sourceOfFace(o *owner, v *visit) *visit {
+	return first(m.visitsOf(v), func(own *visit) bool {
+		return own.face == o.face && own.hasBroughtPictures() && !own.accepted.hasEnded()
+	})
+}
+
+// findFaceAgain gives the owner's face another source. Without one, there is no face.
+func (m *model) findFaceAgain(o *owner, v *visit) {
+	source := m.sourceOfFace(o, v)
+	if source == nil {
+		o.face, o.faceFrom = "", ""
+		return
+	}
+	o.faceFrom = source.id
+}
+
+// separateOwners takes in that visits which were one person's have been detached or unlinked.
+func (w *world) separateOwners(together []*visit) {
+	for _, v := range together {
+		if v.detached {
+			w.revokeDetached(v, together)
+		}
+	}
+
+	for _, v := range filter(together, func(v *visit) bool { return v.state != state.Erased }) {
+		isAlone := !some(w.visitsOf(v), func(o *visit) bool { return o.subject != v.subject })
+		if v.accepted.isBorrowed && isAlone && !v.accepted.hasLapsed {
+			w.expectOfRecord("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)
+			v.accepted.hasLapsed = w.hasRecords()
+		}
+		for _, o := range w.ownersOf(v) {
+			o.isNameOpen = true
+			if !some(w.visitsOf(v), func(own *visit) bool { return slices.Contains(own.names, o.anchor) }) {
+				o.anchor = identity{}
+			}
+			if source := w.visit(o.faceFrom); source != nil && source.person != v.person && !o.isRetired {
+				w.findFaceAgain(o, v)
+			}
+		}
+	}
+}
+
+// revokeDetached takes in that two people have found v to be of another customer. A reference that has had no other is free again.
+func (w *world) revokeDetached(v *visit, together []*visit) {
+	if !v.wasAccepted() {
+		return
+	}
+	w.revoke(v)
+
+	remaining := filter(together, func(o *visit) bool { return o.state != state.Erased && (o.wasAccepted() || o.kind == imported) })
+	w.established = filter(w.established, func(o *owner) bool {
+		if !some(together, func(own *visit) bool { return own.subject == o.subject }) {
+			return true
+		}
+		o.anchor = identity{}
+		if o.faceFrom == v.id && !some(remaining, func(own *visit) bool { return own.face != "" }) {
+			o.face, o.faceFrom = "", ""
+			o.isRetired = false
+		}
+		o.portraits = filter(o.portraits, func(p string) bool { return some(remaining, func(own *visit) bool { return own.accepted.look == p }) })
+		return some(remaining, func(own *visit) bool { return own.subject == o.subject })
+	})
+}

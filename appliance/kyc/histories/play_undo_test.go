@@ -1,0 +1,105 @@
+package histories
+
+import (
+	"slices"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/state"
+)
+
+// This file plays how staff undo a mistake.
+
+func (w *world) withdrawVote(s step) error {
+	v := first(w.visits, func(v *visit) bool { return state.CaseID(v.id) == s.visit.decidedIn })
+	if v == nil {
+		return errImpossible
+	}
+
+	result := errImpossible
+	for _, by := range filter(staff[s.words["STAFF"]], func(by access.Caller) bool { return slices.Contains(v.voters, by.Client) }) {
+		_, result = w.bank.Reviews.WithdrawVote(w.ctx, by, v.decidedIn, nil)
+		w.requireNoFault(result)
+		w.observe()
+		if v.before.queued {
+			w.expectOfRecord("J: a voter can withdraw until the decision", !slices.Contains(v.voters, by.Client), "the vote on %s stays: %v", v, result)
+		}
+	}
+	return result
+}
+
+// isDismissible reports whether staff can call a finding an error. Alerts are judged, and blocklist entries removed.
+func (f *finding) isDismissible() bool { return f.kind != alert && f.kind != blocked }
+
+func (m *model) dismissibleIn(v *visit) []*finding {
+	return filter(m.findings, func(f *finding) bool { return f.source == v.id && f.isDismissible() })
+}
+
+func (w *world) dismiss(s step) (err error) {
+	v, people := s.visit, staff[s.words["STAFF"]]
+	for _, by := range people {
+		var isDismissed bool
+		isDismissed, err = w.bank.Reviews.DismissFinding(w.ctx, by, v.id, confidential, nil)
+		w.requireNoFault(err)
+		if err == nil && by.HasRole(access.Compliance) && !slices.Contains(v.dismissers, by.Client) {
+			v.dismissers = append(slices.Clip(v.dismissers), by.Client)
+		}
+		if isDismissed {
+			w.dismissed(v)
+			return nil
+		}
+	}
+
+	isSender := v.kind == imported || v.kind == kept // the first officer has made those records
+	if len(people) > 1 && people[0].HasRole(access.Compliance) && !isSender {
+		stands := some(w.dismissibleIn(v), func(f *finding) bool { return f.certain })
+		w.expectOfRecord("J: two officers can dismiss a finding", !stands, "that of %s stays: %v", v, err)
+	}
+	return err
+}
+
+// dismissed ends the findings of v, and the doubts of those whom that has approved again.
+func (w *world) dismissed(v *visit) {
+	ended := w.dismissibleIn(v)
+	if some(ended, func(f *finding) bool { return f.certain && f.confirmed }) {
+		w.expect("A: dismissing a confirmed finding takes two officers", len(v.dismissers) > 1, "only %v have dismissed that of %s", v.dismissers, v)
+	}
+	v.dismissers = nil
+	w.end(func(f *finding) bool { return slices.Contains(ended, f) })
+
+	w.settle()
+	for _, o := range filter(w.visits, func(o *visit) bool { return o.isCleared() && !o.before.isCleared() }) {
+		w.expect("A: a dismissal approves no applicant", o.kind == kept || (o.customer && !o.accepted.hasLapsed), "%s is %s", o, o.state)
+		w.end(func(f *finding) bool { return f.source == o.id && f.kind == reached })
+	}
+}
+
+// correct opens the case in which a name can be typed anew. It raises no doubt.
+func (w *world) correct(s step) error {
+	v := s.visit
+	if _, err := w.bank.Reviews.Correct(w.ctx, staff[s.words["OFFICER"]][0], state.CaseID(v.id), confidential, nil); err != nil {
+		return err
+	}
+	w.observe()
+	w.corrected = v.person
+	w.screenReopened(v)
+	v.isCorrecting = true
+	return nil
+}
+
+// isExemptAlert reports whether f is an alert that lets its own customer re-authenticate: a PEP's that nobody has found true,
+// in a tenant that is as new as the records.
+func (m *model) isExemptAlert(v *visit, f *finding) bool {
+	isPEP := f.kind == alert && !f.confirmed && topics[f.entry] == "role.pep"
+	return isPEP && m.isNewTenant && v.kind == state.KindReauthentication && m.isOwn(v, f)
+}
+
+// mayVouchInReview reports whether an approval is in review for a reason that need not stop re-authentication.
+func (m *model) mayVouchInReview(v *visit) bool {
+	return v.state == state.InReview && (v.isCorrecting || (m.isNewTenant && v.has("screening.pep")))
+}
+
+// vouchesInReview reports whether, besides, nothing else has happened in its case.
+func (m *model) vouchesInReview(v *visit) bool {
+	isOnlyPEP := slices.Equal(v.reasons, []string{"screening.pep"}) && v.decidedIn == state.CaseID(v.id) && v.typed.name == "" && v.submissions == 1
+	return m.mayVouchInReview(v) && len(v.answers) == 0 && (v.isCorrecting || isOnlyPEP)
+}
