@@ -59,6 +59,7 @@ type proposed struct {
 	// own holds the changes to the applicant's record, and joined those to the record of a customer whom the approval joins to them.
 	own, joined person.Changes
 	replaced    []string // the sessions with a face on file that it would retire
+	holders     []string // the sessions of other people from whom it would take a document
 	restsOnLink bool
 }
 
@@ -108,6 +109,7 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 		out.own = person.Compare(record, p)
 	}
 	out.noteReplaced(record, out.own)
+	out.holders = r.sessionsOfHolders(out.own.EarlierHolders())
 	out.restsOnLink = !out.own.ChangesIdentity() && restsOnLink(record, p)
 	out.entry = person.Accept(record, p, out.own)
 
@@ -238,7 +240,7 @@ func (s *Service) sealChange(tenant string, p *proposed) (*command.PersonChange,
 			Face:        string(p.entry.Face),
 		},
 		ReplacesFace:   p.changes().ReplacesFace(),
-		EarlierHolders: p.changes().EarlierHolders(),
+		EarlierHolders: p.holders,
 	}, nil
 }
 

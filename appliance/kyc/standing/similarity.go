@@ -91,6 +91,22 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 	return holders, nil
 }
 
+// sessionsOfHolders adds to the sessions that were compared the others in which the same people have the applicant's document.
+func (r *Assessment) sessionsOfHolders(compared []string) []string {
+	all := slices.Clone(compared)
+	for _, other := range r.others {
+		if !slices.ContainsFunc(compared, func(id string) bool { return other.Record.Entry(id) != nil }) {
+			continue
+		}
+		for _, e := range other.Record.Entries {
+			if state.IsLive(e) && holdsWithFace(e, r.applicant.Documents) && !slices.Contains(all, e.Session) {
+				all = append(all, e.Session)
+			}
+		}
+	}
+	return all[:min(len(all), state.MaxHeld)]
+}
+
 // holdingEntry returns a record's newest entry that has one of some documents, or else one of their numbers. A file that has only
 // the number must not hide the face that the document came with.
 func holdingEntry(record *state.Record, documents, numbers [][]byte) (byNumber *command.PersonEntry) {
