@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,6 +37,13 @@ func Evidence(t testing.TB) Pictures {
 	t.Helper()
 	document := specimens.get("passport", func() []byte { return Passport(t, Portrait(t, "samples/obama.jpg"), passportSeed) })
 	return Pictures{document, enginetest.Asset(t, "samples/obama2.jpg"), enginetest.Asset(t, "samples/biden.jpg")}
+}
+
+// Commented returns a JPEG file with a comment. It stands in for another picture of the same face, because the very file of another
+// customer counts as a replay.
+func Commented(jpeg []byte, comment string) []byte {
+	length := binary.BigEndian.AppendUint16(nil, uint16(len(comment)+2))
+	return slices.Concat(jpeg[:2], []byte{0xff, 0xfe}, length, []byte(comment), jpeg[2:])
 }
 
 // Portrait returns a decoded picture from the assets.

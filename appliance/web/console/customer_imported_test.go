@@ -56,7 +56,7 @@ func TestImportedCustomerIsShown(t *testing.T) {
 	report := officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200)
 	assert.Regexp(t, "(?s)Photograph.*legal obligation", string(report.Body), "the KYC report")
 
-	form := appliancetest.VerificationFormOf(t, "K-2", e.Document, e.Selfie)
+	form := appliancetest.VerificationFormOf(t, "K-2", e.Document, appliancetest.Commented(e.Selfie, "K-2"))
 	again := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200).Text(t, "id")
 	for i, of := range []string{again, record} {
 		at := "/console/cases/" + state.CaseID(of)

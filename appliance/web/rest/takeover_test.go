@@ -28,7 +28,8 @@ func newBranchOffice(t *testing.T, tenant *appliancetest.Tenant) *branchOffice {
 // verify verifies the person of a sample with the passport of a seed, and returns the session as compliance sees it.
 func (c *branchOffice) verify(reference string, seed uint64, portrait, selfie string) *appliancetest.Response {
 	c.Helper()
-	form := appliancetest.VerificationFormOf(c, reference, appliancetest.PassportOf(c, portrait, seed), enginetest.Asset(c, "samples/"+selfie+".jpg"))
+	file := appliancetest.Commented(enginetest.Asset(c, "samples/"+selfie+".jpg"), reference)
+	form := appliancetest.VerificationFormOf(c, reference, appliancetest.PassportOf(c, portrait, seed), file)
 	branch := *c.branch
 	branch.Released = true // so that a selfie that equals the portrait goes to review, not to a retake
 	return c.session(branch.Do(c, "POST", "/v1/verifications?wait=30s", form).Want(c, 200))
