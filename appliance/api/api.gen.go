@@ -2800,6 +2800,9 @@ type Finding struct {
 	// FaceSession Of a confirmed finding: a session with the live face of whom it concerns, for the blocklist. Absent if none is kept
 	FaceSession *string `json:"face_session,omitempty"`
 
+	// KeptIn Of a confirmed impostor: the subject of their own record, which outlasts the customer's erasure
+	KeptIn *string `json:"kept_in,omitempty"`
+
 	// Kind `alert` or `fraud`, or one of a later release
 	Kind string `json:"kind"`
 
@@ -4753,7 +4756,7 @@ type SecurityReport struct {
 
 // Session defines model for Session.
 type Session struct {
-	// AlertsOf Of a monitoring record: the detached session whose alerts it keeps
+	// AlertsOf Of a monitoring record: the session, detached or an impostor's, whose alerts or finding it keeps
 	AlertsOf *string `json:"alerts_of,omitempty"`
 
 	// Attempt How often processing was started

@@ -7731,7 +7731,7 @@ components:
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
         subject_ref: {type: string, description: "Your reference. Only when you read or list sessions with a `Purpose` header, which the audit log records"}
         check_reference: {type: boolean, description: "The document names somebody other than the customer with this reference. Have the reference checked"}
-        alerts_of: {type: string, description: "Of a monitoring record: the detached session whose alerts it keeps"}
+        alerts_of: {type: string, description: "Of a monitoring record: the session, detached or an impostor's, whose alerts or finding it keeps"}
         detached_at: {type: string, format: date-time, description: "Of an erased session that was made under the wrong reference. Its subject is not erased"}
     Evidence:
       type: object
@@ -9005,6 +9005,7 @@ components:
         entry: {type: string, description: Of an alert}
         face_session: {type: string, description: "Of a confirmed finding: a session with the live face of whom it concerns, for the blocklist. Absent if none is kept"}
         of_stranger: {type: boolean, description: It concerns somebody else who has used the customer's reference}
+        kept_in: {type: string, description: "Of a confirmed impostor: the subject of their own record, which outlasts the customer's erasure"}
         overruled: {type: boolean, description: People have approved the customer in view of it}
         dismissal: {$ref: "#/components/schemas/ProposedDismissal"}
     ProposedDismissal:

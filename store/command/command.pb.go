@@ -10986,6 +10986,7 @@ type Subject struct {
 	Outlived                bool    `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                                                                // it was erased at the end of its time
 	List                    string  `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                                                          // of a version of this screening list: nor has it
 	ErasedIndex             uint64  `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"`                                       // the entry that erased it
+	ImpostorIn              string  `protobuf:"bytes,330,opt,name=impostor_in,json=impostorIn,proto3" json:"impostor_in,omitempty"`                                          // of an impostor's record: the victim's session whose finding it keeps
 	Notes                   []*Note `protobuf:"bytes,240,rep,name=notes,proto3" json:"notes,omitempty"`                                                                      // the oldest first
 	ConsentWithdrawnNs      int64   `protobuf:"varint,241,opt,name=consent_withdrawn_ns,json=consentWithdrawnNs,proto3" json:"consent_withdrawn_ns,omitempty"`               // ends the consent of the sessions that were created until then
 	Due                     []byte  `protobuf:"bytes,242,opt,name=due,proto3" json:"due,omitempty"`                                                                          // sealed: the dates that webhooks were last told of
@@ -11127,6 +11128,13 @@ func (x *Subject) GetErasedIndex() uint64 {
 		return x.ErasedIndex
 	}
 	return 0
+}
+
+func (x *Subject) GetImpostorIn() string {
+	if x != nil {
+		return x.ImpostorIn
+	}
+	return ""
 }
 
 func (x *Subject) GetNotes() []*Note {
@@ -11932,7 +11940,7 @@ type Session struct {
 	MonitoringEndedNs int64                  `protobuf:"varint,60,opt,name=monitoring_ended_ns,json=monitoringEndedNs,proto3" json:"monitoring_ended_ns,omitempty"` // of a monitoring record; 0: it goes on
 	CloneSuspected    bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`           // a verification has found a wrong response of the chip; never cleared
 	DetachedNs        int64                  `protobuf:"varint,240,opt,name=detached_ns,json=detachedNs,proto3" json:"detached_ns,omitempty"`                       // of an erased session whose subject is not erased, and no longer has it
-	AlertsOf          string                 `protobuf:"bytes,241,opt,name=alerts_of,json=alertsOf,proto3" json:"alerts_of,omitempty"`                              // of a monitoring record: the detached session whose alerts it keeps
+	AlertsOf          string                 `protobuf:"bytes,241,opt,name=alerts_of,json=alertsOf,proto3" json:"alerts_of,omitempty"`                              // of a monitoring record: the detached session whose alerts it keeps, or an impostor's
 	Marks             *Marks                 `protobuf:"bytes,260,opt,name=marks,proto3" json:"marks,omitempty"`                                                    // absent until it is decided or filed under version 7
 	Past              *Past                  `protobuf:"bytes,261,opt,name=past,proto3" json:"past,omitempty"`                                                      // set by the state
 	Imported          *Imported              `protobuf:"bytes,320,opt,name=imported,proto3" json:"imported,omitempty"`                                              // of a monitoring record that an import has reached; set by the state
@@ -20423,6 +20431,7 @@ type Finding struct {
 	Sealed        []byte                 `protobuf:"bytes,8,opt,name=sealed,proto3" json:"sealed,omitempty"`                   // JSON: its reason codes; empty if only staff have raised it
 	Dismissals    []*Step                `protobuf:"bytes,330,rep,name=dismissals,proto3" json:"dismissals,omitempty"`         // by, at_ns and note of each who has dismissed it; a confirmed finding takes two
 	Dismissed     bool                   `protobuf:"varint,331,opt,name=dismissed,proto3" json:"dismissed,omitempty"`          // it has ended as an error
+	KeptIn        string                 `protobuf:"bytes,332,opt,name=kept_in,json=keptIn,proto3" json:"kept_in,omitempty"`   // the subject of the impostor's own record
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20525,6 +20534,13 @@ func (x *Finding) GetDismissed() bool {
 		return x.Dismissed
 	}
 	return false
+}
+
+func (x *Finding) GetKeptIn() string {
+	if x != nil {
+		return x.KeptIn
+	}
+	return ""
 }
 
 // Basis names what a decision has read, so that the state can tell whether that has changed.
@@ -21297,7 +21313,8 @@ type FollowUp struct {
 	Finished      string                 `protobuf:"bytes,6,opt,name=finished,proto3" json:"finished,omitempty"`  // the subject for whom nothing is left to do
 	Revision      uint64                 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"` // of its row in follow_ups
 	Release       string                 `protobuf:"bytes,330,opt,name=release,proto3" json:"release,omitempty"`  // a customer's session that shares a dismissed finding, and no other that is confirmed
-	Basis         *Basis                 `protobuf:"bytes,331,opt,name=basis,proto3" json:"basis,omitempty"`      // on which that rests
+	Basis         *Basis                 `protobuf:"bytes,331,opt,name=basis,proto3" json:"basis,omitempty"`      // on which that, or the impostor, rests
+	Impostor      *Impostor              `protobuf:"bytes,332,opt,name=impostor,proto3" json:"impostor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -21391,6 +21408,90 @@ func (x *FollowUp) GetRelease() string {
 func (x *FollowUp) GetBasis() *Basis {
 	if x != nil {
 		return x.Basis
+	}
+	return nil
+}
+
+func (x *FollowUp) GetImpostor() *Impostor {
+	if x != nil {
+		return x.Impostor
+	}
+	return nil
+}
+
+// Impostor is what the record of a confirmed impostor begins with, sealed under its own key.
+type Impostor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"` // in which they came under another person's reference
+	Record        *MonitoredCustomer     `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	Finding       []byte                 `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"` // Finding.sealed
+	Template      *Template              `protobuf:"bytes,4,opt,name=template,proto3" json:"template,omitempty"`
+	Selfie        *Evidence              `protobuf:"bytes,5,opt,name=selfie,proto3" json:"selfie,omitempty"` // absent if it is not kept
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Impostor) Reset() {
+	*x = Impostor{}
+	mi := &file_command_proto_msgTypes[270]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Impostor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Impostor) ProtoMessage() {}
+
+func (x *Impostor) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[270]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
+func (*Impostor) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{270}
+}
+
+func (x *Impostor) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *Impostor) GetRecord() *MonitoredCustomer {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *Impostor) GetFinding() []byte {
+	if x != nil {
+		return x.Finding
+	}
+	return nil
+}
+
+func (x *Impostor) GetTemplate() *Template {
+	if x != nil {
+		return x.Template
+	}
+	return nil
+}
+
+func (x *Impostor) GetSelfie() *Evidence {
+	if x != nil {
+		return x.Selfie
 	}
 	return nil
 }
@@ -22338,7 +22439,7 @@ const file_command_proto_rawDesc = "" +
 	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xdb\x05\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\x83\x06\n" +
 	"\aSubject\x12\x14\n" +
 	"\x02id\x18\x01 \x01(\tB\x04\xa8\xb5\x18\x01R\x02id\x12\x1c\n" +
 	"\x06tenant\x18\x02 \x01(\tB\x04\xa8\xb5\x18\x01R\x06tenant\x12\x16\n" +
@@ -22355,7 +22456,9 @@ const file_command_proto_rawDesc = "" +
 	"\x11reauthentications\x18\x87\x01 \x01(\rB\x04\xa8\xb5\x18\x01R\x11reauthentications\x12 \n" +
 	"\boutlived\x18\x0f \x01(\bB\x04\xa8\xb5\x18\x03R\boutlived\x12\x18\n" +
 	"\x04list\x18\t \x01(\tB\x04\xa8\xb5\x18\x01R\x04list\x12'\n" +
-	"\ferased_index\x18= \x01(\x04B\x04\xa8\xb5\x18\x03R\verasedIndex\x124\n" +
+	"\ferased_index\x18= \x01(\x04B\x04\xa8\xb5\x18\x03R\verasedIndex\x12&\n" +
+	"\vimpostor_in\x18\xca\x02 \x01(\tB\x04\xa8\xb5\x18\x03R\n" +
+	"impostorIn\x124\n" +
 	"\x05notes\x18\xf0\x01 \x03(\v2\x17.gatehouse.command.NoteB\x04\xa8\xb5\x18\x02R\x05notes\x127\n" +
 	"\x14consent_withdrawn_ns\x18\xf1\x01 \x01(\x03B\x04\xa8\xb5\x18\x02R\x12consentWithdrawnNs\x12\x17\n" +
 	"\x03due\x18\xf2\x01 \x01(\fB\x04\xa8\xb5\x18\x02R\x03due\x12A\n" +
@@ -23224,7 +23327,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05steps\x18\x02 \x01(\rR\x05steps\x12\x18\n" +
 	"\arevoked\x18\x03 \x01(\bR\arevoked\x12\x1a\n" +
 	"\brejected\x18\x04 \x01(\bR\brejected\x12\x18\n" +
-	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xad\x02\n" +
+	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xc7\x02\n" +
 	"\aFinding\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
 	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x14\n" +
@@ -23239,7 +23342,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"dismissals\x18\xca\x02 \x03(\v2\x17.gatehouse.command.StepR\n" +
 	"dismissals\x12\x1d\n" +
-	"\tdismissed\x18\xcb\x02 \x01(\bR\tdismissed\"S\n" +
+	"\tdismissed\x18\xcb\x02 \x01(\bR\tdismissed\x12\x18\n" +
+	"\akept_in\x18\xcc\x02 \x01(\tR\x06keptIn\"S\n" +
 	"\x05Basis\x12\x1a\n" +
 	"\bsubjects\x18\x01 \x03(\tR\bsubjects\x12\x1c\n" +
 	"\tdocuments\x18\x02 \x03(\fR\tdocuments\x12\x10\n" +
@@ -23307,7 +23411,7 @@ const file_command_proto_rawDesc = "" +
 	"\fFileSessions\x123\n" +
 	"\afilings\x18\x01 \x03(\v2\x19.gatehouse.command.FilingR\afilings\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
-	"\bfinished\x18\x03 \x01(\bR\bfinished\"\xd0\x02\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"\x8a\x03\n" +
 	"\bFollowUp\x127\n" +
 	"\btemplate\x18\x01 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\tR\bsessions\x12\x16\n" +
@@ -23318,7 +23422,14 @@ const file_command_proto_rawDesc = "" +
 	"\bfinished\x18\x06 \x01(\tR\bfinished\x12\x1a\n" +
 	"\brevision\x18\a \x01(\x04R\brevision\x12\x19\n" +
 	"\arelease\x18\xca\x02 \x01(\tR\arelease\x12/\n" +
-	"\x05basis\x18\xcb\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis*F\n" +
+	"\x05basis\x18\xcb\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x128\n" +
+	"\bimpostor\x18\xcc\x02 \x01(\v2\x1b.gatehouse.command.ImpostorR\bimpostor\"\xea\x01\n" +
+	"\bImpostor\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12<\n" +
+	"\x06record\x18\x02 \x01(\v2$.gatehouse.command.MonitoredCustomerR\x06record\x12\x18\n" +
+	"\afinding\x18\x03 \x01(\fR\afinding\x127\n" +
+	"\btemplate\x18\x04 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x123\n" +
+	"\x06selfie\x18\x05 \x01(\v2\x1b.gatehouse.command.EvidenceR\x06selfie*F\n" +
 	"\tOnRestore\x12\x0e\n" +
 	"\n" +
 	"UNDECLARED\x10\x00\x12\x0f\n" +
@@ -23536,7 +23647,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 275)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 276)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -23810,21 +23921,22 @@ var file_command_proto_goTypes = []any{
 	(*DismissFinding)(nil),                // 269: gatehouse.command.DismissFinding
 	(*FileSessions)(nil),                  // 270: gatehouse.command.FileSessions
 	(*FollowUp)(nil),                      // 271: gatehouse.command.FollowUp
-	nil,                                   // 272: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 273: gatehouse.command.Event.FactsEntry
-	nil,                                   // 274: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 275: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 276: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 277: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 278: google.protobuf.FieldOptions
+	(*Impostor)(nil),                      // 272: gatehouse.command.Impostor
+	nil,                                   // 273: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 274: gatehouse.command.Event.FactsEntry
+	nil,                                   // 275: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 276: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 277: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 278: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 279: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	272, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	273, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	273, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	274, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	174, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	188, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	150, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
@@ -23850,7 +23962,7 @@ var file_command_proto_depIdxs = []int32{
 	165, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
 	246, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	153, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	274, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	275, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	166, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	167, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	198, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -23862,7 +23974,7 @@ var file_command_proto_depIdxs = []int32{
 	258, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
 	260, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
 	265, // 42: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	275, // 43: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	276, // 43: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 44: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	192, // 45: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	120, // 46: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
@@ -23871,7 +23983,7 @@ var file_command_proto_depIdxs = []int32{
 	40,  // 49: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	198, // 50: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	118, // 51: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	276, // 52: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	277, // 52: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	59,  // 53: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	53,  // 54: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	53,  // 55: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
@@ -24076,17 +24188,21 @@ var file_command_proto_depIdxs = []int32{
 	167, // 254: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
 	198, // 255: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
 	261, // 256: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	277, // 257: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	277, // 258: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	277, // 259: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	277, // 260: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	278, // 261: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 262: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	263, // [263:263] is the sub-list for method output_type
-	263, // [263:263] is the sub-list for method input_type
-	262, // [262:263] is the sub-list for extension type_name
-	257, // [257:262] is the sub-list for extension extendee
-	0,   // [0:257] is the sub-list for field type_name
+	272, // 257: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	129, // 258: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	167, // 259: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	165, // 260: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	278, // 261: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	278, // 262: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	278, // 263: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	278, // 264: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	279, // 265: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 266: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	267, // [267:267] is the sub-list for method output_type
+	267, // [267:267] is the sub-list for method input_type
+	266, // [266:267] is the sub-list for extension type_name
+	261, // [261:266] is the sub-list for extension extendee
+	0,   // [0:261] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -24103,7 +24219,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   275,
+			NumMessages:   276,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

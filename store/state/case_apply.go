@@ -258,7 +258,11 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	keepsFinding := s.GetAlertsOf() != "" && a.get(findings, findingKey(s)) != nil // of a detached session, which can still be appealed
+	original, err := loadOriginal(a, s)
+	if err != nil {
+		return nil, err
+	}
+	keepsFinding := s.GetAlertsOf() != "" && original == nil && a.get(findings, findingKey(s)) != nil // so that it can still be appealed
 	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding && !(IsImported(s) && s.State == Monitored) {
 		return a.loadCase(session) // which says why there is none
 	}

@@ -170,6 +170,11 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 		a.del(findings, findingKey(s))
 		return nil
 	}
+	if !MarksImpostor(s, f) {
+		if err := a.dropImpostorRecord(s.Tenant, f); err != nil {
+			return err
+		}
+	}
 	f.Session, f.Origin = s.Id, cmp.Or(f.Origin, s.Id)
 	if f.State == FindingConfirmed || Stands(f) && f.Face && a.get(templates, key(s.Tenant, s.Id)) == nil {
 		a.requestFollowUp(s.Tenant, s.Subject)
@@ -226,6 +231,11 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 	votes := Votes(c)
 	if len(alerts.Standing) > 0 { // one of them may be left without a case
 		a.requestFollowUp(s.Tenant, s.Subject)
+	}
+	if outcome == Approved {
+		if err := a.lookForImpostors(s.Tenant, s.Subject); err != nil {
+			return err
+		}
 	}
 	return a.rule(s, func(r *Ruling) {
 		switch {

@@ -81,7 +81,7 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 	f.Dismissed = true
 	f.Dismissals = append(f.Dismissals, step)
 	a.revise(s.Tenant, s.Subject)
-	return a.store(findings, findingKey(s), f)
+	return cmp.Or(a.dropImpostorRecord(s.Tenant, f), a.store(findings, findingKey(s), f))
 }
 
 // loadFindingToDismiss returns a session with its finding, provided that this stands, and that the actor's role may judge it.
@@ -90,8 +90,9 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 	if s == nil {
 		return nil, nil, cmp.Or(err, refuse(NoFinding))
 	}
-	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
-	if !Stands(f) {
+	f, err1 := loadOptional[command.Finding](a, findings, findingKey(s))
+	original, err2 := loadOriginal(a, s)
+	if err := cmp.Or(err1, err2); err != nil || !Stands(f) || original != nil {
 		return nil, nil, cmp.Or(err, refuse(NoFinding))
 	}
 	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))

@@ -11,7 +11,7 @@ import (
 // a node does it and proposes the result.
 type FollowUp struct {
 	Subject  string
-	Revision uint64 // 0 if only the migration has asked for it
+	Revision uint64 // 0 if it is quiet, as those of a migration are
 }
 
 // FollowUps returns up to limit follow-ups of a tenant, beginning with the subject from.
@@ -24,12 +24,16 @@ func (v *View) FollowUps(tenant, from string, limit int) (all []FollowUp) {
 }
 
 func (a *applier) requestFollowUp(tenant, subject string) {
-	k := key(tenant, subject)
-	switch n := a.revise(tenant, subject); {
-	case n == 0:
-	case a.Type != command.Type_FILE_SESSIONS:
-		a.put(followUps, k, []byte(uint64Key(n)))
-	case a.get(followUps, k) == nil:
+	if a.Type == command.Type_FILE_SESSIONS {
+		a.requestQuietFollowUp(tenant, subject)
+	} else if n := a.revise(tenant, subject); n != 0 {
+		a.put(followUps, key(tenant, subject), []byte(uint64Key(n)))
+	}
+}
+
+// requestQuietFollowUp asks for a follow-up that opens cases only for sanctions, unless one is due already.
+func (a *applier) requestQuietFollowUp(tenant, subject string) {
+	if k := key(tenant, subject); a.revise(tenant, subject) != 0 && a.get(followUps, k) == nil {
 		a.put(followUps, k, []byte(uint64Key(0)))
 	}
 }
@@ -59,6 +63,11 @@ func (a *applier) followUp(p *command.FollowUp) error {
 	}
 	if p.Template != nil {
 		if err := a.enrolForFinding(p.Template); err != nil {
+			return err
+		}
+	}
+	if p.Impostor != nil {
+		if err := a.keepImpostor(p.Impostor, p.Basis); err != nil {
 			return err
 		}
 	}

@@ -56,3 +56,32 @@ func (g *generator) filingMove() {
 	}
 	g.step(g.command(command.Type_FILE_SESSIONS, "ten_a", &command.FileSessions{Filings: []*command.Filing{f}, After: s.Id, Finished: g.oneIn(3)}))
 }
+
+// impostorMove gives a record to the first rejected session whose finding is confirmed, or asks for one in vain.
+func (g *generator) impostorMove() {
+	s, id := g.pick(state.Rejected), g.name("ses")
+	p := &command.FollowUp{}
+	g.view(func(v *state.View) {
+		for _, other := range g.sessions {
+			one, err := v.Session("ten_a", other)
+			if err != nil {
+				continue
+			}
+			if f, _ := v.Finding(one); state.MarksImpostor(one, f) && f.KeptIn == "" && one.AlertsOf == "" {
+				s = one
+				break
+			}
+		}
+		p.Basis = v.Basis("ten_a", []string{s.Subject}, nil)
+	})
+
+	subject := &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id)}
+	p.Impostor = &command.Impostor{Session: s.Id, Finding: []byte("sealed"), Template: g.templateOf(id),
+		Record: &command.MonitoredCustomer{Session: id, Identity: []byte("a"), Subject: subject}}
+	g.step(g.command(command.Type_FOLLOW_UP, "ten_a", p))
+	g.view(func(v *state.View) {
+		if _, err := v.Session("ten_a", id); err == nil {
+			g.sessions = append(g.sessions, id)
+		}
+	})
+}

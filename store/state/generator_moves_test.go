@@ -64,7 +64,7 @@ func (g *generator) moves(n int) {
 		{3, g.dismissalMove},
 		{1, g.correctionMove},
 		{2, g.authorityMove},
-		{3, g.followUpMove}, {2, g.filingMove}, {2, g.checksumMove}, {2, g.recordingMove},
+		{3, g.followUpMove}, {2, g.impostorMove}, {2, g.filingMove}, {2, g.checksumMove}, {2, g.recordingMove},
 	} {
 		for range m.weight * oneOf(g, 1, 1, 1, 3) {
 			deck = append(deck, m.move)

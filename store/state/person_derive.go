@@ -201,7 +201,7 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 		}
 	}
 	questioned := slices.DeleteFunc(stored.Questioned, func(id string) bool { return record.Entry(id) == nil })
-	return cmp.Or(a.saveRecord(record), a.question(disputed), a.question(questioned))
+	return cmp.Or(a.saveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.question(disputed), a.question(questioned))
 }
 
 // replaceFacesBefore retires the faces that came before a session's, which the entries from there on have instead.

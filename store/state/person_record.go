@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -98,7 +99,7 @@ func (a *applier) saveRecord(record *Record) error {
 	return nil
 }
 
-// savePerson replaces a subject's row, and keeps the index of its numbers in step. A nil row deletes it.
+// savePerson replaces a subject's row, and keeps its indexes in step. A nil row deletes it.
 func (a *applier) savePerson(tenant, subject string, row *command.Person) error {
 	k := key(tenant, subject)
 	had, err := loadOptional[command.Person](a, persons, k)
@@ -110,22 +111,52 @@ func (a *applier) savePerson(tenant, subject string, row *command.Person) error 
 		return nil
 	}
 
-	for _, e := range had.GetEntries() {
-		for _, number := range e.Numbers {
-			a.del(sharers, sharerKey(tenant, number, subject))
-		}
+	for _, index := range indexesOf(had) {
+		a.del(sharers, sharerKey(tenant, index, subject))
 	}
 	if row == nil {
 		a.del(persons, k)
 		return nil
 	}
-	for _, e := range row.Entries {
-		for _, number := range e.Numbers {
-			a.put(sharers, sharerKey(tenant, number, subject), nil)
-		}
+	for _, index := range indexesOf(row) {
+		a.put(sharers, sharerKey(tenant, index, subject), nil)
 	}
 	a.revise(tenant, subject)
 	return a.store(persons, k, row)
+}
+
+// indexesOf returns what a row is found by among the sharers: the numbers in its file, and its look-alikes.
+func indexesOf(row *command.Person) (all [][]byte) {
+	for _, e := range row.GetEntries() {
+		all = append(all, e.Numbers...)
+		for _, subject := range e.LookAlikes {
+			all = append(all, lookAlikeIndex(subject))
+		}
+	}
+	return all
+}
+
+func lookAlikeIndex(subject string) []byte {
+	sum := sha256.Sum256([]byte(LookAlikeKey(subject)))
+	return sum[:]
+}
+
+// forgetLookAlike takes an erased subject out of the records of those who were told apart from it.
+func (a *applier) forgetLookAlike(u *command.Subject) error {
+	for _, other := range loadSharers(a, u.Tenant, lookAlikeIndex(u.Id)) {
+		row, err := loadOptional[command.Person](a, persons, key(u.Tenant, other))
+		if err != nil {
+			return err
+		}
+
+		for _, e := range row.GetEntries() {
+			e.LookAlikes = slices.DeleteFunc(e.LookAlikes, func(subject string) bool { return subject == u.Id })
+		}
+		if err := a.savePerson(u.Tenant, other, row); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // IsLive reports whether an entry still says who the customer is. Revoking the bank's file retires only its face.
@@ -207,7 +238,8 @@ func (r *Record) dropRepetition() {
 	for i, e := range r.Entries[:len(r.Entries)-maxEntries/2] {
 		broughtFace := e.Face == FaceSelfie && e.FaceFrom == e.Session
 		byPeople := e.People == twoPeople || e.RevokedBy > 0 || len(e.LookAlikes) > 0
-		if i == 0 || e.Names || e.FromFile || broughtFace || byPeople {
+		broughtName := i == 0 || e.Names || e.FromFile
+		if broughtName || broughtFace || byPeople {
 			continue
 		}
 

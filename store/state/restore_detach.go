@@ -103,3 +103,39 @@ func (m *restoreMerger) mergeUnlinks() error {
 		return errors.Join(a.separate(u, first), m.flushWrites(&a.tx))
 	})
 }
+
+// mergeImpostors keeps the later records of impostors whose victims have been erased since, because the restore repeats that erasure.
+func (m *restoreMerger) mergeImpostors() error {
+	return eachRow(m.newestRows, subjects, func(k []byte, u *command.Subject) error {
+		if u.ImpostorIn == "" || u.ErasedNs != 0 || m.rows.get(subjects, k) != nil {
+			return nil
+		}
+		now, err := findMonitoringRecord(m.newestRows, u.Tenant, u.Id)
+		if err != nil {
+			return err
+		}
+		original, err := loadOriginal(m.newestRows, now)
+		if original != nil || err != nil || m.rows.get(tenants, key(u.Tenant)) == nil {
+			return err
+		}
+
+		a := m.newApplier(u.Tenant)
+		return errors.Join(m.keepSuccessor(a, now), m.flushWrites(&a.tx))
+	})
+}
+
+// returnImpostor gives an impostor's face back to the victim's session, if their record u is erased now only because its finding has
+// ended later. The restore undoes that ending, so a follow-up makes a new record.
+func (m *restoreMerger) returnImpostor(a *applier, u, now *command.Subject) error {
+	if now.GetImpostorIn() != "" {
+		return nil
+	}
+	s, f, err := a.loadKeptFinding(u)
+	if s == nil {
+		return err
+	}
+
+	f.KeptIn, u.ImpostorIn = "", ""
+	a.requestQuietFollowUp(s.Tenant, s.Subject)
+	return a.store(findings, findingKey(s), f)
+}

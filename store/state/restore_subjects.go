@@ -38,7 +38,7 @@ func (m *restoreMerger) mergeSubjects() error {
 			err = a.unblockFace(&command.Unblock{Blocked: u.Blocked})
 		default:
 			u.Outlived = now.GetOutlived()
-			err = a.eraseSubjectData(u)
+			err = errors.Join(m.returnImpostor(a, u, now), a.eraseSubjectData(u))
 		}
 		if err == nil && now.GetErasedNs() != 0 {
 			err = m.copyErasureTime(a, k)

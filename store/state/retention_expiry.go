@@ -118,7 +118,7 @@ func (a *applier) applyRetention(row []byte, tenant, id string) error {
 	switch {
 	case !a.clockSteady:
 		next = now + int64(steadyClockPeriod)
-	case g.EndedNs == 0 || isPersonHeld(a, u):
+	case g.EndedNs == 0 || isPersonHeld(a, u) || isHeldWithVictim(a, u):
 	case g.ResultsNs <= now && !a.hasAnyHold(u):
 		a.del(deadlines, row)
 		return a.eraseExpiredPerson(u, g)
@@ -189,7 +189,7 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 	}
 	if g.TemplatesNs <= a.ProposedAtNs && a.get(templates, key(u.Tenant, id)) != nil {
 		faces = 1
-		if err := a.unenrolFace(u.Tenant, id); err != nil {
+		if err := errors.Join(a.unenrolFace(u.Tenant, id), a.forgetImpostor(u)); err != nil {
 			return err
 		}
 	}

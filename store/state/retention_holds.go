@@ -23,7 +23,7 @@ func (a *applier) hasAnyHold(u *command.Subject) (held bool) {
 		held = a.get(holds, k) != nil
 		return !held
 	})
-	return held
+	return held || isHeldWithVictim(a, u)
 }
 
 // isPersonHeld reports whether a hold covers the whole person, not just some sessions.
@@ -149,7 +149,7 @@ func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) e
 func (a *applier) liftHold(u *command.Subject, h *command.Hold) error {
 	a.del(holds, key(u.Tenant, personID(u), h.Object))
 	if a.corrected {
-		return a.rescheduleDeletions(u)
+		return errors.Join(a.rescheduleDeletions(u), a.rescheduleImpostors(u))
 	}
 	// Version 4 skips whatever exceeds the entry's row budget.
 	return a.eachLinkedSubject(u, func(subject string) error {

@@ -28,7 +28,7 @@ func (v *View) PrimarySubject(u *command.Subject) (first *command.Subject, held 
 		first, err = v.Subject(u.Tenant, u.Person)
 	}
 	v.scan(holds, append(key(u.Tenant, personID(u)), 0), nil, func(_, _ []byte) bool { held = true; return false })
-	return first, held, err
+	return first, held || isHeldWithVictim(v, u), err
 }
 
 // ExpiringSubjects returns the subjects of a tenant that have data due for deletion by until, under the

@@ -128,7 +128,7 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 	case len(records) != len(p.Records) || p.Successor == nil: // an alert has arrived meanwhile
 		return refuse(ScreenAgain)
 	}
-	successor, err := a.createSuccessor(s, p.Successor)
+	successor, err := a.createSuccessor(s, p.Successor, "")
 	if err != nil {
 		return err
 	}
@@ -188,6 +188,9 @@ func (a *applier) passOnFinding(s, successor *command.Session, p *command.Detach
 	if err != nil || s.Marks == nil {
 		return err
 	}
+	if err := a.dropImpostorRecord(s.Tenant, f); err != nil {
+		return err
+	}
 	if f != nil {
 		f.Sealed = p.Finding
 		f.Dismissals = nil // their reasons are sealed under the customer's key
@@ -226,8 +229,14 @@ func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecor
 	return all, nil
 }
 
-func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCustomer) (*command.Session, error) {
-	u := &command.Subject{Id: m.Subject.GetId(), Tenant: a.Tenant, Key: m.Subject.GetKey(), CreatedNs: a.ProposedAtNs}
+// createSuccessor creates a subject whose monitoring record keeps something of a session. impostorIn is as in Subject.
+func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCustomer, impostorIn string) (*command.Session, error) {
+	u := &command.Subject{Id: m.Subject.GetId(), Tenant: a.Tenant, Key: m.Subject.GetKey(), CreatedNs: a.ProposedAtNs, ImpostorIn: impostorIn}
+	reason := "detached"
+	if impostorIn != "" {
+		reason = "impostor"
+	}
+
 	switch {
 	case !isValidName(m.Session) || !isValidName(u.Id) || len(u.Key) == 0 || len(m.Identity) == 0:
 		return nil, refuse(Malformed)
@@ -240,7 +249,7 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 		CreatedBy: a.Actor.GetId(), CreatedNs: a.ProposedAtNs, ExpiresNs: a.ProposedAtNs}
 	a.put(sessionsBySubject, key(a.Tenant, u.Id, s.Id), nil)
 	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.MonitoringStart), ObjectType: "session", ObjectId: s.Id,
-		Subject: u.Id, Result: string(audit.OK), Reason: "detached", Facts: map[string]string{"session": of.Id}})
+		Subject: u.Id, Result: string(audit.OK), Reason: reason, Facts: map[string]string{"session": of.Id}})
 	return s, errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
 		a.saveSession(s))
 }

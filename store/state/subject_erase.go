@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 
@@ -85,7 +86,7 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}
-	if err := a.savePerson(u.Tenant, u.Id, nil); err != nil {
+	if err := cmp.Or(a.savePerson(u.Tenant, u.Id, nil), a.forgetLookAlike(u), a.forgetImpostor(u)); err != nil {
 		return err
 	}
 	if a.corrected { // judgements are not encrypted, so delete them first

@@ -101,16 +101,8 @@ func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *comman
 		func(h screening.Hit) bool { return h.Alert }) {
 		return err
 	}
-	t, err := s.store.TenantKey(row.Tenant)
-	if err != nil {
-		return err
-	}
-	p.Successor = &command.MonitoredCustomer{Subject: &command.Subject{Id: s.store.NewID(id.Subject)}}
-	if p.Successor.Session, _, err = s.store.NewSession(row.Tenant); err != nil {
-		return err
-	}
 	var successor *keys.Subject
-	if successor, p.Successor.Subject.Key, err = t.NewSubject(p.Successor.Subject.Id); err != nil {
+	if p.Successor, successor, err = s.standing.NewSuccessor(row.Tenant); err != nil {
 		return err
 	}
 	if len(h.Queries) == 0 { // the session only has a judgement on an alert of the customer's own

@@ -144,8 +144,11 @@ func (s *Service) Erase(ctx context.Context, c access.Caller, subject, reason st
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, 0, err
 	}
+	if err := s.standing.KeepImpostors(ctx, c.Tenant, subject); err != nil && !errors.Is(err, state.ErrNotFound) { // the answer warns of the loss
+		s.store.Log.Warn("an impostor's finding will be erased with the victim", "subject", subject, "error", err)
+	}
 	before, err := s.standing.Of(c.Tenant, subject)
-	losesFinding := err == nil && before.HasConfirmed() && maySeeNames(c) // damaged data must still be erasable
+	losesFinding := err == nil && before.LosesFinding() && maySeeNames(c) // damaged data must still be erasable
 	e := proposal.Event(c, audit.SubjectEraseRestrict, "subject", subject)
 	e.Subject, e.Reason = subject, reason
 	a, err := s.store.Propose(ctx, c, command.Type_ERASE_SUBJECT, &command.EraseSubject{Subject: subject, Reason: reason}, nil, e)

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -141,7 +142,8 @@ func (w *world) liftHold(s step) error {
 
 func (w *world) erase(s step) error {
 	if some(w.findings, func(f *finding) bool { return f.certain && f.confirmed && w.isOwn(s.visit, f) }) {
-		w.expect("G: whoever erases a confirmed finding is told", w.record(s.visit).Standing.HasConfirmed(), "the record of %s has none", s.visit)
+		isConfirmed := func(f *standing.Finding) bool { return f.Confirmed }
+		w.expect("G: whoever erases a confirmed finding is told", some(w.record(s.visit).Standing.Findings, isConfirmed), "the record of %s has none", s.visit)
 	}
 	_, _, err := w.bank.Subjects.Erase(w.ctx, w.bank.Officer, s.visit.subject, "subject_request")
 	if err != nil {

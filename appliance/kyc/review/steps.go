@@ -222,6 +222,9 @@ func (s *Service) loadCaseOrDecision(tenant, of string) (*command.Case, error) {
 	if x.State != state.Approved && x.State != state.Rejected && !keepsFinding && !isImported {
 		return nil, err
 	}
+	if err := s.requireOriginal(x); err != nil {
+		return nil, err
+	}
 	row = &command.Case{Tenant: tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
 	return row, s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
 }

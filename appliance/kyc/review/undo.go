@@ -134,6 +134,9 @@ func (s *Service) prepareDismissal(ctx context.Context, c access.Caller, session
 	case row.State == state.Erased:
 		return nil, nil, proposal.Refusal(state.SubjectErased)
 	}
+	if err := s.requireOriginal(row); err != nil {
+		return nil, nil, err
+	}
 
 	e := proposal.Event(c, audit.ReviewDismiss, "session", row.Id)
 	e.Subject = row.Subject
@@ -143,4 +146,14 @@ func (s *Service) prepareDismissal(ctx context.Context, c access.Caller, session
 // Dismissals returns who has dismissed a session's finding and why, for a caller whose access to the person has been recorded.
 func (s *Service) Dismissals(row *command.Session) (*standing.Dismissals, error) {
 	return s.standing.Dismissals(row)
+}
+
+// requireOriginal refuses an impostor's record while the victim's session has the finding to judge.
+func (s *Service) requireOriginal(row *command.Session) error {
+	original, err := state.Read(s.store.State, func(v *state.View) (*command.Session, error) { return v.Original(row) })
+	if original == nil {
+		return err
+	}
+	return problem.New(problem.NotFound, "this record only repeats the finding of session %s", original.Id).
+		WithAdvice("name that session; the record is deleted when its finding ends")
 }

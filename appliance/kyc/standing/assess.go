@@ -180,7 +180,7 @@ const ownAlertText = "this customer has an open screening alert or a true match 
 
 // checkFindings objects to each finding that the session shares, unless people have weighed it for this person.
 func (s *Service) checkFindings(ctx context.Context, r *Assessment) error {
-	for i, p := range slices.Concat(r.own, r.others) {
+	for i, p := range slices.Concat(r.own, slices.DeleteFunc(slices.Clone(r.others), r.isRepetition)) {
 		for _, f := range p.Findings {
 			o, err := s.objectTo(ctx, r, f, i < len(r.own))
 			if err != nil {
@@ -333,7 +333,8 @@ func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.S
 		return slices.ContainsFunc(slices.Concat(r.own, r.others), func(p *Standing) bool {
 			isLookAlike := slices.ContainsFunc(r.own[0].Subjects, p.knowsLookAlike)
 			isReplay := slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Source == c.ID && f.isReplay() })
-			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isReplay || slices.Contains(p.slips, c.ID))
+			isNoAttempt := isReplay || p.Original != nil || slices.Contains(p.slips, c.ID)
+			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isNoAttempt)
 		})
 	}
 	lists := []*measurement.ListResult{&found.Subjects, &found.Blocklist}

@@ -44,6 +44,7 @@ type Finding struct {
 	// OfStranger means that somebody else has used the customer's reference. Overruled means that people have approved the
 	// customer in view of it. In both cases it does not count against the customer.
 	OfStranger, Overruled bool
+	KeptIn                string // the subject of the impostor's own record, if they have one
 
 	key        string             // the same while its strength is, also after a detachment
 	compliance bool               // only compliance may judge it
@@ -113,7 +114,12 @@ func (p *Standing) addFraud(v *state.View) error {
 		}
 		f := &Finding{Kind: Fraud, Confirmed: row.State == state.FindingConfirmed, Since: timeOf(row.SinceNs), Subject: x.Subject, Source: x.Id,
 			key: fmt.Sprintf("%s/%s/%d", row.Origin, row.State, row.SinceNs), compliance: row.Compliance,
-			documents: x.Marks.GetDocuments(), session: x, row: row}
+			documents: x.Marks.GetDocuments(), session: x, row: row, KeptIn: row.KeptIn}
+		if x.AlertsOf != "" {
+			if p.Original, err = v.Original(x); err != nil {
+				return err
+			}
+		}
 		if row.Face && state.ShowsPresenter(x, row) {
 			f.faces = append(f.faces, x)
 		}

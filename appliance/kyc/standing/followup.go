@@ -83,7 +83,8 @@ func (s *Service) FollowUp(ctx context.Context, tenant, subject string) {
 }
 
 // followUp stores the faces that a person's findings need, and opens a case for each customer who shares one. A session that is
-// decided meanwhile sees the finding itself, so none is missed. It also closes the cases of findings that were dismissed.
+// decided meanwhile sees the finding itself, so none is missed. It also closes the cases of findings that were dismissed,
+// and gives impostors their records.
 func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowUp) error {
 	p, err := s.Of(tenant, due.Subject)
 	if err != nil {
@@ -106,7 +107,7 @@ func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowU
 		return !p.reaches(f) || due.Revision == 0 && !isSanctions // the migration only reports the others
 	})
 	err = s.eachSharer(ctx, tenant, p, reaching, func(shares []Contradiction) error { return s.openCase(ctx, tenant, shares) })
-	if err := cmp.Or(err, s.releaseSharers(ctx, tenant, p)); err != nil {
+	if err := cmp.Or(err, s.releaseSharers(ctx, tenant, p), s.KeepImpostors(ctx, tenant, due.Subject)); err != nil {
 		return err
 	}
 	return s.propose(ctx, tenant, command.Type_FOLLOW_UP, &command.FollowUp{Finished: due.Subject, Revision: due.Revision})

@@ -1,6 +1,7 @@
 package standing_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -75,7 +76,7 @@ func TestEarlierHolderOfAReference(t *testing.T) {
 		displace(t, b, genuine, c.first, c.second)
 
 		assert.Equal(t, c.state, b.State(forged), "the earlier approval after %v", c)
-		assert.Equal(t, c.isFinding, record(t, b, genuine).Standing.HasConfirmed(), "a confirmed finding after %v", c)
+		assert.Equal(t, c.isFinding, slices.ContainsFunc(record(t, b, genuine).Standing.Findings, isConfirmed), "a confirmed finding after %v", c)
 		assert.Equal(t, "low", record(t, b, genuine).Risk, "the customer's risk after %v", c)
 		assert.True(t, passes(b, "K-1", emeka), "the customer passes after %v", c)
 		assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "the customer's next verification after %v", c)
@@ -194,3 +195,5 @@ func TestFirstVoteOutlastsTheFinalisation(t *testing.T) {
 	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
 	assert.False(t, passes(b, "K-1", impostor), "the impostor passes")
 }
+
+func isConfirmed(f *standing.Finding) bool { return f.Confirmed }

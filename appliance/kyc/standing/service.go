@@ -82,11 +82,7 @@ func (s *Service) Bequeath(ctx context.Context, x *command.Session, to *keys.Sub
 	}
 	for _, f := range person.Findings {
 		if f.Source == x.Id && f.Kind == Fraud && !state.IsDoubt(f.row) {
-			codes, err := s.Reasons(f)
-			if err != nil {
-				return err
-			}
-			if p.Finding, err = records.SealJSON(to, reasonsPlace(p.Successor.Session), codes); err != nil {
+			if p.Finding, err = s.sealReasons(f, to, p.Successor.Session); err != nil {
 				return err
 			}
 		}

@@ -41,6 +41,8 @@ type Standing struct {
 	MinRisk string
 	// LastFinding is when the newest of those arose, even if it has ended. It is zero if there was none.
 	LastFinding time.Time
+	// Original is the victim's session whose finding an impostor's record repeats, until the victim is erased.
+	Original *command.Session
 
 	weighed              map[string]bool // the keys in Past.weighed
 	slips                []string        // rejected sessions whose finding was dismissed
@@ -139,9 +141,9 @@ func (p *Standing) session(id string) *command.Session {
 	return nil
 }
 
-// HasConfirmed reports whether a confirmed finding would be lost with the person's data.
-func (p *Standing) HasConfirmed() bool {
-	return slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Confirmed })
+// LosesFinding reports whether a confirmed finding would be lost with the person's data.
+func (p *Standing) LosesFinding() bool {
+	return slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Confirmed && f.KeptIn == "" })
 }
 
 // LastScreened returns when the person was last compared with the lists, or zero if no list applies or they never were.

@@ -52,7 +52,7 @@ func (x *Session) outcome() document.Notice {
 		n.Text = "Decided automatically by the rules" + prefixed(" on ", formatTime(x.FinishedAt)) + "."
 	}
 	if x.AlertsOf != "" {
-		n.Text = join("\n", "These alerts are from the verification "+x.AlertsOf+", which was detached from a wrong reference.", n.Text)
+		n.Text = join("\n", "These findings are from the verification "+x.AlertsOf+", under another customer's reference.", n.Text)
 	} else if x.Monitored != nil {
 		n.Text = join("\n", "The customer is from a file of the bank. No identity was verified here.", n.Text)
 	}

@@ -151,7 +151,7 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 		all[0].Text = "Monitoring started"
 	}
 	if c.AlertsOf != "" {
-		all[0].Text = "Verification detached"
+		all[0].Text = "Findings taken over"
 	}
 	all = append(all, ui.HistoryEntry{At: timeFromNs(c.OpenedNs), Text: "Entered the queue"})
 	for i, one := range c.Steps {

@@ -187,7 +187,7 @@ func identitySource(u *customers.Profile) string {
 	case u.Label.Source == "":
 		return "No name has been read or entered"
 	case u.Monitoring.GetAlertsOf() != "":
-		return "Kept for the findings of a detached verification"
+		return "Kept for findings that came up under another customer’s reference"
 	case u.Entered:
 		return "Entered or corrected by a reviewer"
 	case u.Document == nil:

@@ -23,7 +23,7 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 		Detail: capitalise(strings.Join(row.Reasons, "; "))}
 	switch {
 	case s.AlertsOf != "":
-		return []ui.TimelineEntry{{Status: ui.Status{Text: "Alerts taken over from a detached verification", Tone: "info", Icon: "list"}, At: row.At,
+		return []ui.TimelineEntry{{Status: ui.Status{Text: "Findings taken over from another customer’s reference", Tone: "info", Icon: "list"}, At: row.At,
 			Session: s.AlertsOf}}
 	case state.IsMonitoring(s.Session):
 		e = ui.TimelineEntry{Status: ui.Status{Text: "Monitoring started", Tone: "info", Icon: "list"}, At: row.At, Detail: "From the bank's file"}

@@ -102,8 +102,9 @@ the events under the subject's id, with outcomes and scores but no names, and ca
 be verified. A face on the blocklist stays until you remove it. A person on legal hold
 cannot be erased ('gatehouse hold list').
 
-Findings are erased too. Without --yes, the command erases nothing, names the confirmed
-ones, and shows how to keep the face on the blocklist.
+Findings are erased too, except that a confirmed impostor keeps a record of their own.
+Without --yes, the command erases nothing, names the confirmed findings, and shows how
+to keep the face on the blocklist.
 
 Other records with the same face or document stay. The answer names them.
 
@@ -292,7 +293,10 @@ func recordOf(ctx context.Context, c *cli.Call, subject string, why api.Purpose)
 // nameFindings says on standard error which confirmed findings an erasure deletes and, while there is time, how to keep the face.
 func (o *subjectOptions) nameFindings(c *cli.Call, record *api.Customer) {
 	for _, f := range cli.ValueOr(record.Findings, nil) {
-		if !f.Confirmed {
+		if f.KeptIn != nil {
+			fmt.Fprintf(c.Err, "An impostor's face and finding stay in their own record, %s.\n", cli.OneLine(*f.KeptIn))
+		}
+		if !f.Confirmed || f.KeptIn != nil {
 			continue
 		}
 		fmt.Fprintln(c.Err, "Erasing deletes a confirmed finding.", cli.OneLine(f.Text))

@@ -1,0 +1,153 @@
+package standing
+
+import (
+	"bytes"
+	"context"
+
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// impostorName is what an impostor's record is called, because the name that they gave is the victim's.
+const impostorName = "Unnamed impostor"
+
+// KeepImpostors gives each confirmed impostor under a person's references a record of their own, if they have none yet.
+func (s *Service) KeepImpostors(ctx context.Context, tenant, subject string) error {
+	for {
+		var basis *command.Basis
+		p, err := state.Read(s.Store.State, func(v *state.View) (*Standing, error) {
+			if !v.KeepsRecords(tenant) {
+				return nil, nil
+			}
+			basis = v.Basis(tenant, []string{subject}, nil)
+			return Of(v, tenant, subject)
+		})
+		if p == nil || err != nil {
+			return err
+		}
+
+		for _, f := range p.Findings {
+			if err = s.keepImpostor(ctx, p, f, basis); err != nil {
+				break
+			}
+		}
+		if !IsStale(err) || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+func (s *Service) keepImpostor(ctx context.Context, p *Standing, f *Finding, basis *command.Basis) error {
+	if f.row == nil || f.KeptIn != "" || f.session.AlertsOf != "" || !state.MarksImpostor(f.session, f.row) {
+		return nil
+	}
+
+	var kept *command.Impostor
+	isImpostor, err := s.isImpostor(ctx, p, f)
+	if isImpostor {
+		kept, err = s.sealImpostor(ctx, f)
+	}
+	if records.IsUnreadable(err) { // damage must not keep the follow-up due
+		return nil
+	}
+	if kept == nil || err != nil {
+		return err
+	}
+	return s.propose(ctx, f.session.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Impostor: kept, Basis: basis})
+}
+
+// isImpostor reports whether the face of a finding is not that of the customer under whose reference it came, before or after them.
+func (s *Service) isImpostor(ctx context.Context, p *Standing, f *Finding) (bool, error) {
+	known := p.faceOnFile()
+	if f.OfStranger || known == nil {
+		return f.OfStranger, nil
+	}
+
+	customer, err := s.Faces.SelfieOf(ctx, known)
+	if err != nil {
+		return false, err
+	}
+	k, err := s.compare(ctx, &Applicant{Session: known, Face: customer}, f.session, fromTemplate)
+	return k != nil && !k.Comparison.Match, err
+}
+
+// sealImpostor returns the face and the reasons of a finding under the key of a new subject, or nil if the face is not kept.
+func (s *Service) sealImpostor(ctx context.Context, f *Finding) (*command.Impostor, error) {
+	x := f.session
+	record, u, err := s.NewSuccessor(x.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	out := &command.Impostor{Session: x.Id, Record: record}
+	if out.Template, err = s.sealFace(ctx, x, u, record.Session); out.Template == nil || err != nil {
+		return nil, err
+	}
+
+	if record.Identity, err = screening.SealIdentities(u, record.Session, records.Identity{Name: impostorName}.Query()); err != nil {
+		return nil, err
+	}
+	if out.Finding, err = s.sealReasons(f, u, record.Session); err != nil {
+		return nil, err
+	}
+	out.Selfie, err = s.copySelfie(ctx, x, u, &command.Session{Id: record.Session, Tenant: x.Tenant, Subject: record.Subject.Id})
+	return out, err
+}
+
+// NewSuccessor returns a new subject with its key, and the id of a monitoring record, to keep what must outlast a session.
+func (s *Service) NewSuccessor(tenant string) (*command.MonitoredCustomer, *keys.Subject, error) {
+	t, err := s.Store.TenantKey(tenant)
+	if err != nil {
+		return nil, nil, err
+	}
+	record := &command.MonitoredCustomer{Subject: &command.Subject{Id: s.Store.NewID(id.Subject)}}
+	if record.Session, _, err = s.Store.NewSession(tenant); err != nil {
+		return nil, nil, err
+	}
+
+	u, wrapped, err := t.NewSubject(record.Subject.Id)
+	record.Subject.Key = wrapped
+	return record, u, err
+}
+
+// sealReasons returns the reason codes of a finding, sealed for another session.
+func (s *Service) sealReasons(f *Finding, u *keys.Subject, session string) ([]byte, error) {
+	codes, err := s.Reasons(f)
+	if err != nil {
+		return nil, err
+	}
+	return records.SealJSON(u, reasonsPlace(session), codes)
+}
+
+// copySelfie stores the selfie of x for another session, so that staff can see the face and a new model can read it. It returns nil
+// if there is none to read.
+func (s *Service) copySelfie(ctx context.Context, x *command.Session, u *keys.Subject, to *command.Session) (*command.Evidence, error) {
+	selfie := state.EvidenceIn(x, state.SlotSelfie)
+	if selfie == nil || state.AwaitsRetake(x) || x.Marks.GetSwapped() { // or it may show another person
+		return nil, nil
+	}
+	data, err := s.Store.ReadEvidence(ctx, x, selfie)
+	if records.IsUnreadable(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer clear(data)
+
+	e := &command.Evidence{Id: s.Store.NewID(id.Evidence), Slot: selfie.Slot, Class: selfie.Class, AddedNs: selfie.AddedNs, Tries: 1}
+	ref, err := s.Store.Copies.Put(ctx, u, records.BlobHeader(to, e), bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		return nil, records.BlobProblem(err, e.Slot)
+	}
+	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
+	return e, nil
+}
+
+// isRepetition reports whether p is an impostor's record, and the search has also found the session that it repeats.
+func (r *Assessment) isRepetition(p *Standing) bool {
+	return p.Original != nil && r.hasFaceOf(p.Original)
+}
