@@ -74,7 +74,7 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 		if err != nil {
 			return nil, err
 		}
-		if err := s.checkLateDuplicates(r); err != nil {
+		if err := cmp.Or(s.checkLateDuplicates(r), s.checkReauthenticatedFace(ctx, r)); err != nil {
 			return nil, err
 		}
 		out.add(r, sessions)
