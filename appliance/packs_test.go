@@ -26,7 +26,7 @@ import (
 // promoteFile imports a pack file through n and promotes it.
 func promoteFile(t *testing.T, n *appliancetest.Node, file []byte) *command.ModelPack {
 	t.Helper()
-	n.Home.Admin.Do(t, "POST", "/v1/models/import", appliancetest.Form(t, appliancetest.Part{Name: "file", Bytes: file})).Want(t, 200)
+	n.Home.Admin.DoWithRetry(t, "POST", "/v1/models/import", appliancetest.Form(t, appliancetest.Part{Name: "file", Bytes: file})).Want(t, 200)
 	for _, admin := range []*appliancetest.Client{n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)} {
 		var a *appliancetest.Response
 		testwait.Until(t, func() bool {
@@ -58,7 +58,7 @@ func assertComparedBy(t *testing.T, c *appliancetest.Client, model string) {
 	t.Helper()
 	selfie := appliancetest.Evidence(t).Selfie
 	form := appliancetest.Form(t, appliancetest.Part{Name: "a", Bytes: selfie}, appliancetest.Part{Name: "b", Bytes: selfie})
-	if a := c.Do(t, "POST", "/v1/faces/compare", form).Want(t, 200); !bytes.Contains(a.Body, []byte(model)) {
+	if a := c.DoWithRetry(t, "POST", "/v1/faces/compare", form).Want(t, 200); !bytes.Contains(a.Body, []byte(model)) {
 		t.Errorf("not by %s: %s", model, a.Body)
 	}
 }
@@ -156,6 +156,6 @@ func TestRestoreWithImportedPack(t *testing.T) {
 func abandonPack(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	var status struct{ Other struct{ Name string } }
-	n.Home.Admin.Do(t, "POST", "/v1/models/rollback", appliancetest.JSON(`{}`)).Want(t, 200).JSON(t, &status)
-	n.Home.Admin.Do(t, "POST", "/v1/models/retire", appliancetest.JSON(`{"pack": "`+status.Other.Name+`"}`)).Want(t, 200)
+	n.Home.Admin.Do(t, "POST", "/v1/models/rollback", appliancetest.JSON(`{}`), "Idempotency-Key", "rollback").Want(t, 200).JSON(t, &status)
+	n.Home.Admin.Do(t, "POST", "/v1/models/retire", appliancetest.JSON(`{"pack": "`+status.Other.Name+`"}`), "Idempotency-Key", "retire").Want(t, 200)
 }

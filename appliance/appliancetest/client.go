@@ -180,8 +180,8 @@ func (c *Client) Do(t testing.TB, method, path string, body *Body, headers ...st
 	return a
 }
 
-// doWithRetry repeats a test setup request if the nodes were too busy to commit it in time.
-func (c *Client) doWithRetry(t testing.TB, method, path string, body *Body, headers ...string) *Response {
+// DoWithRetry repeats a test setup request if the nodes were too busy to commit it in time.
+func (c *Client) DoWithRetry(t testing.TB, method, path string, body *Body, headers ...string) *Response {
 	t.Helper()
 	a := c.Do(t, method, path, body, headers...)
 	for range 20 { // each takes seconds
@@ -277,7 +277,7 @@ func (n *Node) TestTenant(t testing.TB, kind string) *Tenant {
 
 func (n *Node) tenant(t testing.TB, request map[string]string) *Tenant {
 	t.Helper()
-	return n.enrolled(t, n.Home.Admin.doWithRetry(t, "POST", "/v1/tenants", JSON(request)).Want(t, 201))
+	return n.enrolled(t, n.Home.Admin.DoWithRetry(t, "POST", "/v1/tenants", JSON(request)).Want(t, 201))
 }
 
 // Key returns a client of the tenant with these roles and an API key. The same roles return the same client.
@@ -293,7 +293,7 @@ func (n *Tenant) Key(t testing.TB, roles ...access.Role) *Client {
 // NewKey creates a client with these roles.
 func (n *Tenant) NewKey(t testing.TB, roles ...access.Role) *Client {
 	t.Helper()
-	a := n.Admin.doWithRetry(t, "POST", "/v1/clients", JSON(map[string]any{"name": "test", "roles": roles})).Want(t, 201)
+	a := n.Admin.DoWithRetry(t, "POST", "/v1/clients", JSON(map[string]any{"name": "test", "roles": roles})).Want(t, 201)
 	return &Client{Key: a.Text(t, "key"), ID: a.Text(t, "client.id"), node: n.Admin.node}
 }
 

@@ -87,7 +87,7 @@ func Request(reference string) string {
 // Create creates a session and returns its ID.
 func (c *Client) Create(t testing.TB, headers ...string) string {
 	t.Helper()
-	return c.doWithRetry(t, "POST", "/v1/sessions", JSON(Request("")), headers...).Want(t, 201).Text(t, "id")
+	return c.DoWithRetry(t, "POST", "/v1/sessions", JSON(Request("")), headers...).Want(t, 201).Text(t, "id")
 }
 
 // Put uploads a JPEG picture.
@@ -104,7 +104,7 @@ func (c *Client) Filled(t testing.TB) string { return c.FilledOf(t, rand.Text())
 func (c *Client) FilledOf(t testing.TB, reference string) string {
 	t.Helper()
 	p := Evidence(t)
-	id := c.doWithRetry(t, "POST", "/v1/sessions", JSON(Request(reference))).Want(t, 201).Text(t, "id")
+	id := c.DoWithRetry(t, "POST", "/v1/sessions", JSON(Request(reference))).Want(t, 201).Text(t, "id")
 	c.Put(t, id, "document_front", p.Document).Want(t, 200)
 	c.Put(t, id, "selfie", p.Selfie).Want(t, 200)
 	return id

@@ -199,6 +199,7 @@ func TestOrphansAreDeleted(t *testing.T) {
 	w, dir, s := tieredWorld(t)
 	orphan := fileOf(dir, &command.Evidence{Blob: strings.Repeat("7", 64)})
 	w.must(errors.Join(os.MkdirAll(filepath.Dir(orphan), 0o700), os.WriteFile(orphan, nil, 0o600)))
+	w.elect(time.Hour) // begins a new search, because the earlier one may have passed the orphan's folder
 	for range backup.PictureFolders {
 		w.pass(time.Minute)
 	}
