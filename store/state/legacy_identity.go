@@ -24,7 +24,7 @@ func findNewestApprovedFace(r scanner, tenant, subject string) (*command.Session
 }
 
 // findImportedFace returns the record with a person's imported face. A verification ends its use even while that is under review,
-// because it may have shown that the imported face is somebody else's.
+// because it may have shown that the imported face is another person's.
 func findImportedFace(r scanner, tenant, subject string) (found *command.Session, err error) {
 	for _, id := range sessionsOfPerson(r, tenant, subject) {
 		s, err := load[command.Session](r, sessions, key(tenant, id))

@@ -119,6 +119,7 @@ func (m *restoreMerger) mergeImpostors() error {
 			return err
 		}
 
+		m.report.add(impostorKept, u.Tenant, u.Id, "This later record of an impostor stays, because the victim stays erased.")
 		a := m.newApplier(u.Tenant)
 		return errors.Join(m.keepSuccessor(a, now), m.flushWrites(&a.tx))
 	})

@@ -82,7 +82,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.dropInvitations, h.mergeMeta, h.mergeTier,
 		h.takeNewestTables, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeUnlinks, h.mergeDetachments, h.mergeImpostors,
-		h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
+		h.mergeHolds, h.mergeSubjects, h.mergeRetiredFaces, h.mergeErasures, h.mergeOpenings,
 		h.repeatUndoneImports, h.reportPictures, h.reportLostRows, func() error { return h.repeatTimeReset(restoredTime) },
 	} {
 		if err := do(); err != nil {

@@ -39,6 +39,8 @@ const (
 	tenantDeleted
 	subjectErased
 	subjectExpired
+	faceRetired
+	impostorKept
 	sessionDetached
 	subjectUnlinked
 	picturesDeleted
@@ -87,6 +89,8 @@ var reportKinds = [...]struct{ name, rest string }{
 	tenantDeleted:      {name: "tenant_deleted"},
 	subjectErased:      {"subject_erased", "subjects stay erased"},
 	subjectExpired:     {"subject_deleted_by_retention", "subjects stay deleted by retention"},
+	faceRetired:        {"face_retired", "faces stay retired"},
+	impostorKept:       {"impostor_kept", "later records of impostors stay"},
 	sessionDetached:    {"session_detached", "sessions stay detached"},
 	subjectUnlinked:    {"subject_unlinked", "subjects stay unlinked"},
 	picturesDeleted:    {"pictures_deleted", "sessions may lack pictures"},

@@ -16,7 +16,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-const erasureKinds = "session_detached subject_unlinked subject_erased subject_deleted_by_retention blocklist_entry_removed customer_import_kept "
+const erasureKinds = "session_detached subject_unlinked subject_erased subject_deleted_by_retention blocklist_entry_removed customer_import_kept " +
+	"face_retired impostor_kept "
 
 const trustKinds = "trust_store_kept trust_change_gone "
 
