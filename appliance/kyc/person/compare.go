@@ -211,7 +211,8 @@ func Accept(r Record, p *Proposal, changes Changes) *Entry {
 	e.Names = current == nil || changes.ChangesIdentity()
 
 	// Showing a document again undoes neither a correction nor a change of name.
-	if !e.Names && e.Typed == "" && len(e.Spellings) > 0 && (current.Corrected || p.differ(current.Spellings) != SameIdentity) {
+	onlyShowsDocument := !e.Names && e.Typed == "" && len(e.Spellings) > 0
+	if onlyShowsDocument && (current.Corrected || p.differ(current.Spellings) != SameIdentity) {
 		e.Name, e.Birth = current.Name, current.Birth
 		e.Spellings = current.Spellings
 		e.Corrected = current.Corrected

@@ -197,3 +197,31 @@ func TestFirstVoteOutlastsTheFinalisation(t *testing.T) {
 }
 
 func isConfirmed(f *standing.Finding) bool { return f.Confirmed }
+
+func TestRestoreRevivesNoReplacedFace(t *testing.T) {
+	for answer, wantPass := range map[string]bool{state.EarlierImpostor: false, state.EarlierSamePerson: true} {
+		b := banktest.New(t)
+		first := b.Onboard("K-1", impostor)
+		before := b.Cluster.Backup()
+		displace(t, b, b.Onboard("K-1", emeka), answer, answer)
+
+		b.Cluster.Restore(before)
+		b.Restart()
+		assert.Equal(t, wantPass, passes(b, "K-1", impostor), "whether the earlier holder passes as %s", answer)
+		if !wantPass {
+			approveByTwo(t, b, first, "confirmed")
+			assert.True(t, passes(b, "K-1", impostor), "whether two people can accept the face again")
+		}
+	}
+}
+
+func TestStatusIsThatOfThePersonOnRecord(t *testing.T) {
+	b := banktest.New(t)
+	first := b.Onboard("K-1", impostor)
+	second := b.Onboard("K-1", emeka)
+	assert.Equal(t, standing.Verified, record(t, b, first).Standing.Status, "status while another face is in review")
+
+	displace(t, b, second, "", "")
+	revoke(b, second, state.ReasonNotValid)
+	assert.Equal(t, standing.Rejected, record(t, b, first).Standing.Status, "status with only the approval of a retired face")
+}

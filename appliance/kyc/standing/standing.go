@@ -63,7 +63,6 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	if p.Sessions, err = v.SessionsOfPerson(tenant, subject); err != nil {
 		return nil, err
 	}
-	p.Status = statusOf(first, p.Sessions)
 	for _, x := range p.Sessions {
 		for _, k := range x.Past.GetWeighed() {
 			p.weighed[k] = true
@@ -73,6 +72,7 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 		return nil, err
 	}
 	p.findOnFile()
+	p.Status = p.status(first)
 	if u.ErasedNs != 0 || first.ErasedNs != 0 || !v.SupportsFindings() {
 		return p, nil
 	}
@@ -108,11 +108,13 @@ func (p *Standing) knowsLookAlike(subject string) bool {
 	return slices.ContainsFunc(p.Record.Entries, func(e *command.PersonEntry) bool { return state.IsLive(e) && slices.Contains(e.LookAlikes, subject) })
 }
 
-func statusOf(first *command.Subject, sessions []*command.Session) string {
+// status returns the customer's status. first is the subject that has the relationship.
+func (p *Standing) status(first *command.Subject) string {
 	has := map[string]bool{Unverified: true, Former: first.Relationship == state.RelationshipEnded}
-	for _, x := range sessions {
+	for _, x := range p.Sessions {
 		switch {
 		case state.IsReauthentication(x):
+		case isUndecided(x) && state.IsStranger(x) && p.faceOnFile() != nil: // its case is not the customer's
 		case isUndecided(x):
 			has[UnderReview] = true
 		case x.State == state.Rejected:
@@ -120,12 +122,12 @@ func statusOf(first *command.Subject, sessions []*command.Session) string {
 		case x.State == state.Monitored:
 			has[Monitored] = true
 		case x.State == state.Approved && state.VerifiesPerson(x):
-			has[Verified] = true
+			has[Verified] = has[Verified] || p.Record.Entry(x.Id).GetReplacedAs() == ""
 		}
 	}
 	order := []string{UnderReview, Former, Verified, Monitored, Rejected, Unverified}
 	status := order[slices.IndexFunc(order, func(status string) bool { return has[status] })]
-	if status == Unverified && len(sessions) > 0 && sessions[0].State == state.Unmonitored && sessions[0].AlertsOf == "" {
+	if status == Unverified && len(p.Sessions) > 0 && p.Sessions[0].State == state.Unmonitored && p.Sessions[0].AlertsOf == "" {
 		return Former
 	}
 	return status

@@ -33,6 +33,8 @@ type Verdict struct {
 	verifications       []*command.Session // whose faces the approval puts on file
 }
 
+const swappedText = "the new selfie shows another person than the one before it"
+
 // AssessCase assesses a session in review together with those that follow its case. sameAs is a subject that the approval would
 // link it to, or empty.
 func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
@@ -87,7 +89,10 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 	if !slices.ContainsFunc(v.bases, func(b *command.Basis) bool { return proto.Equal(b, r.Basis) }) {
 		v.bases = append(v.bases, r.Basis)
 	}
-	v.isSwapped = v.isSwapped || x.Marks.GetSwapped()
+	if x.Marks.GetSwapped() {
+		v.isSwapped = true
+		r.Objections = append(r.Objections, Objection{Reason: "selfie.other_person", Text: swappedText + ", so the case cannot be approved with it"})
+	}
 	v.changeKeys = append(v.changeKeys, r.changeKeys()...)
 	if p := r.proposed; p != nil {
 		v.proposed = append(v.proposed, p)
@@ -145,8 +150,8 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	case err != nil:
 		return err
 	case v.isSwapped:
-		return problem.New(problem.CaseClosed, "the new selfie shows another person than the one before it").
-			WithAdvice("ask for another selfie, or reject the case and start a new session")
+		return problem.New(problem.CaseClosed, swappedText).
+			WithAdvice("ask for another selfie, after dismissing the finding if the earlier one was a slip; or reject the case and start a new session")
 	case v.Compliance && !c.HasRole(access.Compliance):
 		return problem.New(problem.Forbidden, "the case shares a finding that only compliance can judge").WithAdvice("escalate the case")
 	case p.Reason == state.ReasonOtherOnFile:

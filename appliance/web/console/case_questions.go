@@ -115,7 +115,8 @@ func (v *requestContext) addQuestions(p *ui.Case, s *session.Session, c *review.
 // answerFilter returns a function that reports whether the review service would take an answer for this case.
 func (v *requestContext) answerFilter(p *ui.Case, s *session.Session, c *review.Case) func(code string) bool {
 	onlyMonitoring, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id) // after an error, the decision itself refuses the others
-	shares := slices.Contains(c.Reasons, state.ReasonSharedFinding) || c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
+	appealsKeptFinding := c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
+	shares := appealsKeptFinding || slices.Contains(c.Reasons, state.ReasonSharedFinding)
 	return func(code string) bool {
 		switch code {
 		case askAgain:

@@ -22,7 +22,7 @@ import (
 // Request is something that one person has asked for, and that a second must agree to.
 type Request struct {
 	state.Pending
-	By  string // empty for a second review of somebody else, whose first vote is secret
+	By  string // empty for a second review of another person, whose first vote is secret
 	Own bool
 	// MayDecide is true if the caller's roles may approve or reject it.
 	MayDecide bool

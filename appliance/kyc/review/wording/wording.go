@@ -138,7 +138,7 @@ func ClosedBecause(reason string) string {
 func EarlierHolders() []Label {
 	return []Label{
 		{state.EarlierSamePerson, "The same person"},
-		{state.EarlierMistake, "Somebody else, by mistake"},
+		{state.EarlierMistake, "Another person, by mistake"},
 		{state.EarlierImpostor, "An impostor"},
 	}
 }

@@ -89,7 +89,7 @@ face or whole identity. 'case show' says when that applies.
 If it names an earlier holder of the reference or the document, say with --earlier-holder
 what they were. Unless both approvers give the same answer, it counts as unknown.
   same_person         the applicant; the earlier approvals stay
-  mistake             somebody else; they are rejected as not_established
+  mistake             another person; they are rejected as not_established
   impostor            they are rejected as other_person, which confirms a finding
 
 Reasons to approve:
