@@ -43,11 +43,13 @@ func TestUnfinishedSessionsAreScreened(t *testing.T) {
 
 	abandoned := c.Create(t)
 	c.Put(t, abandoned, "document_front", listed).Want(t, 200)
-	n.Clock.Advance(session.TTL - 4*time.Minute)
+	n.Clock.Advance(session.TTL)
 	testwait.For(t, "the case of the abandoned session", func() bool {
 		return c.Do(t, "GET", "/v1/sessions/"+abandoned, nil).Text(t, "state") == "review"
 	})
 	a = c.Do(t, "GET", "/v1/cases/cas_"+strings.TrimPrefix(abandoned, "ses_"), nil, "Purpose: review").Want(t, 200)
 	assert.Contains(t, a.Text(t, "reasons"), "screening.hit", "reasons of the abandoned session")
-	c.Do(t, "POST", "/v1/sessions/"+honest.Text(t, "id")+"/cancel", nil).Want(t, 200)
+	testwait.For(t, "the expiry of the honest session", func() bool {
+		return c.Do(t, "GET", "/v1/sessions/"+honest.Text(t, "id"), nil).Text(t, "state") == "expired"
+	})
 }

@@ -124,7 +124,7 @@ func TestBadRowsBlockNobodyElse(t *testing.T) {
 		w.decidedAs(fmt.Sprintf("ses_%03d", i), state.Rejected)
 	}
 	w.decidedAs("ses_good", state.Rejected)
-	w.collected("ses_abandoned")
+	w.ok(w.create("ses_abandoned", "sub_ses_abandoned", ""))
 	var subject []byte
 	w.tamper(func(tx *bolt.Tx) {
 		subject = slices.Clone(tx.Bucket([]byte("subjects")).Get(k("ten_a", "sub_ses_000")))

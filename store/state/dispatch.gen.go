@@ -289,6 +289,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.withdrawVote(payload.(*command.WithdrawVote))
 	case command.Type_DISMISS_FINDING:
 		return a.dismissFinding(payload.(*command.DismissFinding))
+	case command.Type_EXPIRE_SESSION:
+		return a.expireSession(payload.(*command.ExpireSession))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -61,6 +61,7 @@ func (g *generator) moves(n int) {
 		{3, g.customerImportMove},
 		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
 		{2, g.withdrawalMove},
+		{2, g.examinationMove},
 		{3, g.dismissalMove},
 		{1, g.correctionMove},
 		{2, g.authorityMove},

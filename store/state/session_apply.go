@@ -110,7 +110,7 @@ func initialSession(s *command.Session) *command.Session {
 }
 
 // loadSession returns a session of the command's tenant. It refuses one that has expired, or is still
-// collecting after its deadline.
+// collecting after its deadline, unless a node submits it.
 func (a *applier) loadSession(id string) (*command.Session, error) {
 	s, err := load[command.Session](a, sessions, key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
@@ -119,7 +119,8 @@ func (a *applier) loadSession(id string) (*command.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if isCollecting(s) && a.ProposedAtNs >= s.ExpiresNs || s.State == Expired {
+	isOverdue := isCollecting(s) && a.ProposedAtNs >= s.ExpiresNs
+	if s.State == Expired || (isOverdue && !a.isSubmittedByNode(s)) {
 		return nil, refuse(SessionExpired)
 	}
 	if a.Actor.GetType() == ActorCustomer && a.Type != command.Type_REDEEM_LINK && !a.isHolder(s) {

@@ -39,6 +39,8 @@ func (a *applier) cancelSession(p *command.CancelSession) error {
 		return refuse(SubjectErased)
 	case !IsCancellable(s):
 		return refuse(SessionClosed)
+	case a.isVersionActive(sinceRecords) && p.Examined != 0 && p.Examined != s.Revision:
+		return refuse(SearchAgain)
 	}
 	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
 	s.State, s.FinishedNs, s.CancelledNs = Expired, a.ProposedAtNs, a.ProposedAtNs

@@ -2,12 +2,17 @@ package state
 
 import (
 	"slices"
+	"time"
 
 	"gatehouse/store/command"
 )
 
 // actorNode is the type of the actor of a command that no request has asked for.
 const actorNode = "node"
+
+// MaxExaminationDelay is how long after its deadline a session can wait for the examination of its document. It outlasts a node that
+// stays sealed over a holiday, and keeps a document that can never be loaded from staying for ever.
+const MaxExaminationDelay = 7 * 24 * time.Hour
 
 // SupportsUnfinished reports whether every node keeps the replaced documents of all channels, and lets a node submit a session
 // that its client has not finished.
@@ -32,7 +37,7 @@ func IsIncomplete(s *command.Session) bool {
 // closeEvidence refuses the submission of a session that waits for a picture. Only a node may submit it as it is, which it does
 // if it has found something in the document.
 func (a *applier) closeEvidence(s *command.Session) error {
-	if a.isVersionActive(sinceRecords) && a.Actor.GetType() == actorNode && HasUndecidedDocument(s) {
+	if a.isSubmittedByNode(s) {
 		withdrawRefusals(s)
 		return nil
 	}
@@ -52,6 +57,12 @@ func (a *applier) closeEvidence(s *command.Session) error {
 	return nil
 }
 
+// isSubmittedByNode reports whether the command is a node's submission of a session in whose document it has found something.
+func (a *applier) isSubmittedByNode(s *command.Session) bool {
+	isByNode := a.Type == command.Type_SUBMIT && a.Actor.GetType() == actorNode
+	return isByNode && a.isVersionActive(sinceRecords) && HasUndecidedDocument(s)
+}
+
 func withdrawRefusals(s *command.Session) {
 	s.BackMissing = ""
 	if s.Ticket != nil {
@@ -62,20 +73,67 @@ func withdrawRefusals(s *command.Session) {
 	}
 }
 
-// SessionID names a session of any tenant.
-type SessionID struct{ Tenant, Session string }
+// AwaitsExamination reports whether a node must look for findings in a session before it may end undecided.
+func (v *View) AwaitsExamination(s *command.Session) bool { return awaitsExamination(v, s) }
 
-// ExpiringSessions returns the sessions that expire after one time and not after another, the earliest first.
-func (v *View) ExpiringSessions(afterNs, untilNs int64) (all []SessionID) {
-	until := uint64Key(uint64(untilNs))
-	v.scan(deadlines, nil, []byte(uint64Key(uint64(afterNs+1))), func(k, _ []byte) bool {
-		if len(k) < 8 || string(k[:8]) > until {
+func awaitsExamination(r reader, s *command.Session) bool {
+	if s.GetState() != Collecting || metaUint64(r, metaVersion) < sinceRecords || !HasUndecidedDocument(s) {
+		return false
+	}
+	has, err := hasConsent(r, s)
+	return has && err == nil // the deadline's own task reports a damaged row
+}
+
+// waitingForExamination returns the session of a deadline that is an expiry and waits for its examination, or else nil.
+func waitingForExamination(r reader, deadline []byte) *command.Session {
+	parts := splitKey(deadline[8:], 3)
+	if parts[0] != deadlineExpire || isTenantDormant(r, parts[1]) {
+		return nil
+	}
+	s, err := loadOptional[command.Session](r, sessions, key(parts[1], parts[2]))
+	if err != nil || !awaitsExamination(r, s) {
+		return nil
+	}
+	return s
+}
+
+// isLeftToNode reports whether a TICK leaves a deadline to EXPIRE_SESSION. The clock is not steady after a long outage, so the time
+// in which no leader has run cannot use up the delay.
+func isLeftToNode(r reader, deadline []byte, nowNs int64) bool {
+	s := waitingForExamination(r, deadline)
+	return s != nil && (nowNs-s.ExpiresNs < int64(MaxExaminationDelay) || !isClockSteady(r, nowNs))
+}
+
+// OverdueSessions returns the sessions whose time is up and that wait for their examination, the earliest first.
+func (v *View) OverdueSessions(nowNs int64) (all []*command.Session) {
+	now := uint64Key(uint64(nowNs))
+	v.scan(deadlines, nil, nil, func(k, _ []byte) bool {
+		if len(k) < 8 || string(k[:8]) > now {
 			return false
 		}
-		if parts := splitKey(k[8:], 3); parts[0] == deadlineExpire && !isTenantDormant(v, parts[1]) {
-			all = append(all, SessionID{parts[1], parts[2]})
+		if s := waitingForExamination(v, k); s != nil {
+			all = append(all, s)
 		}
 		return true
 	})
 	return all
+}
+
+// expireSession is the rule of EXPIRE_SESSION. It does what a TICK does for a session without a document.
+func (a *applier) expireSession(p *command.ExpireSession) error {
+	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, p.Session))
+	switch {
+	case err != nil:
+		return err
+	case s == nil:
+		return refuse(NoSession)
+	case !isCollecting(s):
+		return refuse(SessionClosed)
+	case s.Revision != p.Examined || a.ProposedAtNs < s.ExpiresNs:
+		return refuse(SearchAgain)
+	}
+
+	a.answer.Id = s.Id
+	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	return a.runSessionDeadline(deadlineExpire, s, 0)
 }

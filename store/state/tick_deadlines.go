@@ -33,7 +33,8 @@ func purgeDeadlineKey(s *command.Session) []byte {
 	return deadlineKey(s.FinishedNs+int64(EvidenceAfterExpiry), deadlinePurge, s)
 }
 
-// dueDeadlines returns the keys of up to limit deadlines that are due, not paused or parked, and not of an unfinished import.
+// dueDeadlines returns the keys of up to limit deadlines that are due, not paused, parked or left to a node, and not of an
+// unfinished import.
 func dueDeadlines(r scanner, ns int64, limit int) (all [][]byte) {
 	now := uint64Key(uint64(max(0, ns)))
 	paused := pausedDeadlines(r, ns)
@@ -41,7 +42,7 @@ func dueDeadlines(r scanner, ns int64, limit int) (all [][]byte) {
 		if len(k) < 8 || string(k[:8]) > now {
 			return false
 		}
-		if slices.Contains(paused, splitKey(k[8:], 2)[0]) {
+		if slices.Contains(paused, splitKey(k[8:], 2)[0]) || isLeftToNode(r, k, ns) {
 			return true
 		}
 		if !(task{deadlines, k}).isParked(r, ns) && !isImporting(r, rowTenant(deadlines, k, nil)) {
@@ -154,6 +155,9 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 			return err
 		}
 	case kind == deadlineExpire && isCollecting(s):
+		if a.Type == command.Type_TICK && awaitsExamination(a, s) {
+			e.Facts = map[string]string{"document": "not_examined"}
+		}
 		s.State, s.FinishedNs = Expired, a.ProposedAtNs
 		a.count(s, Tally{CountExpired, "", 1})
 		a.put(deadlines, purgeDeadlineKey(s), nil)

@@ -159,10 +159,9 @@ func TestAbandonedDocumentsAreDeleted(t *testing.T) {
 	a := newApplicant(t, b, state.KindDocument)
 	a.send(expiredPassport(emeka), emeka.Passport())
 	require.Len(t, records.SetAsideEvidence(b.Cluster.Session(a.session.Id)), 1, "pictures that are set aside")
-	for range 2 { // the session expires, and is then purged
-		b.Cluster.Advance(40 * 24 * time.Hour)
-		b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
-	}
+	b.Abandon(a.session)
+	b.Cluster.Advance(state.EvidenceAfterExpiry)
+	b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
 	assert.Empty(t, b.Cluster.Session(a.session.Id).Evidence, "evidence")
 }
 

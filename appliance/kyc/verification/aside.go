@@ -56,16 +56,14 @@ func setAsideDocuments(row *command.Session, isAbandoned bool) (all []*asideDocu
 }
 
 // findSetAside returns what a session has set aside and, once it is submitted, what its subject has left in undecided sessions.
+// It leaves out those whose consent is withdrawn.
 func (p *Pipeline) findSetAside(row *command.Session) ([]*asideDocument, error) {
 	if !state.NeedsDocument(row.Kind) || row.State != state.Submitted || !p.store.SupportsSetAside() {
 		return setAsideDocuments(row, false), nil
 	}
-	others, err := state.Read(p.store.State, func(v *state.View) ([]*command.Session, error) { return v.SessionsOfPerson(row.Tenant, row.Subject) })
+	others, err := state.Read(p.store.State, func(v *state.View) ([]*command.Session, error) { return otherUndecided(v, row) })
 	var unaccepted, rest, uploaded []*asideDocument
 	for _, other := range others {
-		if other.Id == row.Id || other.Subject != row.Subject || other.Outcome != "" {
-			continue
-		}
 		for _, d := range setAsideDocuments(other, true) {
 			switch {
 			case other.Ticket == nil && p.isLeftUnfinished(other):
@@ -86,6 +84,18 @@ func (p *Pipeline) findSetAside(row *command.Session) ([]*asideDocument, error) 
 		abandoned[maxAbandoned].isExcess = true
 	}
 	return slices.Concat(setAsideDocuments(row, false), abandoned, uploaded[:min(len(uploaded), maxAbandoned)]), err
+}
+
+// otherUndecided returns the other undecided sessions of a session's subject for which the consent stands.
+func otherUndecided(v *state.View, row *command.Session) ([]*command.Session, error) {
+	subject, err := v.Subject(row.Tenant, row.Subject)
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.SessionsOfPerson(row.Tenant, row.Subject)
+	return slices.DeleteFunc(all, func(other *command.Session) bool {
+		return other.Id == row.Id || other.Subject != row.Subject || other.Outcome != "" || state.IsConsentWithdrawn(subject, other)
+	}), err
 }
 
 // isLeftUnfinished reports whether an undecided session has no verification ahead, and is recent. A failed one keeps its pictures for years.

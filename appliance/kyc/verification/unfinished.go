@@ -34,7 +34,11 @@ func (p *Pipeline) HasFinding(ctx context.Context, row *command.Session) (bool, 
 	if err := p.load(ctx, v); err != nil {
 		return false, err
 	}
-	if err := p.measureReadable(ctx, v); err != nil {
+	err = p.measureReadable(ctx, v)
+	if _, isUnusable := errors.AsType[*measurement.InputError](err); isUnusable { // no later attempt could read more
+		return false, nil
+	}
+	if err != nil {
 		return false, err
 	}
 	v.measured.SkipCounterfactual()

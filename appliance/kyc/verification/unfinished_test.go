@@ -129,6 +129,40 @@ func TestEndOfASessionDropsNoFinding(t *testing.T) {
 	}
 }
 
+func TestOutageDropsNoScreening(t *testing.T) {
+	for ending, end := range endings {
+		b := bankThatLists(t, ingrid)
+		s := upload(t, b, "K-1", ingrid.Passport())
+		b.Cluster.Advance(2 * state.MaxExaminationDelay)
+		_, err := b.Cluster.ProcessDue(t.Context())
+		require.NoError(t, err)
+
+		kyctest.WantProblem(t, b.Put(s, ingrid.Selfie()), problem.SessionExpired)
+		assert.Contains(t, end(t, b, s).Reasons, "screening.hit", "reasons of a session that would be %s", ending)
+	}
+}
+
+func TestWithdrawalOfConsentEndsTheExamination(t *testing.T) {
+	b := bankThatLists(t, ingrid)
+	s := upload(t, b, "K-1", ingrid.Passport())
+	require.NoError(t, b.Subjects.WithdrawConsent(t.Context(), b.Officer, s.Subject, nil))
+	assert.Equal(t, state.Cancelled, state.ShownState(b.Abandon(s).Session), "state")
+	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the next session under the reference")
+}
+
+func TestWithdrawalOfConsentDropsNoFinding(t *testing.T) {
+	for _, passport := range []banktest.Picture{ingrid.Passport(), emeka.Passport().With(measurement.OtherGhost)} {
+		b := bankThatLists(t, ingrid)
+		s := b.Abandon(upload(t, b, "K-1", passport))
+		_, err := b.Reviews.RequestRetake(t.Context(), b.Officer, b.Claim(b.Officer, s), map[string]string{state.SlotFront: ""}, "", nil)
+		require.NoError(t, err, "asking for another picture")
+		require.NoError(t, b.Subjects.WithdrawConsent(t.Context(), b.Officer, s.Subject, nil))
+
+		assert.Equal(t, state.InReview, b.Abandon(s).State, "state of %s", passport.Person.Name())
+		assert.Equal(t, state.InReview, b.Onboard("K-1", yuki).State, "state of another name under the reference of %s", passport.Person.Name())
+	}
+}
+
 func TestHonestSessionEndsUndecided(t *testing.T) {
 	for ending, end := range endings {
 		b := bankThatLists(t, ingrid)
@@ -137,6 +171,7 @@ func TestHonestSessionEndsUndecided(t *testing.T) {
 			{emeka.Passport(), emeka.Selfie()},
 			{emeka.Passport().With("document.blurred"), emeka.Passport().With(state.ReasonExpired), emeka.Selfie().With("selfie.blurred")},
 			{emeka.Passport(), emeka.Passport(), rafael.Selfie().With("selfie.several_faces")},
+			{emeka.Passport().With("picture_unusable")},
 			{rafael.Passport()}, // a teller's slip
 		} {
 			s := end(t, b, upload(t, b, "K-1", pictures...))

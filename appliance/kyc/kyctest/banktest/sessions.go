@@ -97,12 +97,10 @@ func (b *Bank) Work(s *session.Session) {
 // compliance sees it.
 func (b *Bank) Abandon(s *session.Session) *session.Session {
 	b.t.Helper()
-	b.Cluster.Advance(time.Unix(0, b.Cluster.Session(s.Id).ExpiresNs).Sub(b.Cluster.Now()) - time.Minute)
+	b.Cluster.Advance(max(0, time.Unix(0, b.Cluster.Session(s.Id).ExpiresNs).Sub(b.Cluster.Now())))
+	b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
 	b.Sessions.CheckExpiring(b.t.Context())
 	b.Work(s)
-
-	b.Cluster.Advance(time.Minute)
-	b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
 	return b.Get(b.Officer, s)
 }
 

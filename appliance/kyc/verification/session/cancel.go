@@ -7,6 +7,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -22,13 +23,11 @@ func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (
 	if err := s.requireKinds("a session cannot be cancelled", "let it expire"); err != nil {
 		return nil, err
 	}
-	if err := s.checkBeforeCancelling(ctx, c, x.Id); err != nil {
-		return nil, err
-	}
 
-	e := proposal.Event(c, audit.SessionCancel, "session", x.Id)
-	e.Subject = x.Subject
-	_, err = s.store.Propose(ctx, c, command.Type_CANCEL_SESSION, &command.CancelSession{Session: x.Id}, nil, e)
+	err = s.examineAndCancel(ctx, c, x.Id)
+	for records.ShouldRetry(ctx, err) { // a picture may have come meanwhile
+		err = s.examineAndCancel(ctx, c, x.Id)
+	}
 	if errors.Is(err, problem.New(problem.SessionClosed, "")) {
 		if row, unread := s.store.Session(c.Tenant, session); unread == nil {
 			return nil, cancelError(row)
@@ -41,16 +40,25 @@ func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (
 	return s.Get(ctx, c, session)
 }
 
-func (s *Service) checkBeforeCancelling(ctx context.Context, c access.Caller, session string) error {
+func (s *Service) examineAndCancel(ctx context.Context, c access.Caller, session string) error {
 	row, err := s.store.Session(c.Tenant, session)
-	if err != nil || !state.IsCancellable(row) || s.store.Now().UnixNano() >= row.ExpiresNs {
+	if err != nil {
 		return err
 	}
-	if _, err := s.checkUnfinished(ctx, row, false); err != nil {
-		return problem.New(problem.Unavailable, "the session's document cannot be checked now").WithCause(err).
-			WithAdvice("try again later, or let the session expire")
+
+	p := &command.CancelSession{Session: row.Id}
+	if state.IsCancellable(row) && s.store.SupportsUnfinished() {
+		p.Examined = row.Revision
+		if _, err := s.checkUnfinished(ctx, row, false); err != nil {
+			return problem.New(problem.Unavailable, "the session's document cannot be checked now").WithCause(err).
+				WithAdvice("try again later, or let the session expire")
+		}
 	}
-	return nil
+
+	e := proposal.Event(c, audit.SessionCancel, "session", row.Id)
+	e.Subject = row.Subject
+	_, err = s.store.Propose(ctx, c, command.Type_CANCEL_SESSION, p, nil, e)
+	return err
 }
 
 // cancelError explains why a session cannot be cancelled. It tells no more than the session's state does.

@@ -74,6 +74,7 @@ type Service struct {
 	metrics   verification.Metrics
 	forwarded atomic.Int32 // checks that other nodes are running for this one
 	checked   checkedSessions
+	failedAt  map[string]time.Time // by overdue session; only CheckExpiring uses it
 
 	precheckTimeout time.Duration
 }

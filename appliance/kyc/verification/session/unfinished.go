@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/audit"
@@ -20,18 +21,18 @@ import (
 )
 
 const (
-	// expiryLead is how long before its expiry a session counts as abandoned. It outlasts a change of leader or a restart, and is
-	// well below state.TicketIdle, so that a customer who is still there is not interrupted.
-	expiryLead = 5 * time.Minute
-	// CheckExpiringEvery is how often the leader calls CheckExpiring.
-	CheckExpiringEvery = 10 * time.Second
+	// CheckExpiringEvery is how often the leader calls CheckExpiring. An abandoned session's expiry is that much late, like any other.
+	CheckExpiringEvery = time.Second
+	// examineAgainAfter keeps a document that cannot be loaded from filling the log, and from delaying the others.
+	examineAgainAfter = 5 * time.Minute
 )
 
-// checkUnfinished examines the document of a session that may never be submitted: it needs another picture, is being cancelled, or is
-// about to expire. If there is a finding, it submits the session as it is. Otherwise it changes nothing.
+// checkUnfinished examines the document of a session that may never be submitted: it needs another picture, is being cancelled, or its
+// time is up. If there is a finding, it submits the session as it is. Otherwise it changes nothing.
 func (s *Service) checkUnfinished(ctx context.Context, row *command.Session, isBackground bool) (isSubmitted bool, err error) {
-	if row.State != state.Collecting || !state.HasUndecidedDocument(row) || !s.store.SupportsUnfinished() {
-		return false, nil
+	awaits, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.AwaitsExamination(row), nil })
+	if !awaits {
+		return false, err
 	}
 
 	claim := onnx.Claim{Owner: row.Tenant, Background: isBackground}
@@ -58,7 +59,7 @@ func (s *Service) checkUnfinished(ctx context.Context, row *command.Session, isB
 
 // hasFinding asks the pipeline, unless it has done so for the same evidence. As in a job, a panic does not stop the node.
 func (s *Service) hasFinding(ctx context.Context, row *command.Session) (has bool, err error) {
-	if has, isKnown := s.checked.get(row); isKnown {
+	if has, isKnown := s.checked.get(row, s.store.Now()); isKnown {
 		return has, nil
 	}
 
@@ -85,29 +86,51 @@ func (s *Service) refuseSubmission(ctx context.Context, c access.Caller, row *co
 	return refusal
 }
 
-// CheckExpiring examines the documents of the sessions that are about to expire, and submits those that have a finding. It logs
-// a failure, which the next call makes up for.
+// CheckExpiring ends the sessions whose time is up, and which the state keeps until their documents are examined. It logs a failure,
+// which a later call makes up for. It must not be called concurrently.
 func (s *Service) CheckExpiring(ctx context.Context) {
 	now := s.store.Now()
-	expiring, err := state.Read(s.store.State, func(v *state.View) ([]state.SessionID, error) {
-		return v.ExpiringSessions(now.UnixNano(), now.Add(expiryLead).UnixNano()), nil
-	})
+	overdue, err := state.Read(s.store.State, func(v *state.View) ([]*command.Session, error) { return v.OverdueSessions(now.UnixNano()), nil })
 	if err != nil {
-		s.store.Log.Warn("cannot list the sessions that are about to expire", "error", err)
+		s.store.Log.Warn("cannot list the sessions whose time is up", "error", err)
 	}
 
-	for _, one := range expiring {
-		row, err := s.store.Session(one.Tenant, one.Session)
-		if err == nil {
-			_, err = s.checkUnfinished(ctx, row, false) // batch work could keep it waiting until the expiry
+	failedAt := map[string]time.Time{}
+	for _, row := range overdue {
+		if at, hasFailed := s.failedAt[row.Id]; hasFailed && now.Sub(at).Abs() < examineAgainAfter {
+			failedAt[row.Id] = at
+			continue
 		}
+
+		err := s.submitOrExpire(ctx, row)
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			s.store.Log.Warn("cannot check the document of an unfinished session", "session", one.Session, "error", err)
+			s.store.Log.Warn("cannot check the document of an unfinished session, which therefore does not expire yet", "session", row.Id, "error", err)
+			failedAt[row.Id] = now
 		}
 	}
+	s.failedAt = failedAt
+}
+
+// submitOrExpire submits an overdue session if it has a finding, and otherwise lets it expire.
+func (s *Service) submitOrExpire(ctx context.Context, listed *command.Session) error {
+	row, err := s.store.Session(listed.Tenant, listed.Id) // the sessions before it have taken a while
+	if err != nil {
+		return err
+	}
+	if isSubmitted, err := s.checkUnfinished(ctx, row, false); isSubmitted || err != nil { // batch work could keep it waiting for hours
+		return err
+	}
+
+	p := &command.ExpireSession{Session: row.Id, Examined: row.Revision}
+	_, err = s.store.Propose(ctx, access.Caller{Tenant: row.Tenant}, command.Type_EXPIRE_SESSION, p, nil)
+	if standing.IsStale(err) || errors.Is(err, problem.New(problem.SessionClosed, "")) {
+		return nil
+	}
+	s.jobs.NotifyChanged(row.Id)
+	return err
 }
 
 // checkedSessions remembers what this node has found in unfinished sessions, so that it measures the same pictures once. The zero
@@ -122,11 +145,14 @@ type checkResult struct {
 	at         time.Time
 }
 
-func (c *checkedSessions) get(row *command.Session) (hasFinding, isKnown bool) {
+// isStale reports whether the result is too old, because the lists may have changed.
+func (r checkResult) isStale(now time.Time) bool { return now.Sub(r.at).Abs() > TTL }
+
+func (c *checkedSessions) get(row *command.Session, now time.Time) (hasFinding, isKnown bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	result, isKnown := c.results[evidenceKey(row)]
-	return result.hasFinding, isKnown
+	return result.hasFinding, isKnown && !result.isStale(now)
 }
 
 func (c *checkedSessions) put(row *command.Session, hasFinding bool, now time.Time) {
@@ -135,7 +161,7 @@ func (c *checkedSessions) put(row *command.Session, hasFinding bool, now time.Ti
 	if c.results == nil {
 		c.results = map[string]checkResult{}
 	}
-	maps.DeleteFunc(c.results, func(_ string, r checkResult) bool { return now.Sub(r.at).Abs() > TTL })
+	maps.DeleteFunc(c.results, func(_ string, r checkResult) bool { return r.isStale(now) })
 	c.results[evidenceKey(row)] = checkResult{hasFinding, now}
 }
 
