@@ -29,6 +29,9 @@ func buildForField(which string) error {
 	case "before":
 		return buildPrevious(r.out)
 	case "now":
+		if hasPreviousVersion() { // a server would take this build for the release that it runs
+			r.version = "98.0.0"
+		}
 	case "next":
 		r.version = "99.0.0"
 	default:
@@ -39,6 +42,12 @@ func buildForField(which string) error {
 		return err
 	}
 	return sign(fieldKey, bundle)
+}
+
+// hasPreviousVersion reports whether the program still states the version of the previous release, as it does until the next is cut.
+func hasPreviousVersion() bool {
+	changes, err := output("git", "diff", `-G^\s*version\s*= "`, earlier.Previous, "--", "cmd/gatehouse/main.go")
+	return err == nil && len(changes) == 0
 }
 
 func writeFieldKeys() error {
