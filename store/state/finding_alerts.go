@@ -3,7 +3,6 @@ package state
 import (
 	"bytes"
 	"errors"
-	"math"
 	"slices"
 
 	"gatehouse/store/command"
@@ -171,46 +170,4 @@ func (a *applier) mayBeAboutStranger(c *command.Case) (bool, error) {
 		}
 	}
 	return a.isAboutStranger(c)
-}
-
-// ScreenedThrough returns the session whose case gets the alerts that rescreening finds for s, or nil if s is not rescreened.
-// A rejection does not end the screening of a customer, but it is reopened only if they have nothing else on file.
-func (v *View) ScreenedThrough(s *command.Session) (*command.Session, error) {
-	if IsRescreened(s) {
-		return s, nil
-	}
-	if is, err := isRejectedCustomer(v, s); !is {
-		return nil, err
-	}
-	record, err := v.Record(s.Tenant, s.Subject)
-	if err != nil {
-		return nil, err
-	}
-	entry := record.Entry(s.Id)
-	namesCustomer := IsOnFile(s) || (entry != nil && entry.RevokedBy < twoPeople) // one person cannot take a name out of the screening
-
-	newest := s
-	for _, id := range v.SubjectSessionIDs(s.Tenant, s.Subject, math.MaxInt) {
-		other, err := v.Session(s.Tenant, id)
-		switch {
-		case err != nil:
-			return nil, err
-		case IsRescreened(other) && IsOnFile(other) && !namesCustomer: // s was somebody else's, or only an attempt
-			return nil, nil
-		case IsRescreened(other) && (IsOnFile(other) || other.Past.GetRejected()):
-			return other, nil
-		case other.State == Rejected && !IsReauthentication(other) && !IsMonitoring(other) && (other.Past.GetApproved() || !newest.Past.GetApproved()):
-			newest = other
-		}
-	}
-	return newest, nil
-}
-
-// isRejectedCustomer reports whether s is a rejected session of somebody whose relationship with the bank goes on.
-func isRejectedCustomer(r reader, s *command.Session) (bool, error) {
-	if s.State != Rejected || IsReauthentication(s) || IsMonitoring(s) || metaUint64(r, metaVersion) < sinceFindings {
-		return false, nil
-	}
-	u, err := loadFirstSubject(r, s.Tenant, s.Subject)
-	return err == nil && (u.Relationship == RelationshipActive || u.Relationship == "" && s.Past.GetApproved()), err
 }

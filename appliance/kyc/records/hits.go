@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -67,6 +69,25 @@ func (s *Store) Screened(u *keys.Subject, tenant, session string) (*screening.Re
 		return nil, err
 	}
 	return h.Screening, nil
+}
+
+// AddRecordedNames implements screening.Results. Such a name outlasts the session that brought it, which may be detached or separated.
+func (s *Store) AddRecordedNames(queries []match.Query, u *keys.Subject, entries []*command.PersonEntry) ([]match.Query, error) {
+	for _, e := range entries {
+		facts, err := openSealedFacts(u, e)
+		if err != nil {
+			return nil, err
+		}
+
+		isRecorded := func(q match.Query) bool {
+			shown := identityOf(q)
+			return strings.EqualFold(shown.Name, facts.Name) && shown.Birth == facts.Birth
+		}
+		if facts.Name != "" && !slices.ContainsFunc(queries, isRecorded) {
+			queries = append(queries, Identity{Name: facts.Name, Birth: facts.Birth, Number: facts.Document.Number}.Query())
+		}
+	}
+	return queries, nil
 }
 
 // addFollowersHits adds the alerts of the person's other sessions that the case of a session in review decides.

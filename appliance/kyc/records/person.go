@@ -76,7 +76,10 @@ func (s *Store) openFacts(u *keys.Subject, tenant string, row *command.PersonEnt
 	case len(row.Sealed) == 0:
 		return s.deriveFacts(u, tenant, row.Session)
 	}
+	return openSealedFacts(u, row)
+}
 
+func openSealedFacts(u *keys.Subject, row *command.PersonEntry) (facts person.Facts, err error) {
 	if err := OpenJSON(u, FactsPlace(row.Session), row.Sealed, &facts); err != nil {
 		return facts, DamagedError(err, "the record of subject "+row.Subject)
 	}

@@ -171,6 +171,8 @@ type customer struct {
 	through *command.Session // whose case gets the alerts
 	subject *command.Subject
 	sealed  []byte // encrypted identity; empty if an earlier release stored none
+	// inherited holds the entries of the person's record that may have kept another session's name.
+	inherited []*command.PersonEntry
 	// approved is set from command version 5 for a session that is approved or monitored. unaccepted then holds the
 	// person's true matches that are not accepted, which are alerts whether or not the session's names find them.
 	approved   bool
@@ -219,6 +221,9 @@ func loadCustomer(v *state.View, s *command.Session) (f customer, err error) {
 				f.unaccepted = append(f.unaccepted, a.Match)
 			}
 		}
+	}
+	if f.inherited, err = v.InheritedNames(s); err != nil {
+		return f, err
 	}
 	kept, err := v.Identity(s.Tenant, s.Id)
 	if err != nil && !errors.Is(err, state.ErrNotFound) {
@@ -323,6 +328,9 @@ func (s *Service) loadIdentities(t *keys.Tenant, tenant string, f *customer) (al
 		var q match.Query
 		q, err = s.Results.Holder(tenant, f.session)
 		all = AddQuery(nil, q)
+	}
+	if err == nil {
+		all, err = s.Results.AddRecordedNames(all, u, f.inherited)
 	}
 	if err != nil && !errors.Is(err, keys.ErrSealed) && !errors.Is(err, keys.ErrUnknownKey) {
 		f.unreadable = fmt.Errorf("the name cannot be read: %w", err)

@@ -40,6 +40,8 @@ type Policies interface {
 type Results interface {
 	// Holder returns the customer's name. Earlier releases stored it nowhere else.
 	Holder(tenant, session string) (match.Query, error)
+	// AddRecordedNames appends to a session's queries the names that only its entries in the person's record have.
+	AddRecordedNames(queries []match.Query, u *keys.Subject, entries []*command.PersonEntry) ([]match.Query, error)
 	// Screened returns the hits that a session got before its decision. It may return nil.
 	Screened(u *keys.Subject, tenant, session string) (*Result, error)
 }

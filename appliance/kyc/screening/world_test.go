@@ -118,3 +118,7 @@ func must(t testing.TB, err error) {
 		t.Fatal(err)
 	}
 }
+
+func (w *world) AddRecordedNames(queries []match.Query, _ *keys.Subject, _ []*command.PersonEntry) ([]match.Query, error) {
+	return queries, nil
+}
