@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -21,8 +22,10 @@ func byNode(c *command.Command) *command.Command {
 
 // examinationMove ends a session as the leader does when its time is up.
 func (g *generator) examinationMove() {
-	s := g.pick(state.Collecting)
+	s := g.pick(state.Created, state.Collecting)
 	if !g.oneIn(4) {
+		g.upload(s, state.SlotFront)
+		s = cmp.Or(g.find(s.Id), s)
 		g.advance(max(0, min(s.ExpiresNs-g.now, day)))
 	}
 
