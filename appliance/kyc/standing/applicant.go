@@ -1,6 +1,7 @@
 package standing
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
@@ -41,6 +42,27 @@ type Applicant struct {
 	typed     int               // how often typing has changed the identity
 	// compared holds the comparisons with faces on file, so that a repeated assessment decodes no picture.
 	compared map[comparedFace]*measurement.KnownFace
+	// standing is that of the session's subject when the sum of their revisions was standingSum.
+	standing    *Standing
+	standingSum []byte
+}
+
+// standingOf returns a person's standing. It reads the applicant's own again only if that has changed, so that the assessment in
+// the tenant's turn does not decode all their sessions a second time.
+func (a *Applicant) standingOf(v *state.View, subject string) (*Standing, error) {
+	tenant := a.Session.Tenant
+	if subject != a.Session.Subject || !v.SupportsFindings() {
+		return Of(v, tenant, subject)
+	}
+
+	if sum := v.Basis(tenant, []string{subject}, nil).Sum; !bytes.Equal(sum, a.standingSum) {
+		p, err := Of(v, tenant, subject)
+		if err != nil {
+			return nil, err
+		}
+		a.standing, a.standingSum = p, sum
+	}
+	return a.standing, nil
 }
 
 // NewApplicant returns the applicant of a session, with what its document says. d and typed may be nil.

@@ -106,7 +106,7 @@ func (r *Assessment) read(v *state.View) error {
 		if seen[subject] {
 			continue
 		}
-		p, err := Of(v, tenant, subject)
+		p, err := a.standingOf(v, subject)
 		switch {
 		case i > 0 && errors.Is(err, state.ErrNotFound): // a load test's, deleted since the search
 			continue
