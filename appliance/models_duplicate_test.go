@@ -76,7 +76,8 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 	c.Galleries.Load()
 	<-loaded
 	defer c.Galleries.Drop()
-	store, proposer, decisions := *c.Store, *c.Store.Proposer, 0
+	store, decisions := *c.Store, 0
+	proposer := proposal.Proposer{Node: store.Node, Now: store.Now, Rand: store.Rand, Location: store.Location}
 	store.Proposer, c.Store = &proposer, &store
 	proposer.Cluster = proposeFunc(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
 		if cmd.Type == command.Type_COMPLETE {

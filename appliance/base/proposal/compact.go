@@ -38,7 +38,7 @@ func (b *Backend) SealCompact(u *keys.Subject, at keys.FieldLocation, v any) ([]
 	}
 	version, err := b.State.ActiveVersion()
 	if err == nil && version >= sinceCompact {
-		text, err = compact(text)
+		text, err = b.compact(text)
 	}
 	if err != nil {
 		return nil, err
@@ -46,12 +46,17 @@ func (b *Backend) SealCompact(u *keys.Subject, at keys.FieldLocation, v any) ([]
 	return u.Seal(at, text)
 }
 
-func compact(text []byte) ([]byte, error) {
-	out := bytes.NewBuffer([]byte{compactMark})
-	w, err := flate.NewWriterDict(out, flate.BestCompression, compactDictionary)
-	if err != nil {
-		return nil, err
+func (p *Proposer) compact(text []byte) (_ []byte, err error) {
+	w, isReused := p.compressors.Get().(*flate.Writer)
+	if !isReused {
+		if w, err = flate.NewWriterDict(nil, flate.BestCompression, compactDictionary); err != nil {
+			return nil, err
+		}
 	}
+	defer p.compressors.Put(w)
+
+	out := bytes.NewBuffer([]byte{compactMark})
+	w.Reset(out)
 	_, err = w.Write(roundNumbers(text))
 	err = errors.Join(err, w.Close())
 	return out.Bytes(), err

@@ -30,12 +30,12 @@ func TestCompactJSONShortensOnlyNumbers(t *testing.T) {
 		`[0.9970523177775745,-15.08166520998306,1.2345678901234e-7,0.7,1234567890123456789]`: `[0.9970523,-15.081665,1.2345679e-07,0.7,1234567890123456789]`,
 		`{"a \" 0.12345678901234":"\\","b":"0.12345678901234"}`:                              `{"a \" 0.12345678901234":"\\","b":"0.12345678901234"}`,
 	} {
-		b, _ := compact([]byte(text))
+		b, _ := new(Proposer).compact([]byte(text))
 		if got, err := expand(b); err != nil || string(got) != want {
 			t.Errorf("%s became %s, %v", text, got, err)
 		}
 	}
-	if b, err := compact(make([]byte, maxExpanded+1)); err != nil {
+	if b, err := new(Proposer).compact(make([]byte, maxExpanded+1)); err != nil {
 		t.Fatal(err)
 	} else if _, err := expand(b); err == nil {
 		t.Error("a value above the limit was expanded")
@@ -43,7 +43,7 @@ func TestCompactJSONShortensOnlyNumbers(t *testing.T) {
 }
 
 func FuzzCompactJSON(f *testing.F) {
-	b, _ := compact([]byte(`{"outcome":"approved"}`))
+	b, _ := new(Proposer).compact([]byte(`{"outcome":"approved"}`))
 	f.Add(b)
 	f.Add(compactDictionary[:200])
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -51,9 +51,18 @@ func FuzzCompactJSON(f *testing.F) {
 			t.Fatalf("%d bytes", len(text))
 		}
 		b = bytes.ReplaceAll(b, []byte("."), nil) // so that no number is shortened
-		small, _ := compact(b)
+		small, _ := new(Proposer).compact(b)
 		if got, err := expand(small); err != nil || !bytes.Equal(got, b) {
 			t.Fatalf("%q became %q, %v", b, got, err)
 		}
 	})
+}
+
+func TestCompactLeavesNothingToTheNextText(t *testing.T) {
+	p, text := &Proposer{}, []byte(`{"outcome":"approved","name":"Emeka Zoltowska"}`)
+	first, err := p.compact(text)
+	require.NoError(t, err)
+	second, err := p.compact(text)
+	require.NoError(t, err)
+	assert.Equal(t, first, second)
 }

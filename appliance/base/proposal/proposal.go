@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -43,6 +44,8 @@ type Proposer struct {
 	Rand    io.Reader
 	// Location holds the node's zone, site and country.
 	Location audit.Location
+
+	compressors sync.Pool // of *flate.Writer; each has a megabyte, and a decision needs several in the tenant's turn
 }
 
 // Backend is what most services need of their node. Their configurations embed it.

@@ -41,8 +41,7 @@ func (p peers) Do(node string, r *http.Request) (*http.Response, error) {
 }
 
 func counter(c *kyctest.Cluster, node string) hsmseal.Counter {
-	p := *c.Store.Proposer
-	p.Node, p.Now = node, time.Now // PIN files have real times
+	p := proposal.Proposer{Node: node, Cluster: c, Rand: c.Store.Rand, Now: time.Now} // PIN files have real times
 	return hsmseal.Counter{Backend: proposal.Backend{Proposer: &p, Cluster: c, State: c.Store.State}, Peers: peers{}}
 }
 

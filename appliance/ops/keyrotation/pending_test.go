@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/cluster"
 	"gatehouse/store/testwait"
@@ -69,7 +70,7 @@ func TestPendingNodes(t *testing.T) {
 // its clock takes ten seconds.
 func alarmsLate(t *testing.T, c keyrotation.Config) {
 	var readings, readingsAtError atomic.Int64
-	proposer := *c.Proposer
+	proposer := proposal.Proposer{Node: c.Node, Cluster: c.Proposer.Cluster, Rand: c.Proposer.Rand}
 	proposer.Now = func() time.Time { return time.Unix(10*readings.Add(1), 0) }
 	c.Proposer = &proposer
 	c.Log = slog.New(slog.NewTextHandler(lineWriter(func(line string) {
