@@ -160,11 +160,14 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 		if err := p.decide(ctx, v); err != nil { // so that its costly parts, which are kept, make nobody wait
 			return err
 		}
+		queued := time.Now()
 		unlock, err := p.galleries.LockTenant(v.session.Tenant)
 		if err != nil {
 			return err
 		}
 		defer unlock()
+		p.observeSince(v, "turn_wait", queued)
+		defer p.observeSince(v, "turn", time.Now())
 	}
 	for {
 		if err := p.decide(ctx, v); err != nil {

@@ -38,6 +38,9 @@ type Bank struct {
 	// Officer and SecondOfficer are two members of compliance.
 	Operator, Reviewer, Officer, SecondOfficer access.Caller
 
+	// OnStage, if not nil, gets the duration of each stage of the pipeline.
+	OnStage func(stage string, seconds float64)
+
 	t         testing.TB
 	pipeline  *verification.Pipeline
 	galleries *faces.Manager
@@ -106,7 +109,7 @@ func (b *Bank) start() {
 		}),
 		Jobs:            pool,
 		Nodes:           nodes{b.Cluster},
-		Metrics:         noMetrics{},
+		Metrics:         metrics{b},
 		Embedder:        reader,
 		PrecheckTimeout: time.Hour,
 		Fatal:           b.failOnDiskError,
@@ -165,11 +168,17 @@ func (nodes) AssignOther() string { return worker }
 
 func (nodes) PictureLimits() ([]string, int64) { return []string{"image/jpeg"}, 1 << 20 }
 
-type noMetrics struct{}
+// metrics passes the stages to Bank.OnStage, and drops the rest.
+type metrics struct{ bank *Bank }
 
-func (noMetrics) ObserveStage(string, float64) {}
-func (noMetrics) AddPictureBytes(int64)        {}
-func (noMetrics) CountOutcome(string, string)  {}
+func (m metrics) ObserveStage(stage string, seconds float64) {
+	if m.bank.OnStage != nil {
+		m.bank.OnStage(stage, seconds)
+	}
+}
+
+func (metrics) AddPictureBytes(int64)       {}
+func (metrics) CountOutcome(string, string) {}
 
 // noWebhooks refuses settings that list webhooks.
 type noWebhooks struct{ policy.Webhooks }
