@@ -11999,6 +11999,7 @@ type Session struct {
 	Marks             *Marks                 `protobuf:"bytes,260,opt,name=marks,proto3" json:"marks,omitempty"`                                                    // absent until it is decided or filed under version 7
 	Past              *Past                  `protobuf:"bytes,261,opt,name=past,proto3" json:"past,omitempty"`                                                      // set by the state
 	Imported          *Imported              `protobuf:"bytes,320,opt,name=imported,proto3" json:"imported,omitempty"`                                              // of a monitoring record that an import has reached; set by the state
+	InheritsName      bool                   `protobuf:"varint,350,opt,name=inherits_name,json=inheritsName,proto3" json:"inherits_name,omitempty"`                 // one of its entries in the person's record does; set by the state
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -12367,6 +12368,13 @@ func (x *Session) GetImported() *Imported {
 		return x.Imported
 	}
 	return nil
+}
+
+func (x *Session) GetInheritsName() bool {
+	if x != nil {
+		return x.InheritsName
+	}
+	return false
 }
 
 type Evidence struct {
@@ -20799,14 +20807,15 @@ func (x *Person) GetEntries() []*PersonEntry {
 
 // PersonEntry is what one approval, or the bank's file, has added to a person's record.
 type PersonEntry struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Session     string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`                               // its source
-	Sealed      []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`                                 // JSON: names, date of birth, nationalities and document; empty for a file, and until STORE_RECORDS
-	Documents   [][]byte               `protobuf:"bytes,3,rep,name=documents,proto3" json:"documents,omitempty"`                           // as in Marks
-	Numbers     [][]byte               `protobuf:"bytes,4,rep,name=numbers,proto3" json:"numbers,omitempty"`                               // of a file: blind indexes of its documents' numbers
-	Names       bool                   `protobuf:"varint,5,opt,name=names,proto3" json:"names,omitempty"`                                  // it has brought the name or the date of birth
-	RestsOnLink bool                   `protobuf:"varint,6,opt,name=rests_on_link,json=restsOnLink,proto3" json:"rests_on_link,omitempty"` // only a linked subject has its identity
-	Face        string                 `protobuf:"bytes,12,opt,name=face,proto3" json:"face,omitempty"`                                    // selfie, imported or portrait; empty: it has none
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Session      string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`                                  // its source
+	Sealed       []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`                                    // JSON: names, date of birth, nationalities and document; empty for a file, and until STORE_RECORDS
+	Documents    [][]byte               `protobuf:"bytes,3,rep,name=documents,proto3" json:"documents,omitempty"`                              // as in Marks
+	Numbers      [][]byte               `protobuf:"bytes,4,rep,name=numbers,proto3" json:"numbers,omitempty"`                                  // of a file: blind indexes of its documents' numbers
+	Names        bool                   `protobuf:"varint,5,opt,name=names,proto3" json:"names,omitempty"`                                     // it has brought the name or the date of birth
+	RestsOnLink  bool                   `protobuf:"varint,6,opt,name=rests_on_link,json=restsOnLink,proto3" json:"rests_on_link,omitempty"`    // only a linked subject has its identity
+	Face         string                 `protobuf:"bytes,12,opt,name=face,proto3" json:"face,omitempty"`                                       // selfie, imported or portrait; empty: it has none
+	InheritsName bool                   `protobuf:"varint,350,opt,name=inherits_name,json=inheritsName,proto3" json:"inherits_name,omitempty"` // it has kept an earlier entry's name or date of birth, which its session does not show
 	// The state sets the rest.
 	Subject       string   `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"`
 	Revision      uint64   `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"` // of the record, when it was accepted
@@ -20899,6 +20908,13 @@ func (x *PersonEntry) GetFace() string {
 		return x.Face
 	}
 	return ""
+}
+
+func (x *PersonEntry) GetInheritsName() bool {
+	if x != nil {
+		return x.InheritsName
+	}
+	return false
 }
 
 func (x *PersonEntry) GetSubject() string {
@@ -22484,7 +22500,7 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xbb\f\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xe1\f\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -22541,7 +22557,8 @@ const file_command_proto_rawDesc = "" +
 	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\x12/\n" +
 	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
 	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x128\n" +
-	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xc4\x03\n" +
+	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\x12$\n" +
+	"\rinherits_name\x18\xde\x02 \x01(\bR\finheritsName\"\xc4\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -23321,7 +23338,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06raised\x18\a \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\"^\n" +
 	"\x06Person\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x128\n" +
-	"\aentries\x18\x02 \x03(\v2\x1e.gatehouse.command.PersonEntryR\aentries\"\xe2\x03\n" +
+	"\aentries\x18\x02 \x03(\v2\x1e.gatehouse.command.PersonEntryR\aentries\"\x88\x04\n" +
 	"\vPersonEntry\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1c\n" +
@@ -23329,7 +23346,8 @@ const file_command_proto_rawDesc = "" +
 	"\anumbers\x18\x04 \x03(\fR\anumbers\x12\x14\n" +
 	"\x05names\x18\x05 \x01(\bR\x05names\x12\"\n" +
 	"\rrests_on_link\x18\x06 \x01(\bR\vrestsOnLink\x12\x12\n" +
-	"\x04face\x18\f \x01(\tR\x04face\x12\x18\n" +
+	"\x04face\x18\f \x01(\tR\x04face\x12$\n" +
+	"\rinherits_name\x18\xde\x02 \x01(\bR\finheritsName\x12\x18\n" +
 	"\asubject\x18\a \x01(\tR\asubject\x12\x1a\n" +
 	"\brevision\x18\b \x01(\x04R\brevision\x12\x13\n" +
 	"\x05at_ns\x18\t \x01(\x03R\x04atNs\x12\x16\n" +

@@ -259,6 +259,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Step.withdrawn_ns":         8,
 	"Policy.pep_alerts":         8,
 	"CancelSession.examined":    8,
+	"Session.inherits_name":     8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

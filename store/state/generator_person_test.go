@@ -13,6 +13,7 @@ func (g *generator) someChange(s *command.Session) *command.PersonChange {
 
 	entry := &command.PersonEntry{Session: s.Id, Sealed: []byte("sealed"), Documents: g.someMarks().Documents, Face: state.FacePortrait}
 	entry.Names, entry.RestsOnLink = g.oneIn(2), g.oneIn(4)
+	entry.InheritsName = !entry.Names && g.oneIn(2)
 	if state.VerifiesPerson(s) {
 		entry.Face = state.FaceSelfie
 	}

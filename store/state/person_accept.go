@@ -42,14 +42,15 @@ func (a *applier) newEntry(s *command.Session, change *command.PersonChange, peo
 	}
 
 	return &command.PersonEntry{
-		Sealed:      from.Sealed,
-		Documents:   from.Documents,
-		Names:       from.Names,
-		RestsOnLink: from.RestsOnLink,
-		Face:        from.Face,
-		AtNs:        a.ProposedAtNs,
-		People:      people,
-		TakenFrom:   change.EarlierHolders,
+		Sealed:       from.Sealed,
+		Documents:    from.Documents,
+		Names:        from.Names,
+		RestsOnLink:  from.RestsOnLink,
+		InheritsName: from.InheritsName,
+		Face:         from.Face,
+		AtNs:         a.ProposedAtNs,
+		People:       people,
+		TakenFrom:    change.EarlierHolders,
 	}, nil
 }
 
@@ -74,6 +75,7 @@ func (a *applier) acceptByRules(s *command.Session, p *command.Complete) (err er
 			r.addDerived(s, nil, nil)
 		} else {
 			r.add(s, entry)
+			s.InheritsName = entry.InheritsName
 		}
 	})
 }
@@ -151,6 +153,7 @@ func (a *applier) recordApproval(s *command.Session, c *command.Case) error {
 
 		if entry = r.Entry(s.Id); entry != nil {
 			entry.LookAlikes = addLookAlikes(entry.LookAlikes, last.Weighed)
+			s.InheritsName = s.InheritsName || entry.InheritsName
 		}
 	})
 }

@@ -85,14 +85,12 @@ func isEndedFile(r reader, s *command.Session) bool {
 	return IsMonitoring(s) && IsOnFile(s) && s.MonitoringEndedNs != 0 && metaUint64(r, metaVersion) >= sinceRecords
 }
 
-// InheritedNames returns the entries of a session that may have kept the name of an earlier entry, which the session itself does not
-// show. A derived entry never has.
+// InheritedNames returns the entries of a session that have kept an earlier entry's name, which the session itself does not show.
+// Few sessions have one, and the others cost rescreening no further row.
 func (v *View) InheritedNames(s *command.Session) ([]*command.PersonEntry, error) {
-	if IsMonitoring(s) {
+	if !s.InheritsName {
 		return nil, nil
 	}
 	row, err := loadOptional[command.Person](v, persons, key(s.Tenant, s.Subject))
-	return slices.DeleteFunc(row.GetEntries(), func(e *command.PersonEntry) bool {
-		return e.Session != s.Id || e.Names || len(e.Sealed) == 0
-	}), err
+	return slices.DeleteFunc(row.GetEntries(), func(e *command.PersonEntry) bool { return e.Session != s.Id || !e.InheritsName }), err
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
@@ -78,14 +77,7 @@ func (s *Store) AddRecordedNames(queries []match.Query, u *keys.Subject, entries
 		if err != nil {
 			return nil, err
 		}
-
-		isRecorded := func(q match.Query) bool {
-			shown := identityOf(q)
-			return strings.EqualFold(shown.Name, facts.Name) && shown.Birth == facts.Birth
-		}
-		if facts.Name != "" && !slices.ContainsFunc(queries, isRecorded) {
-			queries = append(queries, Identity{Name: facts.Name, Birth: facts.Birth, Number: facts.Document.Number}.Query())
-		}
+		queries = screening.AddQuery(queries, Identity{Name: facts.Name, Birth: facts.Birth, Number: facts.Document.Number}.Query())
 	}
 	return queries, nil
 }

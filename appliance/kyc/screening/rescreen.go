@@ -171,7 +171,7 @@ type customer struct {
 	through *command.Session // whose case gets the alerts
 	subject *command.Subject
 	sealed  []byte // encrypted identity; empty if an earlier release stored none
-	// inherited holds the entries of the person's record that may have kept another session's name.
+	// inherited holds the entries of the person's record that have kept another session's name.
 	inherited []*command.PersonEntry
 	// approved is set from command version 5 for a session that is approved or monitored. unaccepted then holds the
 	// person's true matches that are not accepted, which are alerts whether or not the session's names find them.

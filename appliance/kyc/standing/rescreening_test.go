@@ -30,6 +30,20 @@ func typeMarriedName(b *banktest.Bank, s *session.Session) {
 	b.Approve(b.Officer, s, "confirmed")
 }
 
+// detachCorrection corrects the name in a new session, lets Emeka return with her passport, and detaches that session.
+func detachCorrection(t *testing.T, b *banktest.Bank, comeAgain func()) {
+	t.Helper()
+	corrected := b.Onboard("K-1", emeka)
+	typeMarriedName(b, corrected)
+	comeAgain()
+
+	_, err := b.Subjects.Detach(t.Context(), b.Officer, corrected.Id, state.StepPropose, nil)
+	require.NoError(t, err)
+	_, err = b.Subjects.Detach(t.Context(), b.SecondOfficer, corrected.Id, state.StepApprove, nil)
+	require.NoError(t, err)
+	require.Equal(t, married.Name(), record(t, b, corrected).Name, "the name on the record")
+}
+
 func endMonitoring(t *testing.T, b *banktest.Bank, subject string) {
 	t.Helper()
 	_, err := b.Batch.End(t.Context(), b.Officer, subject)
@@ -61,15 +75,12 @@ func TestRecordDecidesWhoIsRescreened(t *testing.T) {
 			typeMarriedName(b, first)
 		}, []string{"emeka", "married"}},
 
-		"corrected name whose session is detached": {func(t *testing.T, b *banktest.Bank, _ *session.Session) {
-			corrected := b.Onboard("K-1", emeka)
-			typeMarriedName(b, corrected)
-			later := b.Onboard("K-1", emeka)
-			_, err := b.Subjects.Detach(t.Context(), b.Officer, corrected.Id, state.StepPropose, nil)
-			require.NoError(t, err)
-			_, err = b.Subjects.Detach(t.Context(), b.SecondOfficer, corrected.Id, state.StepApprove, nil)
-			require.NoError(t, err)
-			require.Equal(t, married.Name(), record(t, b, later).Name, "the name on the record")
+		"detached correction that the rules have kept": {func(t *testing.T, b *banktest.Bank, _ *session.Session) {
+			detachCorrection(t, b, func() { b.Onboard("K-1", emeka) })
+		}, []string{"emeka", "married"}},
+
+		"detached correction that a reviewer has kept": {func(t *testing.T, b *banktest.Bank, _ *session.Session) {
+			detachCorrection(t, b, func() { b.Approve(b.Officer, b.OpenCase("K-1", emeka), "confirmed") })
 		}, []string{"emeka", "married"}},
 
 		"name that one person has revoked": {func(_ *testing.T, b *banktest.Bank, _ *session.Session) {
