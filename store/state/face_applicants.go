@@ -85,6 +85,9 @@ func hasCustomerFace(s *command.Session) bool {
 // decision, however long that takes, or an approved customer would have no face on file.
 func hasUndecidedCase(s *command.Session) bool { return s.State == InReview || AwaitsRetake(s) }
 
+// IsHeldCustomer reports whether a session is on file, but has an undecided case, so that its face is among the applicants.
+func IsHeldCustomer(s *command.Session) bool { return IsOnFile(s) && hasUndecidedCase(s) }
+
 // expireApplicantFace deletes an applicant's face at the end of its retention period.
 func (a *applier) expireApplicantFace(s *command.Session, e *command.Event) error {
 	if needed, err := a.needsFace(s); err != nil || needed {

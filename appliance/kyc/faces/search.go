@@ -230,8 +230,9 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		if list != subjects {
 			q.Engine = gallery.Exact // these lists are small and have no HNSW index
 		}
+		skipped := own
 		if list == applicants && q.deciding { // applicants are few, so always compare all of them
-			q.K, q.since, own = MaxAttempts, 0, nil
+			q.K, q.since, skipped = MaxAttempts, 0, nil
 		}
 		to.Others, to.Fallback = others[list], max(0, missing[list]-others[list])
 		to.Compared, to.Engine, to.FPIR = first.lists[list].len()+to.Fallback, string(cmp.Or(q.Engine, gallery.Exact)), q.FPIR
@@ -242,11 +243,11 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		if second != nil && missing[list] > 0 {
 			exact := q
 			exact.Engine = gallery.Exact
-			if rest, err = m.searchList(ctx, tenant, second, list, to.Compared, exact, own, first.missing); err != nil {
+			if rest, err = m.searchList(ctx, tenant, second, list, to.Compared, exact, skipped, first.missing); err != nil {
 				return nil, err
 			}
 		}
-		found, err := m.searchList(ctx, tenant, first, list, to.Compared, q, own, nil)
+		found, err := m.searchList(ctx, tenant, first, list, to.Compared, q, skipped, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -255,7 +256,39 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		})
 		to.Candidates = bestCandidates(append(found, rest...), q.K)
 	}
-	return f, nil
+	if q.deciding && f.Applicants != nil {
+		err = m.addHeldCustomers(tenant, f, own)
+	}
+	return f, err
+}
+
+// addHeldCustomers counts those applicants as customers too whose approval or import is in a case. The state keeps their faces
+// among the applicants until the decision.
+func (m *Manager) addHeldCustomers(tenant string, f *Result, own *person) error {
+	customers := &f.Subjects
+	return m.State.View(func(v *state.View) error {
+		for _, c := range f.Applicants.Candidates {
+			calibration := f.calibrations[c.Model]
+			threshold, _ := thresholdOf(calibration, subjects, customers.FPIR, customers.Compared)
+			isFound := slices.ContainsFunc(customers.Candidates, func(o measurement.Candidate) bool { return o.ID == c.ID })
+			if isFound || own.subjects[c.Subject] || c.Similarity < threshold {
+				continue
+			}
+
+			x, err := v.Session(tenant, c.ID)
+			if errors.Is(err, state.ErrNotFound) { // removed since the search
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			if state.IsHeldCustomer(x) {
+				c.FPIR = pack.FPIR(c.FMR, customers.Compared)
+				customers.Candidates = bestCandidates(append(customers.Candidates, c), maxCandidates)
+			}
+		}
+		return nil
+	})
 }
 
 // thresholdOf returns the threshold for a list of size faces, and whether it is extrapolated.
