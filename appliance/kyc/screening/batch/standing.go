@@ -57,7 +57,7 @@ func (r *Run) isOtherPerson(c *row, own match.Query) (bool, error) {
 		return false, err
 	}
 
-	if c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record) { // so the bank corrects a wrong row
+	if r.isImport && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record) { // so two people correct a wrong row
 		record = record.Without(c.record.Id)
 	}
 	p := &person.Proposal{Entry: person.Entry{FromFile: true}, Claims: [][]person.Identity{measurement.IdentitiesOf(own)}}
