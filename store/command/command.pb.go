@@ -20926,12 +20926,13 @@ func (x *PersonEntry) GetTakenFrom() []string {
 
 // PersonChange is a change to a person's record that has been compared with it.
 type PersonChange struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Entry          *PersonEntry           `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
-	ReplacesFace   bool                   `protobuf:"varint,2,opt,name=replaces_face,json=replacesFace,proto3" json:"replaces_face,omitempty"`
-	EarlierHolders []string               `protobuf:"bytes,3,rep,name=earlier_holders,json=earlierHolders,proto3" json:"earlier_holders,omitempty"` // sessions of other people, who are on file with the same document
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Entry            *PersonEntry           `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
+	ReplacesFace     bool                   `protobuf:"varint,2,opt,name=replaces_face,json=replacesFace,proto3" json:"replaces_face,omitempty"`
+	EarlierHolders   []string               `protobuf:"bytes,3,rep,name=earlier_holders,json=earlierHolders,proto3" json:"earlier_holders,omitempty"`       // sessions of other people, who are on file with the same document
+	MatchingSubjects []string               `protobuf:"bytes,4,rep,name=matching_subjects,json=matchingSubjects,proto3" json:"matching_subjects,omitempty"` // whose faces stay, because only the other one of two joined records has another face
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PersonChange) Reset() {
@@ -20981,6 +20982,13 @@ func (x *PersonChange) GetReplacesFace() bool {
 func (x *PersonChange) GetEarlierHolders() []string {
 	if x != nil {
 		return x.EarlierHolders
+	}
+	return nil
+}
+
+func (x *PersonChange) GetMatchingSubjects() []string {
+	if x != nil {
+		return x.MatchingSubjects
 	}
 	return nil
 }
@@ -23381,11 +23389,12 @@ const file_command_proto_rawDesc = "" +
 	"\vlook_alikes\x18\x10 \x03(\tR\n" +
 	"lookAlikes\x12\x1d\n" +
 	"\n" +
-	"taken_from\x18\x11 \x03(\tR\ttakenFrom\"\x92\x01\n" +
+	"taken_from\x18\x11 \x03(\tR\ttakenFrom\"\xbf\x01\n" +
 	"\fPersonChange\x124\n" +
 	"\x05entry\x18\x01 \x01(\v2\x1e.gatehouse.command.PersonEntryR\x05entry\x12#\n" +
 	"\rreplaces_face\x18\x02 \x01(\bR\freplacesFace\x12'\n" +
-	"\x0fearlier_holders\x18\x03 \x03(\tR\x0eearlierHolders\"{\n" +
+	"\x0fearlier_holders\x18\x03 \x03(\tR\x0eearlierHolders\x12+\n" +
+	"\x11matching_subjects\x18\x04 \x03(\tR\x10matchingSubjects\"{\n" +
 	"\fStoreRecords\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.gatehouse.command.StoredRecordR\arecords\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +

@@ -291,6 +291,8 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 		covered, err = a.unrejectedCases(c)
 	case !onlyHits:
 		covered = nil
+	case c.Disputed:
+		covered, err = a.withoutRivals(c, covered)
 	}
 	if err != nil {
 		return err

@@ -108,7 +108,7 @@ func (a *applier) acceptByVotes(c *command.Case, p *command.DecideCase) (earlier
 		keepsFaces := answer == EarlierSamePerson && entry.Face != FaceSelfie
 		err = a.changeRecord(s, func(r *Record) {
 			if change.ReplacesFace && !keepsFaces {
-				earlier = append(earlier, r.replaceFaces(answer)...)
+				earlier = append(earlier, r.replaceFaces(answer, change.MatchingSubjects...)...)
 			}
 			r.add(s, entry)
 		})

@@ -198,10 +198,11 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 	for _, id := range stored.Disputed {
 		if e := record.Entry(id); e != nil && !e.FromFile {
 			disputed = slices.Concat(disputed, record.revoke(id, 1), []string{id})
+			record.disownName(e)
 		}
 	}
 	questioned := slices.DeleteFunc(stored.Questioned, func(id string) bool { return record.Entry(id) == nil })
-	return cmp.Or(a.saveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.question(disputed), a.question(questioned))
+	return cmp.Or(a.saveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.question(slices.Concat(disputed, questioned)))
 }
 
 // replaceFacesBefore retires the faces that came before a session's, which the entries from there on have instead.

@@ -257,10 +257,11 @@ func holdsDocument(e *command.PersonEntry, document []byte) bool {
 	return IsLive(e) && slices.ContainsFunc(e.Documents, func(d []byte) bool { return slices.Equal(d, document) })
 }
 
-// replaceFaces retires the faces for good, and returns the sessions that had one. answer says what their holder was.
-func (r *Record) replaceFaces(answer string) (sessions []string) {
+// replaceFaces retires the faces for good, except those of some subjects, and returns the sessions that had one. answer says what
+// their holder was.
+func (r *Record) replaceFaces(answer string, except ...string) (sessions []string) {
 	for _, e := range r.Entries {
-		if HasFace(e) {
+		if HasFace(e) && !slices.Contains(except, e.Subject) {
 			e.ReplacedAs = answer
 			sessions = append(sessions, e.Session)
 		}

@@ -91,6 +91,16 @@ func (a *applier) question(ids []string) error {
 	return cmp.Or(a.holdApproved(approved, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage}), a.markDisputed(ids))
 }
 
+// withoutRivals leaves out the followers on the other side of a disputed case. Rejecting what was revoked says nothing against the
+// approvals that it has contradicted, nor the other way round.
+func (a *applier) withoutRivals(c *command.Case, followers []*command.Case) ([]*command.Case, error) {
+	record, err := loadRecord(a, c.Tenant, c.Subject)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(followers, func(f *command.Case) bool { return record.IsRevoked(f.Session) != record.IsRevoked(c.Session) }), nil
+}
+
 // dispute revokes what a session has brought and gives it a case, in which it must be accepted anew.
 func (a *applier) dispute(s *command.Session) error {
 	var resting []string
@@ -187,8 +197,9 @@ func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answ
 	return a.finishCase(c, s, Rejected)
 }
 
-// disputeLinkedEntries disputes what was accepted under a subject only because of a link that has just been undone.
-func (a *applier) disputeLinkedEntries(tenant, subject string) error {
+// separateRecord takes from a subject's record what rests on a link that has just been undone. It disputes what was accepted only
+// because of that link.
+func (a *applier) separateRecord(tenant, subject string) error {
 	if !keepsRecords(a, tenant) {
 		return nil
 	}
@@ -205,13 +216,31 @@ func (a *applier) disputeLinkedEntries(tenant, subject string) error {
 		}
 		if tainted[e.Subject] && e.RevokedBy == 0 && !e.FromFile {
 			e.RevokedBy = 1
+			record.disownName(e)
 			disputed = append(disputed, e.Session)
 		}
 	}
-	if len(disputed) == 0 {
-		return nil
-	}
+	record.findFaceSources()
 	return cmp.Or(a.saveRecord(record), a.question(disputed))
+}
+
+// disownName lets the earlier name stand against a disputed entry, which has never had the two people that its change takes.
+func (r *Record) disownName(e *command.PersonEntry) {
+	earlier := r.Entries[:slices.Index(r.Entries, e)]
+	if e.People < twoPeople && slices.ContainsFunc(earlier, IsLive) {
+		e.Names = false
+	}
+}
+
+// findFaceSources gives each face that another person's session has brought its first entry in the record as the source.
+func (r *Record) findFaceSources() {
+	sources := map[string]string{}
+	for _, e := range r.Entries {
+		if HasFace(e) && r.Entry(e.FaceFrom) == nil {
+			sources[e.FaceFrom] = cmp.Or(sources[e.FaceFrom], e.Session)
+			e.FaceFrom = sources[e.FaceFrom]
+		}
+	}
 }
 
 // forgetEntries deletes what a session has brought, together with the session's own data.

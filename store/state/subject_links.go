@@ -97,7 +97,7 @@ func (a *applier) separate(u, first *command.Subject) error {
 	err = errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(subjects, key(a.Tenant, first.Id), first),
 		a.splitHolds(first.Id, u.Id), a.shareJudgements(first.Id, u.Id), a.shareJudgements(u.Id, first.Id),
 		a.rescheduleDeletions(first), a.rescheduleDeletions(u),
-		a.disputeLinkedEntries(a.Tenant, first.Id), a.disputeLinkedEntries(a.Tenant, u.Id))
+		a.separateRecord(a.Tenant, first.Id), a.separateRecord(a.Tenant, u.Id))
 	if err != nil || t.Test != LoadTestTenant {
 		return err
 	}

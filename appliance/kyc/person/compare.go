@@ -33,7 +33,8 @@ type Proposal struct {
 type Holder struct {
 	*Entry
 	Similarity Similarity
-	ByNumber   bool // only a number in the bank's file says so
+	IsImported bool // the bank's file has the document, or its number, for that person
+	ByNumber   bool // only that number says so
 }
 
 // Change is one difference between a proposal and a record.
@@ -59,6 +60,12 @@ func (r Record) Has(e *Entry) bool {
 	}
 	isNew := func(picture string) bool { return !slices.Contains(own.Pictures, picture) }
 	return own.Typed == e.Typed && !slices.ContainsFunc(e.Pictures, isNew)
+}
+
+// RestsOnLink reports whether a proposal's identity would take more people than its changes do, were its subject not linked.
+func RestsOnLink(r Record, p *Proposal, changes Changes) bool {
+	own := r.Where(func(e *Entry) bool { return e.Subject == p.Subject })
+	return len(own) < len(r) && compareIdentity(own, p).Approvers() > changes.Approvers()
 }
 
 func compareIdentity(r Record, p *Proposal) Changes {
@@ -158,6 +165,8 @@ func compareFirstFace(r Record, p *Proposal) Changes {
 func compareHolders(p *Proposal) (all Changes) {
 	for _, h := range p.Holders {
 		switch {
+		case h.Similarity == Same && h.IsImported:
+			all = append(all, Change{ImportedDocument, h.Session})
 		case h.Similarity == Same:
 		case !h.ByNumber && h.Similarity != NotCompared:
 			all = append(all, Change{OtherHolder, h.Session})
@@ -208,13 +217,11 @@ func (all Changes) EarlierHolders() (sessions []string) {
 func Accept(r Record, p *Proposal, changes Changes) *Entry {
 	e := p.Entry
 	current := r.Current()
-	e.Names = current == nil || changes.ChangesIdentity()
+	e.Names = current == nil || changes.ChangesIdentity() || (e.Typed != "" && e.Name != current.Name)
 
 	// Showing a document again undoes neither a correction nor a change of name.
 	if !e.Names && e.Typed == "" && len(e.Spellings) > 0 && (current.Corrected || p.differ(current.Spellings) != SameIdentity) {
-		e.Name, e.Birth = current.Name, current.Birth
-		e.Spellings = current.Spellings
-		e.Corrected = current.Corrected
+		e.KeepsName = true
 	}
 
 	// Later faces must not be compared with a portrait that nobody could match.

@@ -20,6 +20,9 @@ type Facts struct {
 	// Typed is the text that a reviewer has entered in this session. Corrected is also set if a later entry has kept that name.
 	Typed     string `json:"typed,omitempty"`
 	Corrected bool   `json:"corrected,omitempty"`
+	// KeepsName means that the customer is still called as before this entry. That name is not copied into the stored facts, so
+	// that it goes with its source.
+	KeepsName bool `json:"keeps_name,omitempty"`
 
 	Organisation  bool     `json:"organisation,omitempty"`
 	Nationalities []string `json:"nationalities,omitempty"`
@@ -76,6 +79,20 @@ func (e *Entry) HasFace() bool { return e.Face != NoFace && !e.Replaced && e.Rev
 // Holds reports whether the entry makes its person the holder of a document, or of a file's number.
 func (e *Entry) Holds(index []byte) bool {
 	return e.IsLive() && slices.ContainsFunc(slices.Concat(e.Documents, e.Numbers), func(own []byte) bool { return bytes.Equal(own, index) })
+}
+
+// Append returns the record with a newer entry. If that keeps the customer's name, it gets it here.
+func (r Record) Append(e Entry) Record {
+	if !e.KeepsName {
+		return append(r, &e)
+	}
+
+	if current := r.Current(); current != nil {
+		e.Name, e.Birth = current.Name, current.Birth
+		e.Spellings = current.Spellings
+		e.Corrected = current.Corrected
+	}
+	return append(r, &e)
 }
 
 // Where returns the entries that fit.

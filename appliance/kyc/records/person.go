@@ -50,7 +50,7 @@ func (s *Store) OpenRecord(tenant string, stored []*command.PersonEntry) (record
 		if err != nil {
 			return nil, err
 		}
-		record = append(record, &person.Entry{
+		record = record.Append(person.Entry{
 			Facts:      facts,
 			Session:    row.Session,
 			Subject:    row.Subject,

@@ -67,7 +67,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 		return nil, err
 	}
 	steps := []func(context.Context, *Assessment) error{
-		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkCorrectedDuplicates, s.checkSetAside, s.checkLegacy,
+		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkSetAside, s.checkLegacy,
 	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
@@ -169,7 +169,9 @@ func (s *Service) checkClearance(ctx context.Context, r *Assessment) error {
 	if state.IsReauthentication(x) && r.own[0].onlyStrangersAlerted {
 		return nil
 	}
-	waits := len(c.Unconfirmed) > 0 || slices.ContainsFunc(c.Earlier, func(m state.EarlierMatch) bool { return m.OfOther && c.OpenIn == "" })
+	// No approval accepts a true match that is delisted, so another person's on that entry would hold them for good.
+	isContradicted := func(m state.EarlierMatch) bool { return m.OfOther && c.OpenIn == "" && !r.isDelisted(m.List, m.Entry) }
+	waits := len(c.Unconfirmed) > 0 || slices.ContainsFunc(c.Earlier, isContradicted)
 	if waits && r.Basis != nil || r.Basis == nil && !c.IsClear() {
 		r.Objections = append(r.Objections, Objection{Reason: screening.HitReason, Text: ownAlertText, Compliance: r.Basis != nil})
 	}
@@ -221,7 +223,7 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	}
 
 	// Only a judgement ends a person's own alert, unless no list has its entry any more.
-	isFinal := f.Kind == Alert && isOwn && !r.isDelisted(f) || f.Kind == Fraud && f.Source == r.applicant.Session.Id
+	isFinal := f.Kind == Alert && isOwn && !r.isDelisted(f.List, f.Entry) || f.Kind == Fraud && f.Source == r.applicant.Session.Id
 	for i, way := range []Way{ByReference, ByFace, ByDocument} {
 		if []bool{isOwn, sameFace != "", hasDocument}[i] {
 			if o.Ways = append(o.Ways, way); isFinal || !r.isWeighed(f.keyOf(way)) {
@@ -245,8 +247,8 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	return o, err
 }
 
-func (r *Assessment) isDelisted(f *Finding) bool {
-	return slices.ContainsFunc(r.Delisted, func(e *command.EntryRef) bool { return e.List == f.List && e.Entry == f.Entry })
+func (r *Assessment) isDelisted(list, entry string) bool {
+	return slices.ContainsFunc(r.Delisted, func(e *command.EntryRef) bool { return e.List == list && e.Entry == entry })
 }
 
 // hasFaceOf reports whether the search for the applicant's selfie has found a session or blocklist entry.

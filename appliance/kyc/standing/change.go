@@ -60,6 +60,7 @@ type proposed struct {
 	own, joined person.Changes
 	replaced    []string // the sessions with a face on file that it would retire
 	holders     []string // the sessions of other people from whom it would take a document
+	matching    []string // the subjects of the one of two joined records whose face it leaves on file
 	restsOnLink bool
 }
 
@@ -110,7 +111,7 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 	}
 	out.noteReplaced(record, out.own)
 	out.holders = r.sessionsOfHolders(out.own.EarlierHolders())
-	out.restsOnLink = !out.own.ChangesIdentity() && restsOnLink(record, p)
+	out.restsOnLink = person.RestsOnLink(record, p, out.own)
 	out.entry = person.Accept(record, p, out.own)
 
 	if isJoining {
@@ -139,7 +140,7 @@ func (s *Service) recordOf(r *Assessment) (person.Record, error) {
 				e.Replaced = true
 			}
 		}
-		record = append(record, new(*earlier.entry))
+		record = record.Append(*earlier.entry)
 	}
 	return record, nil
 }
@@ -157,6 +158,13 @@ func (s *Service) checkJoinedRecord(ctx context.Context, r *Assessment, a *Appli
 		return err
 	}
 	out.noteReplaced(record, out.joined)
+	switch {
+	case out.own.ReplacesFace() == out.joined.ReplacesFace():
+	case out.own.ReplacesFace():
+		out.matching = r.own[1].Subjects
+	default:
+		out.matching = r.own[0].Subjects
+	}
 	if isNew {
 		out.entry = person.Accept(record, p, out.joined)
 	}
@@ -168,12 +176,6 @@ func (p *proposed) noteReplaced(record person.Record, changes person.Changes) {
 	if faces := record.Faces(); changes.ReplacesFace() && len(faces) > 0 {
 		p.replaced = append(p.replaced, faces[0].Session)
 	}
-}
-
-// restsOnLink reports whether a proposal's identity is not that of its own subject, so that only a link lets it pass.
-func restsOnLink(record person.Record, p *person.Proposal) bool {
-	own := record.Where(func(e *person.Entry) bool { return e.Subject == p.Subject })
-	return len(own) < len(record) && person.Compare(own, &person.Proposal{Claims: p.Claims}).ChangesIdentity()
 }
 
 // compareWithRecord returns the changes of a proposal, and tells the rules how the applicant compares with the record.
@@ -239,8 +241,9 @@ func (s *Service) sealChange(tenant string, p *proposed) (*command.PersonChange,
 			RestsOnLink: p.restsOnLink,
 			Face:        string(p.entry.Face),
 		},
-		ReplacesFace:   p.changes().ReplacesFace(),
-		EarlierHolders: p.holders,
+		ReplacesFace:     p.changes().ReplacesFace(),
+		EarlierHolders:   p.holders,
+		MatchingSubjects: p.matching,
 	}, nil
 }
 

@@ -245,7 +245,7 @@ func (s *Service) sharesOf(ctx context.Context, p *Standing, findings []*Finding
 				continue
 			}
 			isOwnAlert := o.Reason == screening.HitReason
-			if isOwnAlert && !isUndecided(x) && !r.isDelisted(f) || !isOwnAlert && f.Confirmed && f.Source != x.Id {
+			if isOwnAlert && !isUndecided(x) && !r.isDelisted(f.List, f.Entry) || !isOwnAlert && f.Confirmed && f.Source != x.Id {
 				all = append(all, Contradiction{x, o})
 				break
 			}

@@ -64,10 +64,15 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 		numbers = nil
 	}
 
+	isInFile := func(e *command.PersonEntry) bool {
+		return e.FromFile && (holdsWithFace(e, documents) || shareAny(e.Numbers, numbers))
+	}
 	var held []*command.PersonEntry
+	isImported := map[string]bool{} // by the session of a held entry
 	for _, other := range r.others {
 		if e := holdingEntry(other.Record, documents, numbers); e != nil {
 			held = append(held, e)
+			isImported[e.Session] = slices.ContainsFunc(other.Record.Entries, isInFile)
 		}
 	}
 	slices.SortStableFunc(held, func(a, b *command.PersonEntry) int { return cmp.Compare(holderRank(a), holderRank(b)) })
@@ -82,7 +87,7 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 			opened = person.Record{{Session: stored.Session, FromFile: stored.FromFile, Face: person.Face(stored.Face)}}
 		}
 
-		holder := person.Holder{Entry: opened[0], ByNumber: !holdsWithFace(stored, documents)}
+		holder := person.Holder{Entry: opened[0], IsImported: isImported[stored.Session], ByNumber: !holdsWithFace(stored, documents)}
 		if holder.Similarity, err = s.compareWithHolder(ctx, a, holder); err != nil {
 			return nil, err
 		}

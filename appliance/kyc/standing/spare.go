@@ -1,12 +1,6 @@
 package standing
 
-import (
-	"context"
-	"slices"
-
-	"gatehouse/store/command"
-	"gatehouse/store/state"
-)
+import "gatehouse/store/state"
 
 // This file has what follows from the cases that leave a customer's approval in force. store/state/person_vouch.go lists them.
 
@@ -21,27 +15,3 @@ func (s *Service) sparesReauthentication(r *Assessment, f *Finding) (bool, error
 		return v.SparesReauthentication(r.applicant.Session.Tenant, f.Subject, f.alert)
 	})
 }
-
-// checkCorrectedDuplicates objects to each customer who has the applicant's face, and whose name is being corrected. The rules miss
-// them, because the face of a session in review is among the applicants, and no doubt is attached to it.
-func (s *Service) checkCorrectedDuplicates(_ context.Context, r *Assessment) error {
-	if r.applicant.Session.Outcome != "" { // its case has checkLateDuplicates
-		return nil
-	}
-
-	for _, other := range r.duplicates() {
-		if !isUndecided(other) {
-			continue
-		}
-		c, err := s.caseOf(other)
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(state.StepsSinceApproval(other, c), isCorrection) {
-			r.conflict(Objection{Reason: reasonDuplicate, Session: other.Id, Text: "this face is on file as another customer"})
-		}
-	}
-	return nil
-}
-
-func isCorrection(step *command.Step) bool { return step.Reason == state.StepReasonCorrection }

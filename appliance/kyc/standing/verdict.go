@@ -105,7 +105,7 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		if o.Reason != screening.HitReason { // the state refuses an approval until compliance has judged the alert
 			v.Compliance = v.Compliance || o.Compliance
 		}
-		if o.Reason != screening.HitReason || (o.Finding != nil && r.isDelisted(o.Finding)) {
+		if o.Reason != screening.HitReason || (o.Finding != nil && r.isDelisted(o.Finding.List, o.Finding.Entry)) {
 			v.weighed = append(v.weighed, o.keys...)
 		}
 		isOwnDoubt := o.Finding != nil && !o.Second && slices.Contains(sessions, o.Finding.Source)
