@@ -49,7 +49,7 @@ var actions = []action{
 	{14, "OFFICER reopens DECIDED", (*world).reopen, "reopenCase"},
 	{8, "OFFICER corrects VERIFIED", (*world).correct, "correctCase"},
 	{20, "STAFF withdraws the vote on VOTED", (*world).withdrawVote, "withdrawVote"},
-	{10, "STAFF dismisses the finding of SUSPECT", (*world).dismiss, "dismissFinding"},
+	{10, "DISMISSERS dismisses the finding of SUSPECT", (*world).dismiss, "dismissFinding"},
 
 	{4, "SESSION is detached", (*world).detach, "detachSession"},
 	{6, "LINKED is unlinked", (*world).unlink, "unlinkSubject"},
@@ -170,6 +170,7 @@ func (a *author) next(w *world) string {
 // choices holds the placeholders that depend on nothing.
 var choices = map[string]string{
 	"STAFF":        "reviewer reviewer-pair officer other-officer officer-pair officer-pair officer-pair",
+	"DISMISSERS":   "reviewer reviewer-pair officer other-officer officer-pair officer-pair other-pair other-pair",
 	"OFFICER":      "officer other-officer",
 	"APPROVAL":     "same_person confirmed other_on_file not_listed same_on_file match_accepted",
 	"REJECTION":    strings.Join(fraudReasons, " ") + " document_not_valid not_established withdrawn withdrawn",

@@ -133,6 +133,7 @@ var staff = map[string][]access.Caller{
 	"officer":       {banktest.Staff("officer", access.Compliance)},
 	"other-officer": {banktest.Staff("second_officer", access.Compliance)},
 	"reviewer-pair": {banktest.Staff("reviewer", access.Reviewer), banktest.Staff("second_reviewer", access.Reviewer)},
+	"other-pair":    {banktest.Staff("second_officer", access.Compliance), banktest.Staff("third_officer", access.Compliance)},
 	"officer-pair":  {banktest.Staff("officer", access.Compliance), banktest.Staff("second_officer", access.Compliance)},
 }
 

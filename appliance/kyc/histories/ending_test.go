@@ -89,7 +89,7 @@ func (w *world) unblockHonestFaces() {
 func (w *world) dismissWrongFindings() {
 	for _, v := range slices.Clone(w.visits) {
 		if (v.carrier != "" || v.isSlip) && v.state != state.Erased && len(w.dismissibleIn(v)) > 0 {
-			w.do("%s dismisses the finding of %s", carefulPair, v)
+			w.do("other-pair dismisses the finding of %s", v) // the first officer sends the bank's files
 		}
 	}
 }
@@ -204,7 +204,7 @@ func trueRejection(v *visit) string {
 func (w *world) trueApproval(v *visit) string {
 	hasLookAlike := some(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
 	switch {
-	case len(w.listed) > 0 && some(w.alerts(v), isTrueMatch):
+	case len(w.listed) > 0 && some(w.alerts(v), func(h screening.Hit) bool { return isTrueMatch(h) && !h.Accepted }):
 		return state.ReasonMatchAccepted
 	case hasLookAlike:
 		return state.ReasonOtherOnFile

@@ -82,7 +82,6 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 
 	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
 	isKnown := some(alike, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
-	isKnown = isKnown || only(alike, w.mayVouchInReview) // while that customer's case is open, the review need have no finding
 	documents := map[string]bool{}
 	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
 		documents[o.document] = true
@@ -193,18 +192,18 @@ func (w *world) cover(v *visit, party string, accepted bool) {
 	w.judgements = append(w.judgements, j)
 }
 
-func (w *world) importedRow(v *visit, row identity) {
+func (w *world) importedRow(v *visit, row identity, people int) {
 	isStranger := only(w.owners(v), func(o *visit) bool { return only(o.approved, row.isStrangerTo) })
 	if isStranger {
 		w.expect("B: a file replaces no identity", w.record(v).Name != row.name || v.read.name == row.name, "%s is now %s", v.reference, row.name)
 	}
-	// Ending the monitoring does not free a record for another identity while it has an imported face.
-	keepsName := v.faceFrom != nil && row.isStrangerTo(v.read) && strings.EqualFold(w.record(v).Name, v.read.name)
-	if w.old || !v.customer && !keepsName || !row.isStrangerTo(v.read) {
-		v.read, v.approved, v.owns = row, []identity{row}, true
+	isCorrection := people > 1 && !v.customer // after the monitoring has ended
+	if w.old || isCorrection || v.read.name == "" || !row.isStrangerTo(v.read) {
+		v.read = row
 	}
+	v.approved, v.owns = []identity{v.read}, true
+	w.nameFromFile(v, row, people)
 	v.customer = true
-	w.nameFromFile(v, row)
 	w.named(v, row)
 }
 
@@ -280,6 +279,7 @@ func (w *world) overrule(v *visit, by verdict) {
 		}
 	}
 	v.lookAlikes = nil
+	v.wasToldApart = v.wasToldApart || by.reason == state.ReasonOtherOnFile
 	if by.reason != "other_on_file" || v.kind != state.KindIdentity || !isInformed {
 		return
 	}

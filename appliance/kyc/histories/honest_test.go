@@ -203,6 +203,6 @@ func (m *model) isComparedFaceOnFile(v *visit) bool {
 	verifications := filter(m.visits, func(own *visit) bool {
 		return own.person == v.person && own.face != "" && (own.wasAccepted() || own.kind == imported)
 	})
-	return o != nil && o.face == v.face && !o.isRetired && o.faceFrom < v.id &&
+	return o != nil && o.face == v.face && !o.isRetired && o.faceFrom < v.id && !v.wasSeparated &&
 		only(verifications, func(own *visit) bool { return own.state == state.Approved && own.face == v.face })
 }

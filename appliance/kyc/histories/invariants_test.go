@@ -139,7 +139,7 @@ func (w *world) checkCauses(v *visit) {
 	if v.has("duplicate.face") {
 		isNew := func(o *visit) bool {
 			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
-			return (o.isCleared() || w.mayVouchInReview(o)) && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+			return (o.isCleared() || o.isHeldCustomer()) && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
 		}
 		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}
@@ -240,7 +240,7 @@ func (w *world) checkReach(v *visit) {
 	hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.customer && !o.owns && o.differs && o.before.inCase && o.face == v.face })
 	hasCause = hasCause || v.accepted.hasLapsed || v.accepted.isDisputed
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
-	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() && !o.accepted.isDisputed })
+	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
 }
 

@@ -111,6 +111,9 @@ type visit struct {
 	lookAlikes []string // the subjects from which its approval has told it apart
 	successor  string   // the ID of the visit that keeps its findings, once it is detached
 
+	wasSeparated bool // another visit has since left its person
+	wasToldApart bool // staff have approved it as a look-alike at some time
+
 	files       []*importFile // the imports that have brought it, and stand
 	faceFrom    *importFile   // the one of them that its pictures are from
 	wasPictured bool          // it has or had imported pictures
@@ -136,6 +139,8 @@ func (v *visit) look() string { return cmp.Or(v.face, v.portrait) }
 
 // mayOwn reports whether later sessions may be compared with a visit. That includes imported rows that name nobody.
 func (v *visit) mayOwn() bool { return v.state != state.Erased && (v.owns || v.kind == imported) }
+
+func (v *visit) isHeldCustomer() bool { return v.inCase && v.mayOwn() }
 
 func (v *visit) isImportedFace() bool { return v.state == state.Monitored && v.faceFrom != nil }
 

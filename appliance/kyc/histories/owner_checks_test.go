@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"slices"
 	"strings"
 
 	"gatehouse/store/state"
@@ -43,11 +44,13 @@ func (w *world) checkNoticed(v *visit) {
 
 	for _, o := range filter(w.visits, func(o *visit) bool { return o.state == state.Monitored && o.person != v.person }) {
 		isKnown := some(w.visitsOf(v), func(own *visit) bool { return own.accepted.read.number == v.document || own.kind == imported })
-		// The customer's own face under a second reference is a matter for the duplicate search.
-		isHolder := some(w.visitsOf(o), func(own *visit) bool { return own.hasBroughtPictures() && own.look() == v.look() })
-		if same(o.read.number, v.document) && !isKnown && !isHolder {
+		if same(o.read.number, v.document) && !isKnown {
 			w.expectOfRecord("I: an imported document under a new reference is noticed", isHeld, "%s has that of %s", v, o)
 		}
+	}
+
+	for _, o := range w.duplicatesOf(v) {
+		w.expectOfRecord("I: a customer's face under another reference is noticed", isHeld, "%s has that of %s, which is %s", v, o, o.state)
 	}
 
 	for _, f := range w.findings {
@@ -57,6 +60,25 @@ func (w *world) checkNoticed(v *visit) {
 			w.expect("I: a document check's portrait is searched among the findings", isHeld, "%s shows the face in %s", v, w.name(f))
 		}
 	}
+}
+
+// duplicatesOf returns the other customers' approvals that have the face of a verification, also while they are in a case. It leaves
+// out those whom staff may have told apart from v's person, and returns none if the rules ignore duplicates.
+func (w *world) duplicatesOf(v *visit) []*visit {
+	if v.kind != state.KindIdentity || w.rules == "lax" || v.before.inCase {
+		return nil
+	}
+
+	return filter(w.visits, func(o *visit) bool {
+		isCustomer := o.kind == state.KindIdentity && o.wasAccepted() && !o.accepted.hasEnded() && (o.state == state.Approved || o.inCase)
+		isKept := !o.faceless && !o.wasRetaken && !o.withdrawn && !o.wasRejected && w.days-o.day < retentionDays
+		return isCustomer && isKept && o.face == v.face && o.person != v.person && !w.mayBeToldApart(v, o)
+	})
+}
+
+// mayBeToldApart reports whether staff have called one of the people of two visits a look-alike.
+func (m *model) mayBeToldApart(v, o *visit) bool {
+	return some(slices.Concat(m.visitsOf(v), m.visitsOf(o)), func(one *visit) bool { return one.wasToldApart })
 }
 
 // checkReauthenticated checks an approved re-authentication. Two people may overrule the comparison, which changes no owner.
@@ -99,7 +121,7 @@ func (m *model) chooseName(o *owner, v *visit, shown string) {
 		o.name = identity{}
 	}
 
-	for _, own := range m.visitsOf(v) {
+	for _, own := range filter(m.visitsOf(v), func(own *visit) bool { return !own.accepted.isBorrowed || !own.accepted.hasLapsed }) {
 		names := []identity{own.accepted.read, own.accepted.typed}
 		if own.kind == imported {
 			names = own.names

@@ -18,8 +18,6 @@ type owner struct {
 	anchor identity // the identity that was first established, or last accepted by two people
 	// isNameOpen lets the profile choose among the accepted names once, after a change for which the manual names none.
 	isNameOpen bool
-	// isReleased means that only a file has named the owner, and that its monitoring has ended or its import was undone.
-	isReleased bool
 
 	face      string   // from a selfie or an import
 	faceFrom  string   // the ID of the visit that has brought it
@@ -118,11 +116,14 @@ func (o *owner) hasOtherIdentity(i identity) bool {
 	return i.isStrangerTo(o.name) || (o.anchor.name != "" && i.isStrangerTo(o.anchor))
 }
 
-// showsAcceptedDocument reports whether v has the name and date of birth that an approval among some visits has read. That renames nobody.
-func (v *visit) showsAcceptedDocument(among []*visit) bool {
-	return v.typed.name == "" && some(among, func(o *visit) bool {
-		isRenamed := o.accepted.isRenamed || (o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.read))
-		return o.wasAccepted() && !o.accepted.read.differsFrom(v.read) && !o.accepted.hasLapsed && !isRenamed
+// hasAcceptedDocument reports whether v shows a document that was accepted in one of some visits, or a renewal of the one whose name
+// was corrected to the owner's. That renames nobody. o may be nil.
+func (o *owner) hasAcceptedDocument(v *visit, among []*visit) bool {
+	return o != nil && v.typed.name == "" && some(among, func(own *visit) bool {
+		was := own.accepted
+		isRenamed := was.isRenamed || (was.typed.name != "" && was.typed.isStrangerTo(v.read))
+		isKnown := was.read.number == v.read.number || was.typed == o.name
+		return own.wasAccepted() && isKnown && !was.read.differsFrom(v.read) && !was.hasLapsed && !isRenamed
 	})
 }
 
@@ -133,7 +134,7 @@ func (o *owner) peopleFor(v *visit, own []*visit) int {
 		return 0
 	case o.hasOtherFace(v):
 		return 2
-	case v.showsAcceptedDocument(own):
+	case o.hasAcceptedDocument(v, own):
 		return 0
 	case o.hasOtherIdentity(i):
 		return 2
@@ -158,11 +159,19 @@ func (w *world) establish(v *visit, by verdict) {
 
 	w.join(v, by)
 	if v.accepted.evidence == v.currentEvidence() && !v.accepted.hasLapsed { // approving it again changes nothing
+		if v.accepted.isDisputed { // the upgrade may have taken the other approval for the earlier one
+			w.ownerOf(v).isNameOpen = true
+		}
 		return
 	}
 
+	if w.old && only(filter(w.visitsOf(v), (*visit).mayOwn), func(o *visit) bool { return o == v }) && v.typed.name != "" {
+		o := w.takeOver(v) // that version keeps no trace of an identity that one person has typed over
+		o.name, o.anchor = v.typed, v.typed
+	}
+
 	current, holders := w.ownerOf(v), w.otherHolders(v)
-	needed, isKnownDocument := w.peopleFor(v), v.showsAcceptedDocument(w.visitsOf(v))
+	needed, isKnownDocument := w.peopleFor(v), current.hasAcceptedDocument(v, w.visitsOf(v))
 	w.checkAuthority(v, by, current, holders)
 	own := first(w.established, func(o *owner) bool { return o.subject == v.subject })
 	v.accepted = acceptance{
@@ -272,7 +281,6 @@ func (m *model) takeName(v *visit, by verdict, isKnownDocument bool) {
 	if by.people > 1 || o.anchor.name == "" {
 		o.anchor = o.name
 	}
-	o.isReleased = false
 }
 
 // award takes in that two people have given a document to another holder.
@@ -292,6 +300,9 @@ func (w *world) revoke(v *visit) {
 	}
 
 	v.accepted.hasLapsed = true
+	if some(w.visitsOf(v), func(o *visit) bool { return o.kind == imported && o.read.differsFrom(v.accepted.read) }) {
+		w.ownerOf(v).isNameOpen = true // a file's newer name has only waited behind that approval
+	}
 	for _, o := range w.established {
 		if o.faceFrom != v.id || o.isRetired {
 			continue
@@ -315,30 +326,24 @@ func (m *model) restoreImportedFace(v *visit, by verdict) {
 	}
 }
 
-// nameFromFile takes in a row of the bank's file, which names only somebody whom no approval has named.
-func (m *model) nameFromFile(v *visit, row identity) {
+// nameFromFile takes in a row of the bank's file, which names only somebody whom no approval has named. One person
+// sends a file, and two approve an import.
+func (m *model) nameFromFile(v *visit, row identity, people int) {
 	isNamed := some(m.visitsOf(v), func(o *visit) bool {
 		return o.wasAccepted() && (o.accepted.read.name != "" || o.accepted.typed.name != "")
 	})
 	current := m.ownerOf(v)
-	if isNamed || (current != nil && current.hasOtherIdentity(row) && !current.isReleased) {
+	isReplaceable := people > 1 && !v.customer // its monitoring has ended
+	if isNamed || (current != nil && current.hasOtherIdentity(row) && !isReplaceable) {
 		return
 	}
 
 	o := m.takeOver(v)
-	if o.anchor.name == "" || o.isReleased {
+	if o.anchor.name == "" || o.hasOtherIdentity(row) {
 		o.anchor = row
 	}
 	o.isNameOpen = o.name.name != ""
-	o.isReleased = false
 	o.name = row
-}
-
-// releaseFromFile takes in that the bank no longer stands by the row of a customer who has neither a face nor an approval.
-func (m *model) releaseFromFile(v *visit) {
-	if o := m.ownerOf(v); o != nil && o.face == "" && !some(m.visitsOf(v), (*visit).wasAccepted) {
-		o.isReleased = true
-	}
 }
 
 // faceFromFile takes in that an import, which two people approve, has given v a face or taken it away.
@@ -383,6 +388,7 @@ func (w *world) separateOwners(together []*visit) {
 	}
 
 	for _, v := range filter(together, func(v *visit) bool { return v.state != state.Erased }) {
+		v.wasSeparated = true
 		isAlone := !some(w.visitsOf(v), func(o *visit) bool { return o.subject != v.subject })
 		if v.accepted.isBorrowed && isAlone && !v.accepted.hasLapsed {
 			w.expectOfRecord("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)

@@ -144,8 +144,8 @@ func (w *world) leftUnfinished(v *visit) {
 	v.cameFrom("")
 	v.read = identityOf(v.passport)
 	w.named(v, v.read)
-	v.live = true // it is no replay, and so has no victim
 	w.compareWithFile(v)
 	v.live = false
+	v.victims = nil // no usable face shows that it is somebody else's
 	w.raise(v, suspicion, possible)
 }

@@ -39,7 +39,7 @@ func (w *world) importRow(s step) error {
 	}
 	document, _, _ := strings.Cut(s.words["ROW"], "/")
 	v.cameFrom(carrierOf(document, ""))
-	w.importedRow(v, row)
+	w.importedRow(v, row, 1)
 	return nil
 }
 
@@ -47,7 +47,6 @@ func (w *world) endMonitoring(s step) error {
 	_, err := w.bank.Batch.End(w.ctx, w.bank.Officer, s.visit.subject)
 	if err == nil {
 		s.visit.owns, s.visit.customer = false, false
-		w.releaseFromFile(s.visit)
 	}
 	return err
 }

@@ -125,7 +125,7 @@ func (w *world) send(f *importFile) error {
 	if got.Face != nil {
 		w.pictured(v, f)
 	}
-	w.importedRow(v, f.row)
+	w.importedRow(v, f.row, 2)
 	w.settle()
 	w.checkImportedRecord(v, f, before)
 	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)
@@ -226,13 +226,9 @@ func (w *world) undo(s step) error {
 // forgetUndone takes from each record what undone imports have given it.
 func (w *world) forgetUndone() {
 	for _, v := range w.visits {
-		wasUndone := some(v.files, func(f *importFile) bool { return f.undone })
 		v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
 		if v.faceFrom != nil && v.faceFrom.undone {
 			w.pictured(v, nil)
-		}
-		if wasUndone {
-			w.releaseFromFile(v)
 		}
 	}
 }

@@ -35,11 +35,15 @@ func (m *model) dismissibleIn(v *visit) []*finding {
 }
 
 func (w *world) dismiss(s step) (err error) {
-	v, people := s.visit, staff[s.words["STAFF"]]
+	v, people := s.visit, staff[s.words["DISMISSERS"]]
+	isSender := func(by access.Caller) bool { return v.kind == imported && by.Client == w.bank.Officer.Client }
 	for _, by := range people {
 		var isDismissed bool
 		isDismissed, err = w.bank.Reviews.DismissFinding(w.ctx, by, v.id, confidential, nil)
 		w.requireNoFault(err)
+		if isSender(by) {
+			w.expect("A: nobody dismisses the finding of what they have sent", err != nil, "%s has done that for %s", by.Client, v)
+		}
 		if err == nil && by.HasRole(access.Compliance) && !slices.Contains(v.dismissers, by.Client) {
 			v.dismissers = append(slices.Clip(v.dismissers), by.Client)
 		}
@@ -49,8 +53,8 @@ func (w *world) dismiss(s step) (err error) {
 		}
 	}
 
-	isSender := v.kind == imported || v.kind == kept // the first officer has made those records
-	if len(people) > 1 && people[0].HasRole(access.Compliance) && !isSender {
+	officers := filter(people, func(by access.Caller) bool { return by.HasRole(access.Compliance) && !isSender(by) })
+	if len(officers) > 1 {
 		stands := some(w.dismissibleIn(v), func(f *finding) bool { return f.certain })
 		w.expectOfRecord("J: two officers can dismiss a finding", !stands, "that of %s stays: %v", v, err)
 	}
@@ -86,11 +90,11 @@ func (w *world) correct(s step) error {
 	return nil
 }
 
-// isExemptAlert reports whether f is an alert that lets its own customer re-authenticate: a PEP's that nobody has found true,
+// isExemptAlert reports whether f is an alert that stops no re-authentication: a PEP's that nobody has found true,
 // in a tenant that is as new as the records.
 func (m *model) isExemptAlert(v *visit, f *finding) bool {
 	isPEP := f.kind == alert && !f.confirmed && topics[f.entry] == "role.pep"
-	return isPEP && m.isNewTenant && v.kind == state.KindReauthentication && m.isOwn(v, f)
+	return isPEP && m.isNewTenant && v.kind == state.KindReauthentication
 }
 
 // mayVouchInReview reports whether an approval is in review for a reason that need not stop re-authentication.

@@ -99,6 +99,7 @@ func (s *stage) newWorld(line string) *world {
 		ctx:     s.Context(),
 		bank:    s.banks[line].Bank,
 		story:   []string{line},
+		rules:   rules,
 		version: versions[age],
 		old:     age == "old",
 	}
@@ -192,6 +193,7 @@ type world struct {
 	ctx         context.Context
 	bank        *banktest.Bank
 	story       []string
+	rules       string
 	version     uint32
 	old         bool
 	isEnding    bool
