@@ -50,6 +50,7 @@ func (w *world) submitted(v *visit) {
 func (w *world) compareWithFile(v *visit) {
 	c := w.conflicts(v)
 	v.victims = nil
+	v.differs = v.differs || some(w.visitsOf(v), func(o *visit) bool { return o.accepted.hasLapsed && some(o.names, v.read.differsFrom) })
 	for _, o := range filter(w.visits, (*visit).mayOwn) {
 		isOwn := slices.Contains(w.recognisedAs(v), o)
 		if o == v || !isOwn && !o.hasShown(v.document) {

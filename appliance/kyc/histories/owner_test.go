@@ -178,7 +178,7 @@ func (w *world) establish(v *visit, by verdict) {
 		evidence:   v.currentEvidence(),
 		look:       v.look(),
 		hasLapsed:  by.people < needed && needed > 1, // only before the upgrade
-		isBorrowed: by.people < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
+		isBorrowed: max(by.people, needed) < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
 	}
 	if v.accepted.hasLapsed {
 		current.isNameOpen = true
@@ -238,23 +238,38 @@ func (m *model) otherHolders(v *visit) []*visit {
 }
 
 func (w *world) takeFace(v *visit, by verdict) {
-	o := w.takeOver(v)
+	matching := first(w.ownersOf(v), func(o *owner) bool { return o.hasStandingFace() && o.face == v.face })
 	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson
-	if o.hasOtherFace(v) && !isOldPortrait {
-		for _, replaced := range w.ownersOf(v) {
-			replaced.isRetired = replaced.face != ""
-			replaced.portraits = nil
-		}
-		for _, earlier := range filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
-			earlier.accepted.isReplaced = true
-		}
+	isJoining := w.isJustJoined(v) && matching != nil
+	if isJoining {
+		w.retireFaces(v, matching.face)
+	}
+
+	o := w.takeOver(v)
+	if !isJoining && o.hasOtherFace(v) && !isOldPortrait {
+		w.retireFaces(v, "")
 	}
 
 	switch {
 	case v.face == "":
 		o.portraits = append(slices.Clip(o.portraits), v.portrait)
-	case o.face == "" || o.isRetired:
+	case o.hasStandingFace():
+	case isJoining:
 		o.giveFace(v)
+		o.faceFrom = matching.faceFrom
+	default:
+		o.giveFace(v)
+	}
+}
+
+// retireFaces takes in that v replaces the faces of its person, except one that may be empty.
+func (m *model) retireFaces(v *visit, except string) {
+	for _, o := range filter(m.ownersOf(v), func(o *owner) bool { return !same(o.face, except) }) {
+		o.isRetired = o.face != ""
+		o.portraits = nil
+	}
+	for _, earlier := range filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
+		earlier.accepted.isReplaced = earlier.accepted.isReplaced || !same(earlier.look(), except)
 	}
 }
 
