@@ -62,10 +62,11 @@ func (r Record) Has(e *Entry) bool {
 	return own.Typed == e.Typed && !slices.ContainsFunc(e.Pictures, isNew)
 }
 
-// RestsOnLink reports whether a proposal's identity would take more people than its changes do, were its subject not linked.
+// RestsOnLink reports whether a proposal's identity or face would take more people than its changes do, were its subject not linked.
 func RestsOnLink(r Record, p *Proposal, changes Changes) bool {
 	own := r.Where(func(e *Entry) bool { return e.Subject == p.Subject })
-	return len(own) < len(r) && compareIdentity(own, p).Approvers() > changes.Approvers()
+	alone := slices.Concat(compareIdentity(own, p), compareFace(own, p))
+	return len(own) < len(r) && alone.Approvers() > changes.Approvers()
 }
 
 func compareIdentity(r Record, p *Proposal) Changes {
@@ -165,12 +166,10 @@ func compareFirstFace(r Record, p *Proposal) Changes {
 func compareHolders(p *Proposal) (all Changes) {
 	for _, h := range p.Holders {
 		switch {
-		case h.Similarity == Same && h.IsImported:
-			all = append(all, Change{ImportedDocument, h.Session})
-		case h.Similarity == Same:
-		case !h.ByNumber && h.Similarity != NotCompared:
+		case !h.ByNumber && h.Similarity != Same && h.Similarity != NotCompared:
 			all = append(all, Change{OtherHolder, h.Session})
-		case !h.ByNumber, p.differ(h.Spellings) == OtherIdentity: // countries issue the same numbers
+		case !h.IsImported:
+		case h.ByNumber && h.Similarity != Same && p.differ(h.Spellings) == OtherIdentity: // countries issue the same numbers
 		case h.Similarity == Different:
 			all = append(all, Change{ImportedHolder, h.Session})
 		default:

@@ -87,9 +87,10 @@ func TestWhoAwardsADocument(t *testing.T) {
 	}{
 		"the same face":                 {person.Holder{Entry: holder, Similarity: person.Same}, person.Rules},
 		"another face":                  {person.Holder{Entry: holder, Similarity: person.Different}, person.TwoPeople},
-		"a file without a face":         {person.Holder{Entry: holder, ByNumber: true}, person.OnePerson},
-		"a file with another face":      {person.Holder{Entry: holder, ByNumber: true, Similarity: person.Different}, person.TwoPeople},
-		"a stranger's identical number": {person.Holder{Entry: stranger, ByNumber: true}, person.Rules},
+		"a file with the same face":     {person.Holder{Entry: holder, IsImported: true, Similarity: person.Same}, person.OnePerson},
+		"a file without a face":         {person.Holder{Entry: holder, IsImported: true, ByNumber: true}, person.OnePerson},
+		"a file with another face":      {person.Holder{Entry: holder, IsImported: true, ByNumber: true, Similarity: person.Different}, person.TwoPeople},
+		"a stranger's identical number": {person.Holder{Entry: stranger, IsImported: true, ByNumber: true}, person.Rules},
 	} {
 		p := propose(nil, entry("new", "Anna Berg", born), person.NotCompared)
 		p.Holders = []person.Holder{c.holder}

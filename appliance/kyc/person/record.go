@@ -15,7 +15,7 @@ type Facts struct {
 	Name      string     `json:"name,omitempty"`
 	Birth     string     `json:"birth_date,omitempty"`
 	Spellings []Identity `json:"spellings,omitempty"`
-	// First is the identity with which the source began, if it has changed since: a file, or a session of an earlier release.
+	// First is the identity with which the source began, if that can change: a file, or a session of an earlier release.
 	First []Identity `json:"first,omitempty"`
 	// Typed is the text that a reviewer has entered in this session. Corrected is also set if a later entry has kept that name.
 	Typed     string `json:"typed,omitempty"`

@@ -139,19 +139,33 @@ func FileFacts(queries []match.Query) (facts person.Facts) {
 	facts.Name, facts.Birth = row.Name, row.Birth
 	facts.Document.Number = row.Number
 	facts.Spellings = measurement.IdentitiesOf(queries[0])
-	facts.Organisation = queries[0].Kind == list.Organisation
+
+	first := FirstRow(queries)
+	facts.First = measurement.IdentitiesOf(first)
+	facts.Organisation = queries[0].Kind == list.Organisation && first.Kind == list.Organisation
 
 	for _, q := range queries {
-		forms := measurement.IdentitiesOf(q)
-		if person.Differ(forms, facts.Spellings) == person.OtherIdentity {
-			continue
-		}
-		facts.Nationalities = addNationalities(facts.Nationalities, q)
-		if len(q.Births) > 0 {
-			facts.First = forms
+		if person.Differ(measurement.IdentitiesOf(q), facts.Spellings) != person.OtherIdentity {
+			facts.Nationalities = addNationalities(facts.Nationalities, q)
 		}
 	}
 	return facts
+}
+
+// FirstRow returns the row with which the bank's files about a customer began. queries must not be empty. Earlier releases have not
+// marked that row, so for them it is the oldest that has a date of birth, unlike a related party, and that was not refused.
+func FirstRow(queries []match.Query) match.Query {
+	if i := slices.IndexFunc(queries, func(q match.Query) bool { return q.IsFirst }); i >= 0 {
+		return queries[i]
+	}
+
+	current := measurement.IdentitiesOf(queries[0])
+	for _, q := range slices.Backward(queries) {
+		if len(q.Births) > 0 && person.Differ(measurement.IdentitiesOf(q), current) != person.OtherIdentity {
+			return q
+		}
+	}
+	return queries[0]
 }
 
 func addNationalities(all []string, q match.Query) []string {

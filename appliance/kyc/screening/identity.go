@@ -17,7 +17,8 @@ type identity struct {
 	Nationalities []string `json:"nationalities,omitempty"`
 	Documents     []string `json:"documents,omitempty"`
 	// Kind is set for a monitored customer who is not known to be a person. An empty kind matches any.
-	Kind *list.Kind `json:"kind,omitempty"`
+	Kind    *list.Kind `json:"kind,omitempty"`
+	IsFirst bool       `json:"first,omitempty"` // as in match.Query
 	// Others holds identities that were read from earlier pictures or typed by a reviewer. They are kept
 	// apart because one identity's date of birth must not lower the score of another's name.
 	Others []identity `json:"others,omitempty"`
@@ -43,7 +44,7 @@ func SealIdentities(u *keys.Subject, session string, queries ...match.Query) ([]
 		if len(q.Names) == 0 {
 			continue
 		}
-		one := identity{Names: q.Names, Nationalities: q.Nationalities, Documents: q.Documents}
+		one := identity{Names: q.Names, Nationalities: q.Nationalities, Documents: q.Documents, IsFirst: q.IsFirst}
 		if q.Kind != list.Person {
 			one.Kind = &q.Kind
 		}
@@ -76,7 +77,7 @@ func OpenIdentities(u *keys.Subject, session string, sealed []byte) ([]match.Que
 	}
 	var all []match.Query
 	for _, one := range append([]identity{kept}, kept.Others...) {
-		q := match.Query{Names: one.Names, Kind: list.Person, Nationalities: one.Nationalities, Documents: one.Documents}
+		q := match.Query{Names: one.Names, Kind: list.Person, Nationalities: one.Nationalities, Documents: one.Documents, IsFirst: one.IsFirst}
 		if one.Kind != nil {
 			q.Kind = *one.Kind
 		}

@@ -83,7 +83,8 @@ type row struct {
 	openIn     string          // a session that has some of them
 	onlyOnFile int             // how many of them the queries did not find
 
-	keepsIdentity  bool // the row has a wholly different identity, which does not replace the record's
+	first          match.Query // the row with which the files about the customer began
+	keepsIdentity  bool        // the row has a wholly different identity, which does not replace the record's
 	hasFinding     bool
 	renamed        bool // the name shares no word with the record's
 	unlikeVerified bool // or with that of the customer's verifications

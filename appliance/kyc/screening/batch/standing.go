@@ -33,7 +33,14 @@ func (r *Run) openIdentities(c *row) error {
 	own := rowQueries(c.Customer)
 	c.queries, c.lostName = keepEarlier(own, c.kept)
 	c.ownQueries = len(own)
-	if len(c.kept) == 0 || (slices.Equal(own[0].Names, c.kept[0].Names) && slices.Equal(own[0].Births, c.kept[0].Births)) {
+	c.first = own[0]
+	if len(c.kept) == 0 {
+		return nil
+	}
+	if !r.mayReplace(c) {
+		c.first = records.FirstRow(c.kept)
+	}
+	if slices.Equal(own[0].Names, c.kept[0].Names) && slices.Equal(own[0].Births, c.kept[0].Births) {
 		return nil
 	}
 
@@ -44,6 +51,11 @@ func (r *Run) openIdentities(c *row) error {
 		return nil
 	}
 	return err
+}
+
+// mayReplace reports whether a row takes the place of the earlier ones, whatever they said. So two people correct a wrong row.
+func (r *Run) mayReplace(c *row) bool {
+	return r.isImport && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record)
 }
 
 // isOtherPerson reports whether a row would change the customer's record more than the one person who sends a file may.
@@ -57,19 +69,24 @@ func (r *Run) isOtherPerson(c *row, own match.Query) (bool, error) {
 		return false, err
 	}
 
-	if r.isImport && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record) { // so two people correct a wrong row
+	if r.mayReplace(c) {
 		record = record.Without(c.record.Id)
 	}
 	p := &person.Proposal{Entry: person.Entry{FromFile: true}, Claims: [][]person.Identity{measurement.IdentitiesOf(own)}}
 	return person.Compare(record, p).Approvers() > person.OnePerson, nil
 }
 
-// stored returns the identities that a row leaves on file. The first one names the customer.
-func (c *row) stored() []match.Query {
+// stored returns the identities that a row leaves on file. The first one names the customer, and the one with which the files began
+// is marked.
+func (c *row) stored() (all []match.Query) {
 	if c.keepsIdentity {
-		return addQueries([]match.Query{c.kept[0]}, c.queries...)
+		all = append(all, c.kept[0])
 	}
-	return c.queries
+	all = addQueries(addQueries(all, c.queries...), c.first)
+	for i := range all {
+		all[i].IsFirst = sameQuery(all[i], c.first)
+	}
+	return all
 }
 
 // findStanding sets the alerts that stand against a customer on file, whatever name the row has: true matches

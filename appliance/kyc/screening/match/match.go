@@ -33,6 +33,8 @@ type Query struct {
 	Documents     []string    // document numbers
 	Lists         []string    // IDs of the lists to search; empty means all
 	Least         float64     // minimum score; 0 means Note
+	// IsFirst marks the row with which the bank's files about a customer began. A search ignores it.
+	IsFirst bool
 }
 
 // Hit is a possible match. It is not a decision.
