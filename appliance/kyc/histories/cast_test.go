@@ -11,21 +11,22 @@ import (
 
 // passports holds the documents by their names in a story. The part before a hyphen is who carries it.
 var passports = map[string]banktest.Person{
-	"emeka":           banktest.Emeka,
-	"emeka-renewed":   passport("emeka", "EMEKA ZOLTOWSKA", "1974-08-12", "KH77Q2B10"),
-	"emeka-respelled": passport("emeka", "EMEKA SOLTOVSKAYA", "1974-08-12", "KJ20R5C33"),
-	"ingrid":          banktest.Ingrid,
-	"ingrid-renewed":  passport("ingrid", "INGRID HALVORSEN", "1988-03-27", "PY1194586"),
-	"twin":            passport("emeka", "NKECHI ABERNATHY", "1979-02-14", "NB3318842"),
-	"lookalike":       passport("forger", "YUKI MORIMOTO", "1993-06-19", "TR9061443"),
-	"impostor":        passport("impostor", "RAFAEL QUINTERO", "1961-11-05", "C5520948T"),
-	"forger":          passport("forger", "CASPAR WINTERBOTTOM", "1983-09-30", "FW6402971"),
-	"forger-second":   passport("forger", "LUDOVIC PRZYBYLSKI", "1969-04-22", "LP8857130"),
-	"forger-as-emeka": passport("forger", "EMEKA ZOLTOWSKA", "1974-08-12", banktest.Emeka.Number),
-	"listed":          passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VD4471209"),
-	"listed-renewed":  passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VE9035518"),
-	"listed-redated":  passport("listed", "VIKTOR DRAGOMIROV", "1971-07-17", "VF6120873"), // halfway to the alias
-	"listed-alias":    passport("listed", "HORATIO FENWICK", "1971-07-17", "HF2768054"),
+	"emeka":            banktest.Emeka,
+	"emeka-renewed":    passport("emeka", "EMEKA ZOLTOWSKA", "1974-08-12", "KH77Q2B10"),
+	"emeka-respelled":  passport("emeka", "EMEKA SOLTOVSKAYA", "1974-08-12", "KJ20R5C33"),
+	"ingrid":           banktest.Ingrid,
+	"ingrid-renewed":   passport("ingrid", "INGRID HALVORSEN", "1988-03-27", "PY1194586"),
+	"twin":             passport("emeka", "NKECHI ABERNATHY", "1979-02-14", "NB3318842"),
+	"lookalike":        passport("forger", "YUKI MORIMOTO", "1993-06-19", "TR9061443"),
+	"impostor":         passport("impostor", "RAFAEL QUINTERO", "1961-11-05", "C5520948T"),
+	"impostor-halfway": passport("impostor", "EMEKA QUINTERO", "1961-11-05", "C5520948T"), // only for files
+	"forger":           passport("forger", "CASPAR WINTERBOTTOM", "1983-09-30", "FW6402971"),
+	"forger-second":    passport("forger", "LUDOVIC PRZYBYLSKI", "1969-04-22", "LP8857130"),
+	"forger-as-emeka":  passport("forger", "EMEKA ZOLTOWSKA", "1974-08-12", banktest.Emeka.Number),
+	"listed":           passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VD4471209"),
+	"listed-renewed":   passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VE9035518"),
+	"listed-redated":   passport("listed", "VIKTOR DRAGOMIROV", "1971-07-17", "VF6120873"), // halfway to the alias
+	"listed-alias":     passport("listed", "HORATIO FENWICK", "1971-07-17", "HF2768054"),
 }
 
 // validDays is a little less than the time for which the passports are valid.

@@ -49,7 +49,7 @@ func (w *world) putRight() {
 		return some(w.visits, func(v *visit) bool { return v.carrier == who || v.rightfulCustomer() == who })
 	})
 	for _, who := range customers {
-		if !w.verifyUnderReview(who) { // a stranger's approval has followed its case, and one decision has rejected both
+		if !w.verifyUnderReview(who) {
 			w.verifyUnderReview(who)
 		}
 	}
@@ -61,11 +61,14 @@ func (w *world) putRight() {
 	}
 }
 
-// verifyUnderReview plays the one verification that the officers may have to approve, and reports whether it is approved.
+// verifyUnderReview plays the one verification that the officers may have to approve, and reports whether that has settled it. It has
+// not if a stranger's approval has followed its case, so that one decision has rejected both. Nor can the vote that accepts a true
+// match also name a look-alike.
 func (w *world) verifyUnderReview(who string) bool {
 	v := w.comeAgain(who, "shows %[1]s and the face %[1]s")
 	w.closeCases()
-	return v.state == state.Approved
+	hasAcceptedMatch := some(w.judgements, func(j *judgement) bool { return j.source == v.id && j.accepted })
+	return v.state == state.Approved && !(hasAcceptedMatch && v.has("duplicate.face"))
 }
 
 // comeAgain plays a session of an honest customer. It returns nil if that was refused.

@@ -18,12 +18,13 @@ type model struct {
 	now, days int // the number of the step, and the days that have passed
 	finalised int // the step of the upgrade
 
-	listed    map[string]bool // by party
-	entryIDs  map[string]int  // how often a party's entry has got a new ID
-	published map[string]int  // the day on which a party's list was last published
-	gone      map[string]bool // the IDs of erased sessions and of removed blocklist entries
-	held      map[string]bool // by subject; false once it was lifted, which a restore may undo
-	lowered   map[string]int  // the step in which a subject was last rated low
+	listed    map[string]bool   // by party
+	entryIDs  map[string]int    // how often a party's entry has got a new ID
+	published map[string]int    // the day on which a party's list was last published
+	gone      map[string]bool   // the IDs of erased sessions and of removed blocklist entries
+	held      map[string]bool   // by subject; false once it was lifted, which a restore may undo
+	lowered   map[string]int    // the step in which a subject was last rated low
+	impostors map[string]string // the ID of the session that an impostor's record repeats, by its own
 
 	files               []*importFile
 	allowsImportedFaces bool
@@ -39,6 +40,7 @@ func newModel(version uint32) model {
 		gone:        map[string]bool{},
 		held:        map[string]bool{},
 		lowered:     map[string]int{},
+		impostors:   map[string]string{},
 	}
 }
 

@@ -229,8 +229,16 @@ func (m *model) disputeContradictions() {
 	}
 }
 
-// otherHolders returns the standing approvals of other people that have v's document with another face.
+// otherHolders returns the standing approvals of other people that have v's document with another face. It returns none if
+// that was accepted for v's person too, as it is when two people take both holders for the same.
 func (m *model) otherHolders(v *visit) []*visit {
+	isHolder := func(o *visit) bool {
+		return o.wasAccepted() && !o.accepted.hasEnded() && same(o.accepted.read.number, v.document) && o.accepted.look == v.look()
+	}
+	if some(m.visitsOf(v), isHolder) {
+		return nil
+	}
+
 	return filter(m.visits, func(o *visit) bool {
 		stands := o.state != state.Erased && o.wasAccepted() && !o.accepted.hasEnded()
 		return stands && o.person != v.person && same(o.accepted.read.number, v.document) && o.accepted.look != v.look() && !m.isFaded(o)
@@ -279,9 +287,9 @@ func (o *owner) giveFace(v *visit) {
 	o.isRetired = false
 }
 
-func (m *model) takeName(v *visit, by verdict, isKnownDocument bool) {
-	o := m.ownerOf(v)
-	others := filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.wasAccepted() })
+func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
+	o := w.ownerOf(v)
+	others := filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.wasAccepted() })
 	if i := v.identity(); i.name != "" && !isKnownDocument {
 		for _, earlier := range others {
 			earlier.accepted.isRenamed = earlier.accepted.isRenamed || (o.hasOtherIdentity(i) && i.isStrangerTo(earlier.accepted.read))
@@ -289,9 +297,12 @@ func (m *model) takeName(v *visit, by verdict, isKnownDocument bool) {
 		o.name = i
 	}
 	// The manual does not say whether a document is still known after its holder was replaced, or two were joined.
-	o.isNameOpen = m.isJustJoined(v) || some(others, func(own *visit) bool {
+	o.isNameOpen = w.isJustJoined(v) || some(others, func(own *visit) bool {
 		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed)
 	})
+
+	// Without records, the newest session counts, and not the last approval.
+	o.isNameOpen = o.isNameOpen || (!w.hasRecords() && some(others, func(own *visit) bool { return own.id > v.id }))
 
 	if by.people > 1 || o.anchor.name == "" {
 		o.anchor = o.name
@@ -322,7 +333,8 @@ func (w *world) revoke(v *visit) {
 		if o.faceFrom != v.id || o.isRetired {
 			continue
 		}
-		if !w.hasRecords() && w.sourceOfFace(o, v) != nil { // the previous release lets a later approval keep the face
+		mayStay := !w.hasRecords() || v.kind == imported // a verification does not rest on a file, nor in the previous release on another
+		if mayStay && w.sourceOfFace(o, v) != nil {
 			w.findFaceAgain(o, v)
 			continue
 		}
@@ -354,7 +366,7 @@ func (m *model) nameFromFile(v *visit, row identity, people int) {
 	}
 
 	o := m.takeOver(v)
-	if o.anchor.name == "" || o.hasOtherIdentity(row) {
+	if o.anchor.name == "" || isReplaceable {
 		o.anchor = row
 	}
 	o.isNameOpen = o.name.name != ""

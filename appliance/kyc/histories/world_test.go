@@ -264,6 +264,9 @@ func (w *world) observe() {
 	require.NoError(w.t, store.State.View(func(view *state.View) error {
 		rows, err := view.Sessions(kyctest.Bank, "", 1000)
 		for _, row := range rows {
+			if w.followImpostor(row) {
+				continue
+			}
 			v := w.visit(row.Id)
 			if v == nil {
 				v = &visit{id: row.Id, kind: imported, live: true}
