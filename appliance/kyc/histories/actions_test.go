@@ -26,6 +26,8 @@ var actions = []action{
 	{8, "NEW shows PASSPORT under REFERENCE and the teller attaches the selfie of VERIFIED", (*world).attachPreviousSelfie, ""},
 	{8, "NEW shows the passport of LISTED and an unusable selfie under REFERENCE", (*world).sendUnusableSelfie, ""},
 	{8, "NEW uploads the passport of LISTED under REFERENCE and is cancelled", (*world).cancelAfterDocument, ""},
+	{4, "NEW uploads the passport of LISTED under REFERENCE and is abandoned", (*world).abandonAfterDocument, ""},
+	{6, "NEW uploads the passport of LISTED under REFERENCE and replaces it with that of IDENTITY", (*world).replaceDocument, ""},
 	{10, "NEW shows only PASSPORT under REFERENCE", (*world).apply, ""},
 	{30, "NEW re-authenticates the face SELFIE under CUSTOMER", (*world).apply, ""},
 	{25, "WAITING is retaken", (*world).retake, ""},

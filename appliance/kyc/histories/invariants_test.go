@@ -117,7 +117,8 @@ func (w *world) checkApproval(v *visit, by verdict) {
 	if w.lostAllPictures(v) {
 		w.expect("B: replacing a revoked customer takes two people", by.people > 1, "%s is approved", v)
 	}
-	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && v.kind != imported && v.kind != kept {
+	mayReplace := v.kind != imported && v.kind != kept && !(v.isOnRecord() && v.accepted.isReplaced)
+	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && mayReplace {
 		w.expect("B: replacing an identity or a face takes two people", by.people > 1, "%s differs: %+v", v, c)
 	}
 }
@@ -189,6 +190,7 @@ func (w *world) checkStep(named *visit) {
 		}
 		if v.inCase && !v.before.inCase && (v.before.isCleared() || v.kind == imported) && v.has("finding.shared", "screening.same_face") {
 			w.raise(v, reached, possible)
+			v.isOnlyReached = v.before.isCleared() && named != nil && named.person != v.person && w.hasRecords()
 		}
 		if v.state != v.before.state {
 			w.checkChange(v)
@@ -311,8 +313,9 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { // a revoked record has no face that could show otherwise
-			return o.mayOwn() && (w.mayBeVictim(o, f) || o.revoked && w.visit(f.source).differs)
+		hasCause = hasCause || (f.elsewhere && w.visit(f.source).detached && w.visit(f.source).person == v.person) // its case has stayed
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {                                                   // a revoked or replaced record has no face that could show otherwise
+			return o.mayOwn() && (w.mayBeVictim(o, f) || (o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs)
 		})
 		_, overruled := w.overruled(v, f)
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {

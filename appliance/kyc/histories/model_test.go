@@ -113,8 +113,9 @@ type visit struct {
 	lookAlikes []string // the subjects from which its approval has told it apart
 	successor  string   // the ID of the visit that keeps its findings, once it is detached
 
-	wasSeparated bool // another visit has since left its person
-	wasToldApart bool // staff have approved it as a look-alike at some time
+	isOnlyReached bool // another person's finding has opened its case, and nothing has happened in that since
+	wasSeparated  bool // another visit has since left its person
+	wasToldApart  bool // staff have approved it as a look-alike at some time
 
 	files       []*importFile // the imports that have brought it, and stand
 	faceFrom    *importFile   // the one of them that its pictures are from

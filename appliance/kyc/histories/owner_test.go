@@ -46,6 +46,11 @@ func (v *visit) currentEvidence() evidence { return evidence{v.submissions, v.re
 
 func (v *visit) wasAccepted() bool { return v.accepted.submission > 0 }
 
+// isOnRecord reports whether a visit was accepted as it is now, so that approving it again changes nothing.
+func (v *visit) isOnRecord() bool {
+	return v.accepted.evidence == v.currentEvidence() && !v.accepted.hasLapsed
+}
+
 func (v *visit) hasBroughtPictures() bool { return v.wasAccepted() || v.faceFrom != nil }
 
 // hasEnded reports whether what an approval has brought is no longer on the record.
@@ -158,16 +163,15 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 
 	w.join(v, by)
-	if v.accepted.evidence == v.currentEvidence() && !v.accepted.hasLapsed { // approving it again changes nothing
+	if v.isOnRecord() {
 		if v.accepted.isDisputed { // the upgrade may have taken the other approval for the earlier one
 			w.ownerOf(v).isNameOpen = true
 		}
 		return
 	}
 
-	if w.old && only(filter(w.visitsOf(v), (*visit).mayOwn), func(o *visit) bool { return o == v }) && v.typed.name != "" {
-		o := w.takeOver(v) // that version keeps no trace of an identity that one person has typed over
-		o.name, o.anchor = v.typed, v.typed
+	if w.old {
+		w.startOver(v)
 	}
 
 	current, holders := w.ownerOf(v), w.otherHolders(v)
@@ -189,6 +193,23 @@ func (w *world) establish(v *visit, by verdict) {
 	w.takeName(v, by, isKnownDocument)
 	if by.people > 1 && by.earlierHolder != state.EarlierSamePerson {
 		w.award(holders)
+	}
+}
+
+// startOver takes in that the old version has approved v while no other approval stands. It lets one person type over the identity,
+// and anybody follow a revoked face. The upgrade sees no contradiction in either.
+func (m *model) startOver(v *visit) {
+	if m.ownerOf(v) == nil || some(m.visitsOf(v), func(o *visit) bool { return o != v && o.mayOwn() }) {
+		return
+	}
+
+	o := m.takeOver(v)
+	if o.isRetired {
+		o.face, o.faceFrom = "", ""
+		o.isRetired = false
+	}
+	if v.wasAccepted() && v.typed.name != "" {
+		o.name, o.anchor = v.typed, v.typed
 	}
 }
 

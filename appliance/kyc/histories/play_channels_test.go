@@ -112,6 +112,34 @@ func (w *world) cancelAfterDocument(s step) error {
 	return nil
 }
 
+// abandonAfterDocument leaves a session that has a listed person's passport until its time is up.
+func (w *world) abandonAfterDocument(s step) error {
+	v, err := w.uploadListed(s)
+	if err != nil {
+		return err
+	}
+	w.bank.Abandon(v.session())
+	w.leftUnfinished(v)
+	return nil
+}
+
+// replaceDocument uploads a listed person's passport, and submits the session with another one and its holder's selfie.
+func (w *world) replaceDocument(s step) error {
+	v, err := w.uploadListed(s)
+	if err != nil {
+		return err
+	}
+	v.wasRetaken = true
+	v.cameFrom("")
+	w.named(v, identityOf(v.passport))
+
+	if err := w.submit(v, s.words["IDENTITY"], s.words["IDENTITY"]); err != nil {
+		return err
+	}
+	w.expect("D: every document that arrives is screened", v.hasAlertCase || v.state == state.Rejected, "%s is %s", v, v.state)
+	return nil
+}
+
 // uploadListed begins a session with the passport of a listed person for whom no alert has been judged.
 func (w *world) uploadListed(s step) (*visit, error) {
 	party := s.words["LISTED"]

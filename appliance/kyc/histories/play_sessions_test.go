@@ -108,6 +108,10 @@ func onCase(act func(w *world, by access.Caller, of string, s step) error) func(
 		if s.visit == nil {
 			return errImpossible
 		}
+		for _, v := range w.visitsOf(s.visit) {
+			v.isOnlyReached = false
+		}
+
 		var errs []error
 		for _, by := range staff[cmp.Or(s.words["STAFF"], s.words["OFFICER"])] {
 			_, err := w.bank.Reviews.Claim(w.ctx, by, of, nil)

@@ -72,8 +72,22 @@ func (w *world) dismissed(v *visit) {
 
 	w.settle()
 	for _, o := range filter(w.visits, func(o *visit) bool { return o.isCleared() && !o.before.isCleared() }) {
-		w.expect("A: a dismissal approves no applicant", o.kind == kept || (o.customer && !o.accepted.hasLapsed), "%s is %s", o, o.state)
+		w.expect("A: a dismissal approves no applicant", o.kind == kept || o.kind == imported || (o.customer && !o.accepted.hasLapsed), "%s is %s", o, o.state)
 		w.end(func(f *finding) bool { return f.source == o.id && f.kind == reached })
+	}
+
+	w.checkReleased(ended)
+}
+
+// checkReleased checks that no customer is still in a case that only some dismissed findings have caused.
+func (w *world) checkReleased(ended []*finding) {
+	for _, v := range filter(w.visits, func(v *visit) bool { return v.isOnlyReached }) {
+		wasHeld := some(ended, func(f *finding) bool { return f.certain && f.confirmed && w.shares(v, f) })
+		hasOtherCause := some(w.visitsOf(v), func(o *visit) bool {
+			return o.hasAlertCase || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
+		})
+		mayStay := !wasHeld || hasOtherCause || w.hasLostAnything(v) || w.isFaded(v)
+		w.expect("J: a dismissal releases whom only that finding held", mayStay, "%s is %s: %s", v, v.state, objections{w, v})
 	}
 }
 

@@ -285,6 +285,7 @@ func (w *world) observe() {
 			v.subject = row.Subject
 			v.observed = observeSession(view, row)
 			v.isCorrecting = v.isCorrecting && v.state == state.InReview
+			v.isOnlyReached = v.isOnlyReached && v.inCase
 			v.wasRejected = v.wasRejected || v.state == state.Rejected
 		}
 		return err

@@ -225,10 +225,17 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	// Only a judgement ends a person's own alert, unless no list has its entry any more.
 	isFinal := f.Kind == Alert && isOwn && !r.isDelisted(f.List, f.Entry) || f.Kind == Fraud && f.Source == r.applicant.Session.Id
 	for i, way := range []Way{ByReference, ByFace, ByDocument} {
-		if []bool{isOwn, sameFace != "", hasDocument}[i] {
-			if o.Ways = append(o.Ways, way); isFinal || !r.isWeighed(f.keyOf(way)) {
-				o.keys = append(o.keys, f.keyOf(way))
-			}
+		if ![]bool{isOwn, sameFace != "", hasDocument}[i] {
+			continue
+		}
+		o.Ways = append(o.Ways, way)
+
+		key := f.keyOf(way)
+		if f.Kind == Alert && isOwn { // it attaches to every face and document that comes on file, so one approval covers them all
+			key = f.keyOf(ByReference)
+		}
+		if isFinal || !r.isWeighed(key) {
+			o.keys = append(o.keys, key)
 		}
 	}
 	if len(o.keys) > 0 && sameFace == "" {

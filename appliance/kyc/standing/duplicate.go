@@ -16,16 +16,16 @@ const reasonDuplicate = "duplicate.face"
 // ReasonSelfieOnFile is the reason of a session whose selfie is the very file that another customer has.
 const ReasonSelfieOnFile = "selfie.on_file"
 
-// checkReplay objects to a selfie file that is on file for another person. Whoever sent it may never have met them, so it counts
-// as a replay, to which no finding attaches. The same file has the same face, so the search has found that person.
+// checkReplay objects to a selfie file that was accepted for another person, even if that face is retired. Whoever sent it may never
+// have met them, so it counts as a replay, to which no finding attaches. The same file has the same face, so the search has found them.
 func (s *Service) checkReplay(_ context.Context, r *Assessment) error {
 	if r.isTest || r.applicant.SelfieDigest == nil {
 		return nil
 	}
 
 	for _, other := range r.others {
-		for _, x := range other.OnFile {
-			if !r.hasFaceOf(x) {
+		for _, x := range other.Sessions {
+			if !r.hasFaceOf(x) || other.Record.Entry(x.Id) == nil {
 				continue
 			}
 			isSame, err := s.Store.HasFile(x, state.SlotSelfie, r.applicant.SelfieDigest())
