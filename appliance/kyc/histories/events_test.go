@@ -20,6 +20,7 @@ func (w *world) submitted(v *visit) {
 		v.read, v.document = identityOf(name), passports[name].Number
 		w.named(v, v.read)
 	}
+	w.screenScans(v)
 	if v.state != state.Collecting || v.inCase {
 		v.shown = append(v.shown, v.face, v.document)
 	}
@@ -44,6 +45,18 @@ func (w *world) submitted(v *visit) {
 		return
 	}
 	w.suspected(v, suspect || documentFault == "ghost")
+}
+
+// screenScans allows for an alert on the scan that an import has just brought for v's person, where that says more than its row.
+func (w *world) screenScans(v *visit) {
+	for _, o := range filter(w.visitsOf(v), func(o *visit) bool { return o.faceFrom != nil && o.day == w.days }) {
+		for _, party := range slices.Sorted(maps.Keys(w.listed)) {
+			if w.listed[party] && identityOf(o.faceFrom.scan).evidence(party) > o.evidence(party) {
+				f := w.raise(v, alert, possible)
+				f.entry, f.key = party, party
+			}
+		}
+	}
 }
 
 // compareWithFile notes whose reference or document a session uses.
@@ -227,7 +240,7 @@ func (w *world) approvedByStaff(by verdict) {
 		w.overrule(v, by)
 		for _, along := range all { // one decision covers them all, and outlasts the detachment of one
 			for _, f := range w.findings {
-				v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(along, f)})
+				v.noteOverruling(overruling{key: f.key, ways: w.ways(along, f)})
 			}
 		}
 		w.approved(v)
@@ -259,6 +272,9 @@ func (w *world) displace(approved []*visit, by verdict) {
 	reason := map[string]string{state.EarlierMistake: "not_established", state.EarlierImpostor: "other_person"}[by.earlierHolder]
 	if reason != "" && w.hasRecords() {
 		w.rejectedByStaff(nil, verdict{reason: reason, people: by.people, agreeing: by.people})
+		for _, o := range filter(w.visits, func(o *visit) bool { return o.inCase && o.wasAccepted() && o.accepted.replacedIn == w.now }) {
+			w.revoke(o) // its case stays
+		}
 	}
 }
 
@@ -267,12 +283,12 @@ func (w *world) overrule(v *visit, by verdict) {
 	isInformed := !w.old && !v.wasRetaken && !w.isFaded(v)
 	against := w.against(v)
 	for _, f := range w.findings {
-		v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
+		v.noteOverruling(overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
 		if w.mayShare(v, f) && (v.wasRetaken || w.visit(f.source).wasRetaken || f.kind == alert) {
-			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
+			v.noteOverruling(overruling{key: f.key, ways: byFace | byDocument})
 		}
 		if w.mayShowInPortrait(v, f) && (!f.confirmed || by.officers > 1) {
-			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace})
+			v.noteOverruling(overruling{key: f.key, ways: byFace})
 		}
 		if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
 			f.certain = false // an acceptance can be revoked

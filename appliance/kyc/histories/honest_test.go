@@ -188,6 +188,9 @@ func (m *model) isValidVote(v *visit, by access.Caller, d review.Decision) bool 
 		}
 		return !by.HasRole(access.Compliance) && some(m.visitsOf(v), func(o *visit) bool { return m.mayShare(o, f) || m.mayShowInPortrait(o, f) })
 	})
+	isBarred = isBarred || some(m.judgements, func(j *judgement) bool { // one on weaker facts may leave its alert open
+		return m.visit(j.source).person == v.person && j.least < v.evidence(j.party)
+	})
 	hasFace := v.kind != state.KindReauthentication || (v.decidedIn != "" && m.isComparedFaceOnFile(v))
 	return isPlain && !isBarred && hasFace && v.hasName() && !v.wasRetaken && !v.isUnfinished
 }

@@ -205,6 +205,13 @@ type overruling struct {
 	ways int
 }
 
+// noteOverruling adds an overruling that says anything new. Every step reads them all, so repetitions would be costly.
+func (v *visit) noteOverruling(o overruling) {
+	if o.ways != 0 && !slices.Contains(v.overruled, o) {
+		v.overruled = append(slices.Clip(v.overruled), o)
+	}
+}
+
 // judgement is a false positive or an accepted match. It covers at least the evidence of its own session, and at most that
 // of all sessions that the person had.
 type judgement struct {
@@ -374,14 +381,14 @@ func (m *model) against(v *visit) []*finding {
 		if v.kind == state.KindReauthentication && !same(v.face, f.face) && f.source != v.id {
 			return false
 		}
-		if m.isExemptAlert(v, f) {
+		if !f.certain || m.isExemptAlert(v, f) {
 			return false
 		}
 		_, overruled := m.overruled(v, f)
 		if m.isFaded(v) {
 			overruled |= byFace
 		}
-		return f.certain && m.ways(v, f)&^overruled != 0 || f.certain && f.kind == alert && f.source == v.id
+		return m.ways(v, f)&^overruled != 0 || (f.kind == alert && f.source == v.id)
 	})
 }
 

@@ -37,6 +37,7 @@ type acceptance struct {
 	look       string
 	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
 	isReplaced bool // two people have put another face on file since
+	replacedIn int  // that step
 	isRenamed  bool // or another identity
 	isDisputed bool // the upgrade has opened a case, because it contradicts another approval
 	isBorrowed bool // only the owner of a linked reference has that identity or face
@@ -298,7 +299,10 @@ func (m *model) retireFaces(v *visit, except string) {
 		o.portraits = nil
 	}
 	for _, earlier := range filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
-		earlier.accepted.isReplaced = earlier.accepted.isReplaced || !same(earlier.look(), except)
+		if !earlier.accepted.isReplaced && !same(earlier.look(), except) {
+			earlier.accepted.isReplaced = true
+			earlier.accepted.replacedIn = m.now
+		}
 	}
 }
 
@@ -347,8 +351,11 @@ func (w *world) revoke(v *visit) {
 	}
 
 	v.accepted.hasLapsed = true
-	if some(w.visitsOf(v), func(o *visit) bool { return o.kind == imported && o.read.differsFrom(v.accepted.read) }) {
-		w.ownerOf(v).isNameOpen = true // a file's newer name has only waited behind that approval
+	mayName := func(o *visit) bool { // a file's newer name has only waited, and without records a joined customer's returns
+		return o.read.differsFrom(v.accepted.read) && (o.kind == imported || (!w.hasRecords() && o.subject != v.subject))
+	}
+	if o := w.ownerOf(v); o != nil && some(w.visitsOf(v), mayName) {
+		o.isNameOpen = true
 	}
 	for _, o := range w.established {
 		if o.faceFrom != v.id || o.isRetired {
@@ -376,17 +383,17 @@ func (m *model) restoreImportedFace(v *visit, by verdict) {
 
 // nameFromFile takes in a row of the bank's file, which names only somebody whom no approval has named. One person
 // sends a file, and two approve an import.
-func (m *model) nameFromFile(v *visit, row identity, people int) {
-	isNamed := some(m.visitsOf(v), func(o *visit) bool {
+func (w *world) nameFromFile(v *visit, row identity, people int) {
+	isNamed := some(w.visitsOf(v), func(o *visit) bool {
 		return o.wasAccepted() && (o.accepted.read.name != "" || o.accepted.typed.name != "")
 	})
-	current := m.ownerOf(v)
-	isReplaceable := people > 1 && !v.customer // its monitoring has ended
+	current := w.ownerOf(v)
+	isReplaceable := w.old || (people > 1 && !v.customer) // its monitoring has ended
 	if isNamed || (current != nil && current.hasOtherIdentity(row) && !isReplaceable) {
 		return
 	}
 
-	o := m.takeOver(v)
+	o := w.takeOver(v)
 	if o.anchor.name == "" || isReplaceable {
 		o.anchor = row
 	}
