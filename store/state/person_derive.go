@@ -110,7 +110,11 @@ func (r *Record) addDerived(s *command.Session, steps []*command.Step, weighed [
 	}
 
 	replaces := s.Marks.GetOtherFace() || slices.ContainsFunc(weighed, func(k string) bool { return strings.HasPrefix(k, WeighedFace+s.Id) })
+	isJoined := slices.ContainsFunc(steps, func(step *command.Step) bool { return step.Reason == ReasonSameOnFile })
 	for _, earlier := range r.Entries {
+		if isJoined && earlier.Subject != s.Subject { // that customer was joined because their face matches
+			continue
+		}
 		outranks := e.Face == FaceSelfie || earlier.Face == FacePortrait
 		if replaces && e.People == twoPeople && outranks && HasFace(earlier) {
 			earlier.ReplacedAs = earlierUnknown

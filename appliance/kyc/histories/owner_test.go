@@ -14,8 +14,9 @@ type owner struct {
 	subject string
 	since   int // orders the owners of linked references
 
-	name   identity
-	anchor identity // the identity that was first established, or last accepted by two people
+	name     identity
+	nameFrom string   // the ID of the approval that has brought it, or empty
+	anchor   identity // the identity that was first established, or last accepted by two people
 	// isNameOpen lets the profile choose among the accepted names once, after a change for which the manual names none.
 	isNameOpen bool
 
@@ -64,6 +65,14 @@ func (m *model) hasLostAnything(v *visit) bool {
 			return o.subject == own.subject && (o.accepted.hasEnded() || o.accepted.isDisputed)
 		}
 		return some(m.visits, isLost) || some(m.ownersOf(own), func(o *owner) bool { return o.isRetired })
+	})
+}
+
+// hasRevokedName reports whether the approval that has named v's person was revoked, so that the name takes one person again.
+func (m *model) hasRevokedName(v *visit) bool {
+	return some(m.ownersOf(v), func(o *owner) bool {
+		source := m.visit(o.nameFrom)
+		return source != nil && source.accepted.hasLapsed
 	})
 }
 
@@ -240,7 +249,8 @@ func (m *model) disputeContradictions() {
 	for _, v := range filter(m.visits, func(v *visit) bool { return v.state != state.Erased && v.hasBroughtPictures() }) {
 		contradicts := func(o *visit) bool {
 			if o.person == v.person {
-				return o.accepted.hasLapsed
+				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
+				return o.accepted.hasLapsed || isRetyped
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}
@@ -319,7 +329,13 @@ func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
 		for _, earlier := range others {
 			earlier.accepted.isRenamed = earlier.accepted.isRenamed || (o.hasOtherIdentity(i) && i.isStrangerTo(earlier.accepted.read))
 		}
+		if i.differsFrom(o.name) {
+			o.nameFrom = v.id
+		}
 		o.name = i
+	}
+	if by.people > 0 && w.hasRevokedName(v) {
+		o.nameFrom = v.id
 	}
 	// The manual does not say whether a document is still known after its holder was replaced, or two were joined.
 	o.isNameOpen = w.isJustJoined(v) || some(others, func(own *visit) bool {
