@@ -431,7 +431,8 @@ func (m *model) mayShowInPortrait(v *visit, f *finding) bool {
 func (m *model) recognisedAs(v *visit) []*visit {
 	all := m.visitsOf(v)
 	for _, o := range m.visits {
-		if v.reference == "" && o.customer && same(o.face, v.face) && same(o.document, v.document) {
+		isOnFile := o.customer || o.faceFrom != nil // an imported face stays when the monitoring ends
+		if v.reference == "" && isOnFile && same(o.face, v.face) && same(o.document, v.document) {
 			all = append(all, m.visitsOf(o)...)
 		}
 	}

@@ -342,8 +342,10 @@ func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
 		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed)
 	})
 
-	// Without records, the newest session counts, and not the last approval.
-	o.isNameOpen = o.isNameOpen || (!w.hasRecords() && some(others, func(own *visit) bool { return own.id > v.id }))
+	// Without records, the newest session gives the name, whenever it was approved and whichever document it has.
+	if !w.hasRecords() && (isKnownDocument || some(others, func(own *visit) bool { return own.id > v.id })) {
+		o.isNameOpen = true
+	}
 
 	if by.people > 1 || o.anchor.name == "" {
 		o.anchor = o.name
