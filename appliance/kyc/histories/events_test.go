@@ -406,12 +406,22 @@ func (w *world) separated(v *visit) {
 	together := filter(w.visits, func(o *visit) bool { return o.before.person == v.before.person || o.id == v.successor })
 	w.separateOwners(together)
 	wasShared := func(id string) bool { return slices.Contains(together, w.visit(id)) }
-	judgements := filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) })
-	matches := filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) })
+
+	// Each counts once, or every separation would multiply them.
+	var judgements []judgement
+	for _, j := range filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) }) {
+		j.least = 0
+		judgements = addOnce(judgements, judgement{party: j.party, most: j.most, accepted: j.accepted})
+	}
+	var matches []string
+	for _, f := range filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) }) {
+		matches = addOnce(matches, f.entry)
+	}
+
 	for _, o := range filter(together, func(o *visit) bool { return o.state != state.Erased }) {
 		for _, j := range judgements {
-			j.least = 0
-			w.judgements = append(w.judgements, &judgement{source: o.id, party: j.party, most: j.most, accepted: j.accepted})
+			j.source = o.id
+			w.judgements = append(w.judgements, &j)
 			w.screen(o, j.party, possible)
 			for _, f := range w.findings { // the link has settled an alert on facts that were judged
 				if f.source == o.id && f.entry == j.party && !f.confirmed && o.evidence(j.party) <= j.most {
@@ -419,8 +429,8 @@ func (w *world) separated(v *visit) {
 				}
 			}
 		}
-		for _, f := range matches {
-			w.raiseMatch(o, f.entry, possible)
+		for _, party := range matches {
+			w.raiseMatch(o, party, possible)
 		}
 	}
 	for _, f := range w.findings {

@@ -207,8 +207,8 @@ type overruling struct {
 
 // noteOverruling adds an overruling that says anything new. Every step reads them all, so repetitions would be costly.
 func (v *visit) noteOverruling(o overruling) {
-	if o.ways != 0 && !slices.Contains(v.overruled, o) {
-		v.overruled = append(slices.Clip(v.overruled), o)
+	if o.ways != 0 {
+		v.overruled = addOnce(v.overruled, o)
 	}
 }
 
