@@ -71,9 +71,11 @@ func (a *applier) revokeEntries(s *command.Session, people uint32) error {
 	return a.question(resting)
 }
 
-// question opens one case for those of a person's sessions that are approved.
+// question opens one case for those of a person's sessions that are approved. If a finding has opened one for another of them, they
+// follow that.
 func (a *applier) question(ids []string) error {
 	var approved []*command.Session
+	var leader *command.Case
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
 		s, err := a.loadLiveSession(id)
 		if err != nil {
@@ -82,13 +84,22 @@ func (a *applier) question(ids []string) error {
 		if s != nil && IsCleared(s) && len(approved) < MaxHeld {
 			approved = append(approved, s)
 		}
+
+		c, err := loadOptional[command.Case](a, cases, key(a.Tenant, id))
+		if err != nil {
+			return err
+		}
+		isReached := c.GetState() == CaseOpen && c.Desk == QueueCompliance && slices.Contains(c.Reasons, ReasonSharedFinding)
+		if isReached && s != nil && !standsAlone(s) {
+			leader = c
+		}
 	}
 	if len(approved) == 0 {
 		return a.markDisputed(ids)
 	}
 
 	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}
-	return cmp.Or(a.holdApproved(approved, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage}), a.markDisputed(ids))
+	return cmp.Or(a.holdApproved(approved, leader, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage}), a.markDisputed(ids))
 }
 
 // withoutRivals leaves out the followers on the other side of a disputed case. Rejecting what was revoked says nothing against the

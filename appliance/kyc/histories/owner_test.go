@@ -185,7 +185,11 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 
 	current, holders := w.ownerOf(v), w.otherHolders(v)
-	needed, isKnownDocument := w.peopleFor(v), current.hasAcceptedDocument(v, w.visitsOf(v))
+	needed := w.peopleFor(v)
+	isKnownDocument := current.hasAcceptedDocument(v, w.visitsOf(v))
+	if isKnownDocument && by.people > 1 && current.hasOtherIdentity(v.identity()) { // after a join, the other identity may return
+		isKnownDocument = false
+	}
 	w.checkAuthority(v, by, current, holders)
 	own := first(w.established, func(o *owner) bool { return o.subject == v.subject })
 	v.accepted = acceptance{

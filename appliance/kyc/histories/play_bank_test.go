@@ -118,6 +118,11 @@ func (w *world) restore(step) error {
 	w.bank.Restart()
 	newest, wasOld := w.memory, w.backup.old
 	w.memory, w.backup, w.wasRestored = w.backup.memory, nil, true
+	for _, v := range newest.visits { // an erasure is repeated, and so what it has left of an impostor stays
+		if w.impostors[v.id] != "" && w.visit(v.id) == nil && v.state != state.Erased {
+			w.visits = append(w.visits, v)
+		}
+	}
 	attached := filter(w.visits, func(v *visit) bool { return !v.detached })
 	w.observe()
 	for _, v := range filter(attached, func(v *visit) bool { return v.detached }) { // a restore repeats that

@@ -136,6 +136,9 @@ func (w *world) replaceDocument(s step) error {
 	if err := w.submit(v, s.words["IDENTITY"], s.words["IDENTITY"]); err != nil {
 		return err
 	}
+	if passports[s.words["LISTED"]].Face != v.face { // the first document shows another person
+		w.raise(v, suspicion, possible)
+	}
 	w.expect("D: every document that arrives is screened", v.hasAlertCase || v.state == state.Rejected, "%s is %s", v, v.state)
 	return nil
 }
