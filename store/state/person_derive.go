@@ -110,7 +110,11 @@ func (r *Record) addDerived(s *command.Session, steps []*command.Step, weighed [
 	}
 
 	replaces := s.Marks.GetOtherFace() || slices.ContainsFunc(weighed, func(k string) bool { return strings.HasPrefix(k, WeighedFace+s.Id) })
+	isJoined := slices.ContainsFunc(steps, func(step *command.Step) bool { return step.Reason == ReasonSameOnFile })
 	for _, earlier := range r.Entries {
+		if isJoined && earlier.Subject != s.Subject { // that customer was joined because their face matches
+			continue
+		}
 		outranks := e.Face == FaceSelfie || earlier.Face == FacePortrait
 		if replaces && e.People == twoPeople && outranks && HasFace(earlier) {
 			earlier.ReplacedAs = earlierUnknown
@@ -198,10 +202,11 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 	for _, id := range stored.Disputed {
 		if e := record.Entry(id); e != nil && !e.FromFile {
 			disputed = slices.Concat(disputed, record.revoke(id, 1), []string{id})
+			record.disownName(e)
 		}
 	}
 	questioned := slices.DeleteFunc(stored.Questioned, func(id string) bool { return record.Entry(id) == nil })
-	return cmp.Or(a.saveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.question(disputed), a.question(questioned))
+	return cmp.Or(a.saveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.question(slices.Concat(disputed, questioned)))
 }
 
 // replaceFacesBefore retires the faces that came before a session's, which the entries from there on have instead.

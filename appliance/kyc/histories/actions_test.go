@@ -26,6 +26,8 @@ var actions = []action{
 	{8, "NEW shows PASSPORT under REFERENCE and the teller attaches the selfie of VERIFIED", (*world).attachPreviousSelfie, ""},
 	{8, "NEW shows the passport of LISTED and an unusable selfie under REFERENCE", (*world).sendUnusableSelfie, ""},
 	{8, "NEW uploads the passport of LISTED under REFERENCE and is cancelled", (*world).cancelAfterDocument, ""},
+	{4, "NEW uploads the passport of LISTED under REFERENCE and is abandoned", (*world).abandonAfterDocument, ""},
+	{6, "NEW uploads the passport of LISTED under REFERENCE and replaces it with that of IDENTITY", (*world).replaceDocument, ""},
 	{10, "NEW shows only PASSPORT under REFERENCE", (*world).apply, ""},
 	{30, "NEW re-authenticates the face SELFIE under CUSTOMER", (*world).apply, ""},
 	{25, "WAITING is retaken", (*world).retake, ""},
@@ -49,7 +51,7 @@ var actions = []action{
 	{14, "OFFICER reopens DECIDED", (*world).reopen, "reopenCase"},
 	{8, "OFFICER corrects VERIFIED", (*world).correct, "correctCase"},
 	{20, "STAFF withdraws the vote on VOTED", (*world).withdrawVote, "withdrawVote"},
-	{10, "STAFF dismisses the finding of SUSPECT", (*world).dismiss, "dismissFinding"},
+	{10, "DISMISSERS dismisses the finding of SUSPECT", (*world).dismiss, "dismissFinding"},
 
 	{4, "SESSION is detached", (*world).detach, "detachSession"},
 	{6, "LINKED is unlinked", (*world).unlink, "unlinkSubject"},
@@ -170,6 +172,7 @@ func (a *author) next(w *world) string {
 // choices holds the placeholders that depend on nothing.
 var choices = map[string]string{
 	"STAFF":        "reviewer reviewer-pair officer other-officer officer-pair officer-pair officer-pair",
+	"DISMISSERS":   "reviewer reviewer-pair officer other-officer officer-pair officer-pair other-pair other-pair",
 	"OFFICER":      "officer other-officer",
 	"APPROVAL":     "same_person confirmed other_on_file not_listed same_on_file match_accepted",
 	"REJECTION":    strings.Join(fraudReasons, " ") + " document_not_valid not_established withdrawn withdrawn",

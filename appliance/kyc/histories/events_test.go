@@ -20,6 +20,7 @@ func (w *world) submitted(v *visit) {
 		v.read, v.document = identityOf(name), passports[name].Number
 		w.named(v, v.read)
 	}
+	w.screenScans(v)
 	if v.state != state.Collecting || v.inCase {
 		v.shown = append(v.shown, v.face, v.document)
 	}
@@ -46,10 +47,23 @@ func (w *world) submitted(v *visit) {
 	w.suspected(v, suspect || documentFault == "ghost")
 }
 
+// screenScans allows for an alert on the scan that an import has just brought for v's person, where that says more than its row.
+func (w *world) screenScans(v *visit) {
+	for _, o := range filter(w.visitsOf(v), func(o *visit) bool { return o.faceFrom != nil && o.day == w.days }) {
+		for _, party := range slices.Sorted(maps.Keys(w.listed)) {
+			if w.listed[party] && identityOf(o.faceFrom.scan).evidence(party) > o.evidence(party) {
+				f := w.raise(v, alert, possible)
+				f.entry, f.key = party, party
+			}
+		}
+	}
+}
+
 // compareWithFile notes whose reference or document a session uses.
 func (w *world) compareWithFile(v *visit) {
 	c := w.conflicts(v)
 	v.victims = nil
+	v.differs = v.differs || some(w.visitsOf(v), func(o *visit) bool { return o.accepted.hasLapsed && some(o.names, v.read.differsFrom) })
 	for _, o := range filter(w.visits, (*visit).mayOwn) {
 		isOwn := slices.Contains(w.recognisedAs(v), o)
 		if o == v || !isOwn && !o.hasShown(v.document) {
@@ -82,7 +96,6 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 
 	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
 	isKnown := some(alike, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
-	isKnown = isKnown || only(alike, w.mayVouchInReview) // while that customer's case is open, the review need have no finding
 	documents := map[string]bool{}
 	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
 		documents[o.document] = true
@@ -193,18 +206,18 @@ func (w *world) cover(v *visit, party string, accepted bool) {
 	w.judgements = append(w.judgements, j)
 }
 
-func (w *world) importedRow(v *visit, row identity) {
+func (w *world) importedRow(v *visit, row identity, people int) {
 	isStranger := only(w.owners(v), func(o *visit) bool { return only(o.approved, row.isStrangerTo) })
 	if isStranger {
 		w.expect("B: a file replaces no identity", w.record(v).Name != row.name || v.read.name == row.name, "%s is now %s", v.reference, row.name)
 	}
-	// Ending the monitoring does not free a record for another identity while it has an imported face.
-	keepsName := v.faceFrom != nil && row.isStrangerTo(v.read) && strings.EqualFold(w.record(v).Name, v.read.name)
-	if w.old || !v.customer && !keepsName || !row.isStrangerTo(v.read) {
-		v.read, v.approved, v.owns = row, []identity{row}, true
+	isCorrection := people > 1 && !v.customer // after the monitoring has ended
+	if w.old || isCorrection || v.read.name == "" || !row.isStrangerTo(v.read) {
+		v.read = row
 	}
+	v.approved, v.owns = []identity{v.read}, true
+	w.nameFromFile(v, row, people)
 	v.customer = true
-	w.nameFromFile(v, row)
 	w.named(v, row)
 }
 
@@ -227,7 +240,7 @@ func (w *world) approvedByStaff(by verdict) {
 		w.overrule(v, by)
 		for _, along := range all { // one decision covers them all, and outlasts the detachment of one
 			for _, f := range w.findings {
-				v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(along, f)})
+				v.noteOverruling(overruling{key: f.key, ways: w.ways(along, f)})
 			}
 		}
 		w.approved(v)
@@ -259,6 +272,9 @@ func (w *world) displace(approved []*visit, by verdict) {
 	reason := map[string]string{state.EarlierMistake: "not_established", state.EarlierImpostor: "other_person"}[by.earlierHolder]
 	if reason != "" && w.hasRecords() {
 		w.rejectedByStaff(nil, verdict{reason: reason, people: by.people, agreeing: by.people})
+		for _, o := range filter(w.visits, func(o *visit) bool { return o.inCase && o.wasAccepted() && o.accepted.replacedIn == w.now }) {
+			w.revoke(o) // its case stays
+		}
 	}
 }
 
@@ -267,12 +283,12 @@ func (w *world) overrule(v *visit, by verdict) {
 	isInformed := !w.old && !v.wasRetaken && !w.isFaded(v)
 	against := w.against(v)
 	for _, f := range w.findings {
-		v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
+		v.noteOverruling(overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
 		if w.mayShare(v, f) && (v.wasRetaken || w.visit(f.source).wasRetaken || f.kind == alert) {
-			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
+			v.noteOverruling(overruling{key: f.key, ways: byFace | byDocument})
 		}
 		if w.mayShowInPortrait(v, f) && (!f.confirmed || by.officers > 1) {
-			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace})
+			v.noteOverruling(overruling{key: f.key, ways: byFace})
 		}
 		if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
 			f.certain = false // an acceptance can be revoked
@@ -280,6 +296,7 @@ func (w *world) overrule(v *visit, by verdict) {
 		}
 	}
 	v.lookAlikes = nil
+	v.wasToldApart = v.wasToldApart || by.reason == state.ReasonOtherOnFile
 	if by.reason != "other_on_file" || v.kind != state.KindIdentity || !isInformed {
 		return
 	}
@@ -389,12 +406,22 @@ func (w *world) separated(v *visit) {
 	together := filter(w.visits, func(o *visit) bool { return o.before.person == v.before.person || o.id == v.successor })
 	w.separateOwners(together)
 	wasShared := func(id string) bool { return slices.Contains(together, w.visit(id)) }
-	judgements := filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) })
-	matches := filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) })
+
+	// Each counts once, or every separation would multiply them.
+	var judgements []judgement
+	for _, j := range filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) }) {
+		j.least = 0
+		judgements = addOnce(judgements, judgement{party: j.party, most: j.most, accepted: j.accepted})
+	}
+	var matches []string
+	for _, f := range filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) }) {
+		matches = addOnce(matches, f.entry)
+	}
+
 	for _, o := range filter(together, func(o *visit) bool { return o.state != state.Erased }) {
 		for _, j := range judgements {
-			j.least = 0
-			w.judgements = append(w.judgements, &judgement{source: o.id, party: j.party, most: j.most, accepted: j.accepted})
+			j.source = o.id
+			w.judgements = append(w.judgements, &j)
 			w.screen(o, j.party, possible)
 			for _, f := range w.findings { // the link has settled an alert on facts that were judged
 				if f.source == o.id && f.entry == j.party && !f.confirmed && o.evidence(j.party) <= j.most {
@@ -402,8 +429,8 @@ func (w *world) separated(v *visit) {
 				}
 			}
 		}
-		for _, f := range matches {
-			w.raiseMatch(o, f.entry, possible)
+		for _, party := range matches {
+			w.raiseMatch(o, party, possible)
 		}
 	}
 	for _, f := range w.findings {

@@ -188,6 +188,9 @@ func (m *model) isValidVote(v *visit, by access.Caller, d review.Decision) bool 
 		}
 		return !by.HasRole(access.Compliance) && some(m.visitsOf(v), func(o *visit) bool { return m.mayShare(o, f) || m.mayShowInPortrait(o, f) })
 	})
+	isBarred = isBarred || some(m.judgements, func(j *judgement) bool { // one on weaker facts may leave its alert open
+		return m.visit(j.source).person == v.person && j.least < v.evidence(j.party)
+	})
 	hasFace := v.kind != state.KindReauthentication || (v.decidedIn != "" && m.isComparedFaceOnFile(v))
 	return isPlain && !isBarred && hasFace && v.hasName() && !v.wasRetaken && !v.isUnfinished
 }
@@ -203,6 +206,6 @@ func (m *model) isComparedFaceOnFile(v *visit) bool {
 	verifications := filter(m.visits, func(own *visit) bool {
 		return own.person == v.person && own.face != "" && (own.wasAccepted() || own.kind == imported)
 	})
-	return o != nil && o.face == v.face && !o.isRetired && o.faceFrom < v.id &&
+	return o != nil && o.face == v.face && !o.isRetired && o.faceFrom < v.id && !v.wasSeparated &&
 		only(verifications, func(own *visit) bool { return own.state == state.Approved && own.face == v.face })
 }

@@ -117,7 +117,8 @@ func (w *world) checkApproval(v *visit, by verdict) {
 	if w.lostAllPictures(v) {
 		w.expect("B: replacing a revoked customer takes two people", by.people > 1, "%s is approved", v)
 	}
-	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && v.kind != imported && v.kind != kept {
+	mayReplace := v.kind != imported && v.kind != kept && !(v.isOnRecord() && v.accepted.isReplaced)
+	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && mayReplace {
 		w.expect("B: replacing an identity or a face takes two people", by.people > 1, "%s differs: %+v", v, c)
 	}
 }
@@ -134,12 +135,13 @@ func (w *world) checkCauses(v *visit) {
 		}
 		isRevoked := v.has("finding.shared") && some(w.recognisedAs(v), (*visit).wasRevoked) && !some(w.visitsOf(v), (*visit).hasVerifiedFace)
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasLostAnything(v) && !w.ownerOf(v).hasStandingFace())
+		isRevoked = isRevoked || (v.has("finding.shared") && w.hasRevokedName(v))
 		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held: %s", v, objections{w, v})
 	}
 	if v.has("duplicate.face") {
 		isNew := func(o *visit) bool {
 			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
-			return (o.isCleared() || w.mayVouchInReview(o)) && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+			return (o.isCleared() || o.isHeldCustomer()) && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
 		}
 		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}
@@ -189,6 +191,7 @@ func (w *world) checkStep(named *visit) {
 		}
 		if v.inCase && !v.before.inCase && (v.before.isCleared() || v.kind == imported) && v.has("finding.shared", "screening.same_face") {
 			w.raise(v, reached, possible)
+			v.isOnlyReached = v.before.isCleared() && named != nil && named.person != v.person && w.hasRecords()
 		}
 		if v.state != v.before.state {
 			w.checkChange(v)
@@ -240,7 +243,7 @@ func (w *world) checkReach(v *visit) {
 	hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.customer && !o.owns && o.differs && o.before.inCase && o.face == v.face })
 	hasCause = hasCause || v.accepted.hasLapsed || v.accepted.isDisputed
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
-	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() && !o.accepted.isDisputed })
+	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
 }
 
@@ -311,8 +314,9 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { // a revoked record has no face that could show otherwise
-			return o.mayOwn() && (w.mayBeVictim(o, f) || o.revoked && w.visit(f.source).differs)
+		hasCause = hasCause || (f.elsewhere && w.visit(f.source).detached && w.visit(f.source).person == v.person) // its case has stayed
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {                                                   // a revoked or replaced record has no face that could show otherwise
+			return o.mayOwn() && (w.mayBeVictim(o, f) || (o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs)
 		})
 		_, overruled := w.overruled(v, f)
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {

@@ -18,12 +18,13 @@ type model struct {
 	now, days int // the number of the step, and the days that have passed
 	finalised int // the step of the upgrade
 
-	listed    map[string]bool // by party
-	entryIDs  map[string]int  // how often a party's entry has got a new ID
-	published map[string]int  // the day on which a party's list was last published
-	gone      map[string]bool // the IDs of erased sessions and of removed blocklist entries
-	held      map[string]bool // by subject; false once it was lifted, which a restore may undo
-	lowered   map[string]int  // the step in which a subject was last rated low
+	listed    map[string]bool   // by party
+	entryIDs  map[string]int    // how often a party's entry has got a new ID
+	published map[string]int    // the day on which a party's list was last published
+	gone      map[string]bool   // the IDs of erased sessions and of removed blocklist entries
+	held      map[string]bool   // by subject; false once it was lifted, which a restore may undo
+	lowered   map[string]int    // the step in which a subject was last rated low
+	impostors map[string]string // the ID of the session that an impostor's record repeats, by its own
 
 	files               []*importFile
 	allowsImportedFaces bool
@@ -39,6 +40,7 @@ func newModel(version uint32) model {
 		gone:        map[string]bool{},
 		held:        map[string]bool{},
 		lowered:     map[string]int{},
+		impostors:   map[string]string{},
 	}
 }
 
@@ -111,6 +113,10 @@ type visit struct {
 	lookAlikes []string // the subjects from which its approval has told it apart
 	successor  string   // the ID of the visit that keeps its findings, once it is detached
 
+	isOnlyReached bool // another person's finding has opened its case, and nothing has happened in that since
+	wasSeparated  bool // another visit has since left its person
+	wasToldApart  bool // staff have approved it as a look-alike at some time
+
 	files       []*importFile // the imports that have brought it, and stand
 	faceFrom    *importFile   // the one of them that its pictures are from
 	wasPictured bool          // it has or had imported pictures
@@ -136,6 +142,8 @@ func (v *visit) look() string { return cmp.Or(v.face, v.portrait) }
 
 // mayOwn reports whether later sessions may be compared with a visit. That includes imported rows that name nobody.
 func (v *visit) mayOwn() bool { return v.state != state.Erased && (v.owns || v.kind == imported) }
+
+func (v *visit) isHeldCustomer() bool { return v.inCase && v.mayOwn() }
 
 func (v *visit) isImportedFace() bool { return v.state == state.Monitored && v.faceFrom != nil }
 
@@ -195,6 +203,13 @@ type overruling struct {
 	key  string
 	sure bool // the product has shown the finding to its approvers
 	ways int
+}
+
+// noteOverruling adds an overruling that says anything new. Every step reads them all, so repetitions would be costly.
+func (v *visit) noteOverruling(o overruling) {
+	if o.ways != 0 {
+		v.overruled = addOnce(v.overruled, o)
+	}
 }
 
 // judgement is a false positive or an accepted match. It covers at least the evidence of its own session, and at most that
@@ -366,14 +381,14 @@ func (m *model) against(v *visit) []*finding {
 		if v.kind == state.KindReauthentication && !same(v.face, f.face) && f.source != v.id {
 			return false
 		}
-		if m.isExemptAlert(v, f) {
+		if !f.certain || m.isExemptAlert(v, f) {
 			return false
 		}
 		_, overruled := m.overruled(v, f)
 		if m.isFaded(v) {
 			overruled |= byFace
 		}
-		return f.certain && m.ways(v, f)&^overruled != 0 || f.certain && f.kind == alert && f.source == v.id
+		return m.ways(v, f)&^overruled != 0 || (f.kind == alert && f.source == v.id)
 	})
 }
 
@@ -416,7 +431,8 @@ func (m *model) mayShowInPortrait(v *visit, f *finding) bool {
 func (m *model) recognisedAs(v *visit) []*visit {
 	all := m.visitsOf(v)
 	for _, o := range m.visits {
-		if v.reference == "" && o.customer && same(o.face, v.face) && same(o.document, v.document) {
+		isOnFile := o.customer || o.faceFrom != nil // an imported face stays when the monitoring ends
+		if v.reference == "" && isOnFile && same(o.face, v.face) && same(o.document, v.document) {
 			all = append(all, m.visitsOf(o)...)
 		}
 	}

@@ -14,12 +14,11 @@ type owner struct {
 	subject string
 	since   int // orders the owners of linked references
 
-	name   identity
-	anchor identity // the identity that was first established, or last accepted by two people
+	name     identity
+	nameFrom string   // the ID of the approval that has brought it, or empty
+	anchor   identity // the identity that was first established, or last accepted by two people
 	// isNameOpen lets the profile choose among the accepted names once, after a change for which the manual names none.
 	isNameOpen bool
-	// isReleased means that only a file has named the owner, and that its monitoring has ended or its import was undone.
-	isReleased bool
 
 	face      string   // from a selfie or an import
 	faceFrom  string   // the ID of the visit that has brought it
@@ -39,6 +38,7 @@ type acceptance struct {
 	look       string
 	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
 	isReplaced bool // two people have put another face on file since
+	replacedIn int  // that step
 	isRenamed  bool // or another identity
 	isDisputed bool // the upgrade has opened a case, because it contradicts another approval
 	isBorrowed bool // only the owner of a linked reference has that identity or face
@@ -47,6 +47,11 @@ type acceptance struct {
 func (v *visit) currentEvidence() evidence { return evidence{v.submissions, v.read, v.typed} }
 
 func (v *visit) wasAccepted() bool { return v.accepted.submission > 0 }
+
+// isOnRecord reports whether a visit was accepted as it is now, so that approving it again changes nothing.
+func (v *visit) isOnRecord() bool {
+	return v.accepted.evidence == v.currentEvidence() && !v.accepted.hasLapsed
+}
 
 func (v *visit) hasBroughtPictures() bool { return v.wasAccepted() || v.faceFrom != nil }
 
@@ -60,6 +65,14 @@ func (m *model) hasLostAnything(v *visit) bool {
 			return o.subject == own.subject && (o.accepted.hasEnded() || o.accepted.isDisputed)
 		}
 		return some(m.visits, isLost) || some(m.ownersOf(own), func(o *owner) bool { return o.isRetired })
+	})
+}
+
+// hasRevokedName reports whether the approval that has named v's person was revoked, so that the name takes one person again.
+func (m *model) hasRevokedName(v *visit) bool {
+	return some(m.ownersOf(v), func(o *owner) bool {
+		source := m.visit(o.nameFrom)
+		return source != nil && source.accepted.hasLapsed
 	})
 }
 
@@ -118,11 +131,14 @@ func (o *owner) hasOtherIdentity(i identity) bool {
 	return i.isStrangerTo(o.name) || (o.anchor.name != "" && i.isStrangerTo(o.anchor))
 }
 
-// showsAcceptedDocument reports whether v has the name and date of birth that an approval among some visits has read. That renames nobody.
-func (v *visit) showsAcceptedDocument(among []*visit) bool {
-	return v.typed.name == "" && some(among, func(o *visit) bool {
-		isRenamed := o.accepted.isRenamed || (o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.read))
-		return o.wasAccepted() && !o.accepted.read.differsFrom(v.read) && !o.accepted.hasLapsed && !isRenamed
+// hasAcceptedDocument reports whether v shows a document that was accepted in one of some visits, or a renewal of the one whose name
+// was corrected to the owner's. That renames nobody. o may be nil.
+func (o *owner) hasAcceptedDocument(v *visit, among []*visit) bool {
+	return o != nil && v.typed.name == "" && some(among, func(own *visit) bool {
+		was := own.accepted
+		isRenamed := was.isRenamed || (was.typed.name != "" && was.typed.isStrangerTo(v.read))
+		isKnown := was.read.number == v.read.number || was.typed == o.name
+		return own.wasAccepted() && isKnown && !was.read.differsFrom(v.read) && !was.hasLapsed && !isRenamed
 	})
 }
 
@@ -133,7 +149,7 @@ func (o *owner) peopleFor(v *visit, own []*visit) int {
 		return 0
 	case o.hasOtherFace(v):
 		return 2
-	case v.showsAcceptedDocument(own):
+	case o.hasAcceptedDocument(v, own):
 		return 0
 	case o.hasOtherIdentity(i):
 		return 2
@@ -157,19 +173,30 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 
 	w.join(v, by)
-	if v.accepted.evidence == v.currentEvidence() && !v.accepted.hasLapsed { // approving it again changes nothing
+	if v.isOnRecord() {
+		if v.accepted.isDisputed { // the upgrade may have taken the other approval for the earlier one
+			w.ownerOf(v).isNameOpen = true
+		}
 		return
 	}
 
+	if w.old {
+		w.startOver(v)
+	}
+
 	current, holders := w.ownerOf(v), w.otherHolders(v)
-	needed, isKnownDocument := w.peopleFor(v), v.showsAcceptedDocument(w.visitsOf(v))
+	needed := w.peopleFor(v)
+	isKnownDocument := current.hasAcceptedDocument(v, w.visitsOf(v))
+	if isKnownDocument && by.people > 1 && current.hasOtherIdentity(v.identity()) { // after a join, the other identity may return
+		isKnownDocument = false
+	}
 	w.checkAuthority(v, by, current, holders)
 	own := first(w.established, func(o *owner) bool { return o.subject == v.subject })
 	v.accepted = acceptance{
 		evidence:   v.currentEvidence(),
 		look:       v.look(),
 		hasLapsed:  by.people < needed && needed > 1, // only before the upgrade
-		isBorrowed: by.people < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
+		isBorrowed: max(by.people, needed) < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
 	}
 	if v.accepted.hasLapsed {
 		current.isNameOpen = true
@@ -180,6 +207,23 @@ func (w *world) establish(v *visit, by verdict) {
 	w.takeName(v, by, isKnownDocument)
 	if by.people > 1 && by.earlierHolder != state.EarlierSamePerson {
 		w.award(holders)
+	}
+}
+
+// startOver takes in that the old version has approved v while no other approval stands. It lets one person type over the identity,
+// and anybody follow a revoked face. The upgrade sees no contradiction in either.
+func (m *model) startOver(v *visit) {
+	if m.ownerOf(v) == nil || some(m.visitsOf(v), func(o *visit) bool { return o != v && o.mayOwn() }) {
+		return
+	}
+
+	o := m.takeOver(v)
+	if o.isRetired {
+		o.face, o.faceFrom = "", ""
+		o.isRetired = false
+	}
+	if v.wasAccepted() && v.typed.name != "" {
+		o.name, o.anchor = v.typed, v.typed
 	}
 }
 
@@ -209,7 +253,8 @@ func (m *model) disputeContradictions() {
 	for _, v := range filter(m.visits, func(v *visit) bool { return v.state != state.Erased && v.hasBroughtPictures() }) {
 		contradicts := func(o *visit) bool {
 			if o.person == v.person {
-				return o.accepted.hasLapsed
+				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
+				return o.accepted.hasLapsed || isRetyped
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}
@@ -220,8 +265,16 @@ func (m *model) disputeContradictions() {
 	}
 }
 
-// otherHolders returns the standing approvals of other people that have v's document with another face.
+// otherHolders returns the standing approvals of other people that have v's document with another face. It returns none if
+// that was accepted for v's person too, as it is when two people take both holders for the same.
 func (m *model) otherHolders(v *visit) []*visit {
+	isHolder := func(o *visit) bool {
+		return o.wasAccepted() && !o.accepted.hasEnded() && same(o.accepted.read.number, v.document) && o.accepted.look == v.look()
+	}
+	if some(m.visitsOf(v), isHolder) {
+		return nil
+	}
+
 	return filter(m.visits, func(o *visit) bool {
 		stands := o.state != state.Erased && o.wasAccepted() && !o.accepted.hasEnded()
 		return stands && o.person != v.person && same(o.accepted.read.number, v.document) && o.accepted.look != v.look() && !m.isFaded(o)
@@ -229,23 +282,41 @@ func (m *model) otherHolders(v *visit) []*visit {
 }
 
 func (w *world) takeFace(v *visit, by verdict) {
-	o := w.takeOver(v)
+	matching := first(w.ownersOf(v), func(o *owner) bool { return o.hasStandingFace() && o.face == v.face })
 	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson
-	if o.hasOtherFace(v) && !isOldPortrait {
-		for _, replaced := range w.ownersOf(v) {
-			replaced.isRetired = replaced.face != ""
-			replaced.portraits = nil
-		}
-		for _, earlier := range filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
-			earlier.accepted.isReplaced = true
-		}
+	isJoining := w.isJustJoined(v) && matching != nil
+	if isJoining {
+		w.retireFaces(v, matching.face)
+	}
+
+	o := w.takeOver(v)
+	if !isJoining && o.hasOtherFace(v) && !isOldPortrait {
+		w.retireFaces(v, "")
 	}
 
 	switch {
 	case v.face == "":
 		o.portraits = append(slices.Clip(o.portraits), v.portrait)
-	case o.face == "" || o.isRetired:
+	case o.hasStandingFace():
+	case isJoining:
 		o.giveFace(v)
+		o.faceFrom = matching.faceFrom
+	default:
+		o.giveFace(v)
+	}
+}
+
+// retireFaces takes in that v replaces the faces of its person, except one that may be empty.
+func (m *model) retireFaces(v *visit, except string) {
+	for _, o := range filter(m.ownersOf(v), func(o *owner) bool { return !same(o.face, except) }) {
+		o.isRetired = o.face != ""
+		o.portraits = nil
+	}
+	for _, earlier := range filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
+		if !earlier.accepted.isReplaced && !same(earlier.look(), except) {
+			earlier.accepted.isReplaced = true
+			earlier.accepted.replacedIn = m.now
+		}
 	}
 }
 
@@ -255,24 +326,34 @@ func (o *owner) giveFace(v *visit) {
 	o.isRetired = false
 }
 
-func (m *model) takeName(v *visit, by verdict, isKnownDocument bool) {
-	o := m.ownerOf(v)
-	others := filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.wasAccepted() })
+func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
+	o := w.ownerOf(v)
+	others := filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.wasAccepted() })
 	if i := v.identity(); i.name != "" && !isKnownDocument {
 		for _, earlier := range others {
 			earlier.accepted.isRenamed = earlier.accepted.isRenamed || (o.hasOtherIdentity(i) && i.isStrangerTo(earlier.accepted.read))
 		}
+		if i.differsFrom(o.name) {
+			o.nameFrom = v.id
+		}
 		o.name = i
 	}
+	if by.people > 0 && w.hasRevokedName(v) {
+		o.nameFrom = v.id
+	}
 	// The manual does not say whether a document is still known after its holder was replaced, or two were joined.
-	o.isNameOpen = m.isJustJoined(v) || some(others, func(own *visit) bool {
+	o.isNameOpen = w.isJustJoined(v) || some(others, func(own *visit) bool {
 		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed)
 	})
+
+	// Without records, the newest session gives the name, whenever it was approved and whichever document it has.
+	if !w.hasRecords() && (isKnownDocument || some(others, func(own *visit) bool { return own.id > v.id })) {
+		o.isNameOpen = true
+	}
 
 	if by.people > 1 || o.anchor.name == "" {
 		o.anchor = o.name
 	}
-	o.isReleased = false
 }
 
 // award takes in that two people have given a document to another holder.
@@ -292,11 +373,18 @@ func (w *world) revoke(v *visit) {
 	}
 
 	v.accepted.hasLapsed = true
+	mayName := func(o *visit) bool { // a file's newer name has only waited, and without records a joined customer's returns
+		return o.read.differsFrom(v.accepted.read) && (o.kind == imported || (!w.hasRecords() && o.subject != v.subject))
+	}
+	if o := w.ownerOf(v); o != nil && some(w.visitsOf(v), mayName) {
+		o.isNameOpen = true
+	}
 	for _, o := range w.established {
 		if o.faceFrom != v.id || o.isRetired {
 			continue
 		}
-		if !w.hasRecords() && w.sourceOfFace(o, v) != nil { // the previous release lets a later approval keep the face
+		mayStay := !w.hasRecords() || v.kind == imported // a verification does not rest on a file, nor in the previous release on another
+		if mayStay && w.sourceOfFace(o, v) != nil {
 			w.findFaceAgain(o, v)
 			continue
 		}
@@ -315,30 +403,24 @@ func (m *model) restoreImportedFace(v *visit, by verdict) {
 	}
 }
 
-// nameFromFile takes in a row of the bank's file, which names only somebody whom no approval has named.
-func (m *model) nameFromFile(v *visit, row identity) {
-	isNamed := some(m.visitsOf(v), func(o *visit) bool {
+// nameFromFile takes in a row of the bank's file, which names only somebody whom no approval has named. One person
+// sends a file, and two approve an import.
+func (w *world) nameFromFile(v *visit, row identity, people int) {
+	isNamed := some(w.visitsOf(v), func(o *visit) bool {
 		return o.wasAccepted() && (o.accepted.read.name != "" || o.accepted.typed.name != "")
 	})
-	current := m.ownerOf(v)
-	if isNamed || (current != nil && current.hasOtherIdentity(row) && !current.isReleased) {
+	current := w.ownerOf(v)
+	isReplaceable := w.old || (people > 1 && !v.customer) // its monitoring has ended
+	if isNamed || (current != nil && current.hasOtherIdentity(row) && !isReplaceable) {
 		return
 	}
 
-	o := m.takeOver(v)
-	if o.anchor.name == "" || o.isReleased {
+	o := w.takeOver(v)
+	if o.anchor.name == "" || isReplaceable {
 		o.anchor = row
 	}
 	o.isNameOpen = o.name.name != ""
-	o.isReleased = false
 	o.name = row
-}
-
-// releaseFromFile takes in that the bank no longer stands by the row of a customer who has neither a face nor an approval.
-func (m *model) releaseFromFile(v *visit) {
-	if o := m.ownerOf(v); o != nil && o.face == "" && !some(m.visitsOf(v), (*visit).wasAccepted) {
-		o.isReleased = true
-	}
 }
 
 // faceFromFile takes in that an import, which two people approve, has given v a face or taken it away.
@@ -383,6 +465,7 @@ func (w *world) separateOwners(together []*visit) {
 	}
 
 	for _, v := range filter(together, func(v *visit) bool { return v.state != state.Erased }) {
+		v.wasSeparated = true
 		isAlone := !some(w.visitsOf(v), func(o *visit) bool { return o.subject != v.subject })
 		if v.accepted.isBorrowed && isAlone && !v.accepted.hasLapsed {
 			w.expectOfRecord("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)

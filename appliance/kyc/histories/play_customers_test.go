@@ -39,7 +39,7 @@ func (w *world) importRow(s step) error {
 	}
 	document, _, _ := strings.Cut(s.words["ROW"], "/")
 	v.cameFrom(carrierOf(document, ""))
-	w.importedRow(v, row)
+	w.importedRow(v, row, 1)
 	return nil
 }
 
@@ -47,7 +47,6 @@ func (w *world) endMonitoring(s step) error {
 	_, err := w.bank.Batch.End(w.ctx, w.bank.Officer, s.visit.subject)
 	if err == nil {
 		s.visit.owns, s.visit.customer = false, false
-		w.releaseFromFile(s.visit)
 	}
 	return err
 }
@@ -141,6 +140,7 @@ func (w *world) liftHold(s step) error {
 }
 
 func (w *world) erase(s step) error {
+	impostors := w.impostorsOf(s.visit)
 	if some(w.findings, func(f *finding) bool { return f.certain && f.confirmed && w.isOwn(s.visit, f) }) {
 		isConfirmed := func(f *standing.Finding) bool { return f.Confirmed }
 		w.expect("G: whoever erases a confirmed finding is told", some(w.record(s.visit).Standing.Findings, isConfirmed), "the record of %s has none", s.visit)
@@ -155,6 +155,8 @@ func (w *world) erase(s step) error {
 			f.erased = f.erased || f.reference == v.reference
 		}
 	}
+	w.observe()
+	w.checkImpostorsKept(impostors)
 	return nil
 }
 

@@ -125,7 +125,7 @@ func (w *world) send(f *importFile) error {
 	if got.Face != nil {
 		w.pictured(v, f)
 	}
-	w.importedRow(v, f.row)
+	w.importedRow(v, f.row, 2)
 	w.settle()
 	w.checkImportedRecord(v, f, before)
 	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)
@@ -165,7 +165,8 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	w.expect("H: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
 	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
-	if some(w.visitsOf(v), (*visit).isVerified) && before.Source != v.id && before.Name != "" {
+	isNamed := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.hasName() })
+	if isNamed && before.Source != v.id && before.Name != "" {
 		w.expect("H: an import replaces no verified identity", r.Identity == before.Identity, "%s is now %s", before.Name, r.Name)
 	}
 }
@@ -226,13 +227,9 @@ func (w *world) undo(s step) error {
 // forgetUndone takes from each record what undone imports have given it.
 func (w *world) forgetUndone() {
 	for _, v := range w.visits {
-		wasUndone := some(v.files, func(f *importFile) bool { return f.undone })
 		v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
 		if v.faceFrom != nil && v.faceFrom.undone {
 			w.pictured(v, nil)
-		}
-		if wasUndone {
-			w.releaseFromFile(v)
 		}
 	}
 }

@@ -99,6 +99,7 @@ func (s *stage) newWorld(line string) *world {
 		ctx:     s.Context(),
 		bank:    s.banks[line].Bank,
 		story:   []string{line},
+		rules:   rules,
 		version: versions[age],
 		old:     age == "old",
 	}
@@ -192,6 +193,7 @@ type world struct {
 	ctx         context.Context
 	bank        *banktest.Bank
 	story       []string
+	rules       string
 	version     uint32
 	old         bool
 	isEnding    bool
@@ -262,6 +264,9 @@ func (w *world) observe() {
 	require.NoError(w.t, store.State.View(func(view *state.View) error {
 		rows, err := view.Sessions(kyctest.Bank, "", 1000)
 		for _, row := range rows {
+			if w.followImpostor(row) {
+				continue
+			}
 			v := w.visit(row.Id)
 			if v == nil {
 				v = &visit{id: row.Id, kind: imported, live: true}
@@ -280,6 +285,7 @@ func (w *world) observe() {
 			v.subject = row.Subject
 			v.observed = observeSession(view, row)
 			v.isCorrecting = v.isCorrecting && v.state == state.InReview
+			v.isOnlyReached = v.isOnlyReached && v.inCase
 			v.wasRejected = v.wasRejected || v.state == state.Rejected
 		}
 		return err
@@ -348,6 +354,13 @@ func only[T any](all []T, fits func(T) bool) bool {
 
 func filter[T any](all []T, fits func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(one T) bool { return !fits(one) })
+}
+
+func addOnce[T comparable](all []T, one T) []T {
+	if slices.Contains(all, one) {
+		return all
+	}
+	return append(slices.Clip(all), one)
 }
 
 func first[T any](all []*T, fits func(*T) bool) *T {

@@ -55,6 +55,7 @@ type Run struct {
 	columns   []list.Column
 	totals    []int // lines that were skipped
 	options   Options
+	isImport  bool // two people have approved its rows
 	tenant    *keys.Tenant
 
 	audited []screening.Source // the lists that the latest audit event names
@@ -82,7 +83,8 @@ type row struct {
 	openIn     string          // a session that has some of them
 	onlyOnFile int             // how many of them the queries did not find
 
-	keepsIdentity  bool // the row has a wholly different identity, which does not replace the record's
+	first          match.Query // the row with which the files about the customer began
+	keepsIdentity  bool        // the row has a wholly different identity, which does not replace the record's
 	hasFinding     bool
 	renamed        bool // the name shares no word with the record's
 	unlikeVerified bool // or with that of the customer's verifications
