@@ -177,6 +177,6 @@ func (w *world) leftUnfinished(v *visit) {
 	w.named(v, v.read)
 	w.compareWithFile(v)
 	v.live = false
-	v.victims = nil // no usable face shows that it is somebody else's
+	v.victims = nil // no usable face shows that it is a stranger's
 	w.raise(v, suspicion, possible)
 }
