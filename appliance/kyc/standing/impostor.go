@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
@@ -61,18 +62,35 @@ func (s *Service) keepImpostor(ctx context.Context, p *Standing, f *Finding, bas
 }
 
 // isImpostor reports whether the face of a finding is not that of the customer under whose reference it came, before or after them.
+// It must be certain, because a customer's own face must not outlast their erasure.
 func (s *Service) isImpostor(ctx context.Context, p *Standing, f *Finding) (bool, error) {
-	known := p.faceOnFile()
-	if f.OfStranger || known == nil {
-		return f.OfStranger, nil
+	if known := p.faceOnFile(); known != nil {
+		customer, err := s.Faces.SelfieOf(ctx, known)
+		if err != nil {
+			return false, err
+		}
+		k, err := s.compare(ctx, &Applicant{Session: known, Face: customer}, f.session, fromTemplate)
+		if k != nil || err != nil {
+			return similarityOf(k) == person.Different, err
+		}
 	}
 
-	customer, err := s.Faces.SelfieOf(ctx, known)
+	if !f.OfStranger || f.session.Marks.GetOtherFace() {
+		return f.OfStranger, nil
+	}
+	return s.hasOtherIdentity(ctx, p, f.session)
+}
+
+// hasOtherIdentity reports whether a session has shown a wholly different identity than the customer's.
+func (s *Service) hasOtherIdentity(ctx context.Context, p *Standing, x *command.Session) (bool, error) {
+	a, err := s.applicantOf(ctx, x)
 	if err != nil {
 		return false, err
 	}
-	k, err := s.compare(ctx, &Applicant{Session: known, Face: customer}, f.session, fromTemplate)
-	return k != nil && !k.Comparison.Match, err
+
+	record, err := s.Store.OpenRecord(x.Tenant, p.Record.Entries)
+	current := record.Without(x.Id).Current()
+	return current != nil && person.Differ(a.read, current.Spellings) == person.OtherIdentity, err
 }
 
 // sealImpostor returns the face and the reasons of a finding under the key of a new subject, or nil if the face is not kept.

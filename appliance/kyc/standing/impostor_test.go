@@ -104,6 +104,14 @@ func TestImpostorOutlastsTheVictim(t *testing.T) {
 			a.findRecord(t)
 			return a
 		},
+		"with his own passport, while the victim has no face": func(t *testing.T) *abuse {
+			a := &abuse{Bank: banktest.New(t)}
+			a.Import(emeka.Row("K-1"))
+			a.victim = a.Onboard("K-1", rafael) // it has the victim's subject
+			a.Reject(a.Officer, a.victim, state.ReasonOtherPerson)
+			a.findRecord(t)
+			return a
+		},
 		"in a re-authentication": func(t *testing.T) *abuse {
 			a := &abuse{Bank: banktest.New(t)}
 			a.victim = a.Onboard("K-1", emeka)
@@ -132,11 +140,26 @@ func TestImpostorOutlastsTheVictim(t *testing.T) {
 }
 
 func TestOwnFraudIsErasedWithThePerson(t *testing.T) {
-	a := &abuse{Bank: banktest.New(t)}
-	own := a.Onboard("K-1", rafael)
-	revoke(a.Bank, own, state.ReasonForged)
-	require.NoError(t, a.Erase(own))
-	assert.Zero(t, a.returns(t), "findings after the erasure")
+	older := rafael
+	older.Birth = emeka.Birth
+
+	for name, commit := range map[string]func(*banktest.Bank) *session.Session{
+		"a revoked approval": func(b *banktest.Bank) *session.Session {
+			own := b.Onboard("K-1", rafael)
+			revoke(b, own, state.ReasonForged)
+			return own
+		},
+		"another date of birth than the file's": func(b *banktest.Bank) *session.Session {
+			b.Import(rafael.Row("K-1"))
+			own := b.Onboard("K-1", older)
+			b.Reject(b.Officer, own, state.ReasonForged)
+			return own
+		},
+	} {
+		a := &abuse{Bank: banktest.New(t)}
+		require.NoError(t, a.Erase(commit(a.Bank)))
+		assert.Zero(t, a.returns(t), "findings after the erasure of %s", name)
+	}
 }
 
 func TestImpostorsRecordEndsWithTheFinding(t *testing.T) {

@@ -41,7 +41,7 @@ func detachCorrection(t *testing.T, b *banktest.Bank) {
 	require.NoError(t, err)
 	_, err = b.Subjects.Detach(t.Context(), b.SecondOfficer, corrected.Id, state.StepApprove, nil)
 	require.NoError(t, err)
-	require.Equal(t, emeka.Name(), record(t, b, corrected).Name, "the name on the record")
+	require.Equal(t, "Emeka Zoltowska", record(t, b, corrected).Name, "the name on the record")
 }
 
 func endMonitoring(t *testing.T, b *banktest.Bank, subject string) {
