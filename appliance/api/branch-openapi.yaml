@@ -1085,7 +1085,7 @@ components:
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
         subject_ref: {type: string, description: "Your reference. Only when you read or list sessions with a `Purpose` header, which the audit log records"}
         check_reference: {type: boolean, description: "The document names somebody other than the customer with this reference. Have the reference checked"}
-        alerts_of: {type: string, description: "Of a monitoring record: the detached session whose alerts it keeps"}
+        alerts_of: {type: string, description: "Of a monitoring record: the session, detached or an impostor's, whose alerts or finding it keeps"}
         detached_at: {type: string, format: date-time, description: "Of an erased session that was made under the wrong reference. Its subject is not erased"}
     Evidence:
       type: object

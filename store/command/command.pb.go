@@ -218,7 +218,7 @@ const (
 	Type_CHANGE_CUSTOMER_IMPORT  Type = 320 // an import of customers is proposed, approved or undone
 	Type_IMPORT_CUSTOMER         Type = 321 // one of its rows
 	Type_FILE_SESSIONS           Type = 260 // sessions that an earlier version decided get their marks and findings
-	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
+	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it; from version 8, an impostor gets a record
 	Type_STORE_RECORDS           Type = 330 // people whom an earlier version approved get their records
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 	Type_WITHDRAW_VOTE           Type = 331 // the actor's own, until the decision

@@ -195,6 +195,9 @@ func (a *attempt) examine(ctx context.Context) (err error) {
 	if a.out.Result == Updated && a.out.Face == nil && len(a.pictures.problems) > 0 && state.HasImportedFace(a.found.Record()) {
 		a.out.Notes = append(a.out.Notes, "the face of the earlier import stays on file, but no longer re-authenticates")
 	}
+	if scan := a.pictures.document; standing.CertainIdentity(scan) != nil && person.Differ(identity, measurement.IdentityOf(scan)) != person.SameIdentity {
+		a.found.AlsoScreen(measurement.HolderQuery(scan))
+	}
 	a.out.Problem = opt.Of(strings.Join(a.pictures.problems, "; "))
 	return cmp.Or(err, a.setApplicant(identity))
 }

@@ -150,3 +150,9 @@ func setActive(t *testing.T, b *banktest.Bank, s *session.Session) {
 	p := &command.SetRelationship{Subject: s.Subject, Relationship: state.RelationshipActive, SinceNs: b.Cluster.Now().UnixNano()}
 	b.Cluster.Do(command.Type_SET_RELATIONSHIP, kyctest.Bank, p)
 }
+
+func TestNameOnAnImportedScanIsScreened(t *testing.T) {
+	b := banktest.New(t)
+	_, rows := b.Import(emeka.Row("K-1", married.Passport()))
+	assert.ElementsMatch(t, []string{"emeka", "married"}, alertedEntries(t, b, *rows[0].Subject), "entries with an alert")
+}

@@ -76,8 +76,9 @@ type row struct {
 	kept       []match.Query // the record's identities
 	queries    []match.Query // what is screened: the row's own, and then those on file
 	ownQueries int
-	lostName   bool // there was no room for all that is on file
-	damaged    bool // something on file cannot be read
+	scanned    []match.Query // what an import has read from the row's document, if that differs
+	lostName   bool          // there was no room for all that is on file
+	damaged    bool          // something on file cannot be read
 
 	standing   []screening.Hit // the customer's open alerts before this run
 	openIn     string          // a session that has some of them

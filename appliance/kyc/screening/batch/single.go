@@ -43,6 +43,9 @@ func (o *Single) Query() match.Query { return o.page[0].queries[0] }
 // IsOtherPerson reports whether the monitoring record has a wholly different identity, which a file cannot replace.
 func (o *Single) IsOtherPerson() bool { return o.page[0].keepsIdentity }
 
+// AlsoScreen adds the identity on the row's scanned document. Call it before Screen.
+func (o *Single) AlsoScreen(q match.Query) { o.page[0].scanned = append(o.page[0].scanned, q) }
+
 // Screen compares the customer with the lists.
 func (o *Single) Screen(ctx context.Context) error { return o.run.screen(ctx, &o.page[0]) }
 

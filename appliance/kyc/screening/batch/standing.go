@@ -30,7 +30,7 @@ func (r *Run) openIdentities(c *row) error {
 			c.renamed = areUnrelated(c.Names, c.kept[0].Names)
 		}
 	}
-	own := rowQueries(c.Customer)
+	own := addQueries(rowQueries(c.Customer), c.scanned...)
 	c.queries, c.lostName = keepEarlier(own, c.kept)
 	c.ownQueries = len(own)
 	c.first = own[0]
