@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
+	"gatehouse/store/testwait"
 )
 
 // Five years after a customer's last activity, no response, gallery or file has their data. Subjects on hold
@@ -54,6 +55,9 @@ func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 	if files() != 4 { // the clock has jumped
 		t.Errorf("%d files", files())
 	}
+	testwait.For(t, "the abandoned session is examined, and expires", func() bool {
+		return one.Do(t, "GET", "/v1/sessions/"+kept, nil).Want(t, 200).Text(t, "state") == "expired"
+	})
 	for range 2 {
 		pass(23 * time.Hour)
 	}

@@ -183,6 +183,7 @@ type Erasure struct {
 	OpenCases                  []OpenCase
 	Findings                   []string // the confirmed ones, and true matches
 	Faces                      []string // the sessions whose faces they are attached to
+	Impostors                  []string // the subjects of the records that keep their findings
 	Held, Active               bool     // under a legal hold; the bank's customer at present
 	Kept                       string   // retention periods, if any
 	Reasons                    []Option

@@ -140,6 +140,7 @@ type Applicant struct {
 
 	Monitored *MonitoredCustomer // nil unless the customer is from a file
 	Imported  []Pair
+	IsKept    bool   // the record keeps the findings of another customer's session
 	Undone    string // warns of pictures whose import was undone
 }
 

@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"errors"
 	"math"
 
 	"google.golang.org/protobuf/proto"
@@ -74,7 +73,8 @@ func (a *applier) keepImpostor(p *command.Impostor, basis *command.Basis) error 
 	return a.store(findings, findingKey(s), f)
 }
 
-// dropImpostorRecord erases the record that repeats a finding, because that has ended or moved. The caller stores f.
+// dropImpostorRecord erases the record that repeats a finding, because that has ended or moved. Under a hold, the record only
+// loses the finding and the template. The caller stores f.
 func (a *applier) dropImpostorRecord(tenant string, f *command.Finding) error {
 	if f.GetKeptIn() == "" {
 		return nil
@@ -85,8 +85,9 @@ func (a *applier) dropImpostorRecord(tenant string, f *command.Finding) error {
 		return corruptRowError(subjects, k, err)
 	}
 
-	f.KeptIn, u.ImpostorIn = "", ""
+	f.KeptIn = ""
 	if !a.hasAnyHold(u) && len(linkedSubjects(a, tenant, u.Id)) == 1 {
+		u.ImpostorIn = "" // which tells a restore that nobody has asked for this erasure
 		return a.eraseSubjectData(u)
 	}
 
@@ -96,7 +97,7 @@ func (a *applier) dropImpostorRecord(tenant string, f *command.Finding) error {
 	}
 	a.revise(tenant, u.Id)
 	a.delIfStored(findings, findingKey(s))
-	return errors.Join(a.store(subjects, k, u), a.unenrolFace(tenant, s.Id))
+	return a.unenrolFace(tenant, s.Id)
 }
 
 // loadKeptFinding returns the victim's session and its finding, if the subject u is the record that repeats it.

@@ -125,7 +125,11 @@ func (w *world) send(f *importFile) error {
 	if got.Face != nil {
 		w.pictured(v, f)
 	}
-	w.importedRow(v, f.row, 2)
+	people := 1
+	if f.photograph != "" || f.scan != "" {
+		people = 2
+	}
+	w.importedRow(v, f.row, people)
 	w.settle()
 	w.checkImportedRecord(v, f, before)
 	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)

@@ -90,7 +90,8 @@ func (s *Service) authorise(ctx context.Context, c access.Caller, in *Submission
 }
 
 func (a *attempt) run(ctx context.Context, customer *list.Customer) (err error) {
-	if a.found, err = a.Batch.Find(a.caller, customer); err != nil {
+	isVouched := a.of.GetApprovedBy() != nil || (a.of == nil && len(a.row.Pictures) > 0) // only pictures make an import take two people
+	if a.found, err = a.Batch.Find(a.caller, customer, isVouched); err != nil {
 		return err
 	}
 	if err := a.store.State.View(a.readFile); err != nil || a.out.Result == Erased {
@@ -215,7 +216,8 @@ func (a *attempt) resolve(c standing.ImportConflicts) {
 	case c.Identity:
 		a.refuse("this reference is on file with a wholly different name and date of birth")
 	case a.found.IsOtherPerson():
-		a.refuse("an earlier file had a wholly different identity for this reference; if that is wrong, undo its import and end the customer's monitoring")
+		a.refuse("an earlier file had a wholly different identity for this reference; if that is wrong, undo its import, " +
+			"end the customer's monitoring, and send this row with a picture")
 	case len(a.found.Record().GetImported().GetEntries()) >= state.MaxImportEntries:
 		a.refuse("the customer has been part of too many imports")
 	case a.pictures.face == nil:

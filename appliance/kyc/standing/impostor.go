@@ -13,8 +13,9 @@ import (
 	"gatehouse/store/state"
 )
 
-// impostorName is what an impostor's record is called, because the name that they gave is the victim's.
-const impostorName = "Unnamed impostor"
+// impostorName is what an impostor's record is called, because the name that they gave is the victim's. It accuses nobody, since a
+// record can outlast its finding.
+const impostorName = "Unknown applicant"
 
 // KeepImpostors gives each confirmed impostor under a person's references a record of their own, if they have none yet.
 func (s *Service) KeepImpostors(ctx context.Context, tenant, subject string) error {

@@ -264,3 +264,21 @@ func TestLookAlikeIsForgottenWithEitherPerson(t *testing.T) {
 	require.NoError(t, b.Erase(first))
 	assert.Empty(t, lookAlikes(), "look-alikes after the other's erasure")
 }
+
+func TestHoldKeepsTheRecordOfADismissedFinding(t *testing.T) {
+	a := newAbuse(t)
+	_, err := customers.NewRetention(a.Cluster.Store).PlaceHold(t.Context(), a.Officer, a.attempt.Id, "court order", time.Time{})
+	require.NoError(t, err)
+
+	dismissByTwo(t, a.Bank, a.attempt.Id)
+	kyctest.WantProblem(t, a.Erase(a.kept), problem.OnHold)
+	assert.Zero(t, a.returns(t), "findings that hold the face")
+}
+
+func TestVictimAndImpostorAreNotEachOthersRecords(t *testing.T) {
+	a := newAbuse(t)
+	for _, s := range []*session.Session{a.victim, a.kept} {
+		others, _ := a.Subjects.OtherRecords(t.Context(), a.Officer, s.Subject)
+		assert.Empty(t, others, "records to erase together with %s", s.Id)
+	}
+}

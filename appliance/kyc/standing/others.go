@@ -18,8 +18,8 @@ type OtherRecord struct {
 	Ways    []Way
 }
 
-// OtherRecords returns the records that share a face or a document with a person, except known look-alikes. It finds only faces
-// whose templates are still kept.
+// OtherRecords returns the records that share a face or a document with a person, except known look-alikes. It leaves out
+// what strangers have shown under the person's references. It finds only faces whose templates are still kept.
 func (s *Service) OtherRecords(ctx context.Context, tenant, subject string) (all []OtherRecord, _ error) {
 	p, err := s.Of(tenant, subject)
 	if err != nil {
@@ -36,19 +36,20 @@ func (s *Service) OtherRecords(ctx context.Context, tenant, subject string) (all
 		}
 	}
 
-	enrolled := slices.DeleteFunc(slices.Clone(p.Sessions), func(x *command.Session) bool { return !s.hasTemplate(x) })
+	own := slices.DeleteFunc(slices.Clone(p.Sessions), p.showsStranger)
+	enrolled := slices.DeleteFunc(slices.Clone(own), func(x *command.Session) bool { return !s.hasTemplate(x) })
 	found, err := s.similar(ctx, enrolled[:min(len(enrolled), maxSearchedFaces)])
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range found {
-		if !p.knowsLookAlike(c.Subject) {
+		if !p.knowsLookAlike(c.Subject) && c.ID != p.Original.GetId() {
 			add(c.Subject, ByFace)
 		}
 	}
 
 	err = s.Store.State.View(func(v *state.View) error {
-		for _, x := range p.Sessions {
+		for _, x := range own {
 			for _, document := range x.Marks.GetDocuments() {
 				for _, other := range v.Sharers(tenant, document) {
 					add(other, ByDocument)
@@ -58,4 +59,10 @@ func (s *Service) OtherRecords(ctx context.Context, tenant, subject string) (all
 		return nil
 	})
 	return all, err
+}
+
+// showsStranger reports whether another person than the customer has come in one of their sessions.
+func (p *Standing) showsStranger(x *command.Session) bool {
+	isKept := slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Source == x.Id && f.KeptIn != "" })
+	return isKept || (state.IsStranger(x) && len(p.OnFile) > 0)
 }

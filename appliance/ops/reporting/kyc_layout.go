@@ -144,6 +144,8 @@ func (r *KYC) customerGrid() document.Grid {
 			source = "Entered or corrected by " + x.Corrections[len(x.Corrections)-1].By.String()
 		case len(x.Imports) > 0:
 			source = "Imported from the bank's file, not verified here"
+		case x.AlertsOf != "":
+			source = "Kept for findings that came up under another customer's reference"
 		case x.Monitored != nil:
 			source = "From the bank's file, not verified here"
 		default:

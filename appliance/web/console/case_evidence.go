@@ -55,6 +55,7 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	applicant.who.Name = p.Name
 	if c.Monitoring {
 		applicant.role, p.Applicant.Undone = "Customer", undoneNotice(s.Session)
+		p.Applicant.IsKept = s.AlertsOf != ""
 	}
 	compared := comparedFaces(c, p.Objections, seen)
 	if err := v.addComparedFaces(p, applicant, seen, compared); err != nil {

@@ -42,7 +42,7 @@ func importEntries(imports []records.ImportedFacts) (all []ui.TimelineEntry) {
 
 // undoneNotice warns of pictures whose import was undone, or returns "".
 func undoneNotice(s *command.Session) string {
-	if state.IsMonitoring(s) && !state.HasImportedFace(s) && hasCrop(s, bestCrop(s)) {
+	if state.IsMonitoring(s) && s.AlertsOf == "" && !state.HasImportedFace(s) && hasCrop(s, bestCrop(s)) {
 		return wording.UndonePictures
 	}
 	return ""

@@ -67,7 +67,8 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 // addConfirmedFindings adds the confirmed findings other than the customer's true matches, and the faces that the blocklist could keep.
 func addConfirmedFindings(p *ui.Erasure, all []api.Finding) {
 	for _, f := range all {
-		if f.KeptIn != nil { // the erasure leaves it
+		if f.KeptIn != nil {
+			p.Impostors = append(p.Impostors, *f.KeptIn)
 			continue
 		}
 		if f.Confirmed && (f.Kind != string(standing.Alert) || opt.Value(f.OfStranger)) {

@@ -92,6 +92,7 @@ func (v *requestContext) sessionPage() (*ui.Session, error) {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
 		p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(p.Pictures, s.Session, p.Purpose)
 		p.Challenge, p.Applicant.Undone = seen.challengeView(), undoneNotice(s.Session)
+		p.Applicant.IsKept = s.AlertsOf != ""
 		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
 	}
 	return p, nil

@@ -55,7 +55,7 @@ type Run struct {
 	columns   []list.Column
 	totals    []int // lines that were skipped
 	options   Options
-	isImport  bool // two people have approved its rows
+	isVouched bool // two people have approved its rows
 	tenant    *keys.Tenant
 
 	audited []screening.Source // the lists that the latest audit event names

@@ -16,9 +16,9 @@ type Single struct {
 	page [1]row
 }
 
-// Find looks up the customer in a row of an import.
-func (s *Service) Find(c access.Caller, customer *list.Customer) (_ *Single, err error) {
-	one := &Single{run: &Run{s: s, caller: c, options: Options{Monitor: true}, isImport: true}, page: [1]row{{Customer: customer}}}
+// Find looks up the customer in a row of an import. isVouched means that two people have approved that import.
+func (s *Service) Find(c access.Caller, customer *list.Customer, isVouched bool) (_ *Single, err error) {
+	one := &Single{run: &Run{s: s, caller: c, options: Options{Monitor: true}, isVouched: isVouched}, page: [1]row{{Customer: customer}}}
 	if one.run.tenant, err = s.store.TenantKey(c.Tenant); err != nil {
 		return nil, err
 	}

@@ -55,7 +55,7 @@ func (r *Run) openIdentities(c *row) error {
 
 // mayReplace reports whether a row takes the place of the earlier ones, whatever they said. So two people correct a wrong row.
 func (r *Run) mayReplace(c *row) bool {
-	return r.isImport && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record)
+	return r.isVouched && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record)
 }
 
 // isOtherPerson reports whether a row would change the customer's record more than the one person who sends a file may.
