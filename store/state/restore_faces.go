@@ -10,8 +10,10 @@ import (
 // approval gets a case, in which two people can undo that, as they could have before the restore.
 func (m *restoreMerger) mergeRetiredFaces() error {
 	return eachRow(m.newestRows, persons, func(k []byte, now *command.Person) error {
-		for _, e := range now.Entries {
-			if !isDisowned(e) {
+		record := &Record{Entries: now.Entries}
+		for _, e := range record.Entries {
+			isAcceptedAnew := record.Entry(e.Session) != e
+			if isAcceptedAnew || !isDisowned(e) {
 				continue
 			}
 			if err := m.retireFace(firstPart(k), e.Session); err != nil {
