@@ -21120,7 +21120,7 @@ type StoredRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	Basis         *Basis                 `protobuf:"bytes,2,opt,name=basis,proto3" json:"basis,omitempty"`
-	Entries       []*PersonEntry         `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`       // only session, and sealed or numbers
+	Entries       []*PersonEntry         `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`       // only session, and sealed and names, or numbers
 	Disputed      []string               `protobuf:"bytes,4,rep,name=disputed,proto3" json:"disputed,omitempty"`     // sessions that contradict what two people have decided, or what came first
 	Questioned    []string               `protobuf:"bytes,5,rep,name=questioned,proto3" json:"questioned,omitempty"` // sessions that came first, without two people
 	Replacing     []string               `protobuf:"bytes,6,rep,name=replacing,proto3" json:"replacing,omitempty"`   // sessions whose selfie two people have accepted, although the earlier faces differ

@@ -191,6 +191,7 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 				e.Numbers = from.Numbers
 			case len(e.Sealed) == 0:
 				e.Sealed = from.Sealed
+				e.Names = e.Names || from.Names
 			}
 		}
 	}

@@ -231,6 +231,9 @@ func (a *applier) separateRecord(tenant, subject string) error {
 			disputed = append(disputed, e.Session)
 		}
 	}
+	if len(record.Entries) > 0 { // its name may have been the other customer's first
+		record.Entries[0].Names = true
+	}
 	record.findFaceSources()
 	return cmp.Or(a.saveRecord(record), a.question(disputed))
 }

@@ -3,9 +3,11 @@ package standing
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -107,6 +109,9 @@ func (s *Service) completeRecord(ctx context.Context, tenant, subject string, is
 	if len(stored.Entries) == 0 {
 		return nil, nil
 	}
+	if err := s.markRenamings(tenant, p, stored.Entries); err != nil {
+		return nil, err
+	}
 
 	conflicts, err := s.conflictsOf(ctx, tenant, p)
 	if err != nil {
@@ -122,6 +127,29 @@ func (s *Service) completeRecord(ctx context.Context, tenant, subject string, is
 		}
 	}
 	return stored, nil
+}
+
+// markRenamings marks the completed entries that have changed the customer's name or date of birth, so that revoking one uncovers
+// no older name. The state cannot tell that of a session which was never compared with the record, such as one that a vote has joined.
+func (s *Service) markRenamings(tenant string, p *Standing, completed []*command.PersonEntry) error {
+	if len(p.Record.Entries) < 2 {
+		return nil
+	}
+	record, err := s.Store.OpenRecord(tenant, p.Record.Entries)
+	if err != nil {
+		return err
+	}
+
+	for _, e := range completed {
+		i := slices.IndexFunc(record, func(opened *person.Entry) bool { return opened.Session == e.Session })
+		if i < 0 || !record[i].IsLive() {
+			continue
+		}
+		if earlier := record[:i].Current(); earlier != nil {
+			e.Names = person.Differ(record[i].Spellings, earlier.Spellings) != person.SameIdentity
+		}
+	}
+	return nil
 }
 
 // completeEntry returns the sealed facts of a derived entry or, for a file, the indexes of its numbers.
