@@ -16,11 +16,13 @@ func (w *world) submitted(v *visit) {
 	who, selfieFault, _ := strings.Cut(v.selfie, "/")
 	v.face, v.portrait, v.live = passports[who].Face, passports[name].Face, selfieFault != "replayed"
 	v.document, v.day, v.unproven = "", w.days, selfieFault == "dim"
+	if v.has("match.other_person") { // a replay would show the customer
+		v.unproven = false
+	}
 	if name != "" && documentFault != "blurred" {
 		v.read, v.document = identityOf(name), passports[name].Number
 		w.named(v, v.read)
 	}
-	w.screenScans(v)
 	if v.state != state.Collecting || v.inCase {
 		v.shown = append(v.shown, v.face, v.document)
 	}
@@ -45,18 +47,6 @@ func (w *world) submitted(v *visit) {
 		return
 	}
 	w.suspected(v, suspect || documentFault == "ghost")
-}
-
-// screenScans allows for an alert on the scan that an import has just brought for v's person, where that says more than its row.
-func (w *world) screenScans(v *visit) {
-	for _, o := range filter(w.visitsOf(v), func(o *visit) bool { return o.faceFrom != nil && o.day == w.days }) {
-		for _, party := range slices.Sorted(maps.Keys(w.listed)) {
-			if w.listed[party] && identityOf(o.faceFrom.scan).evidence(party) > o.evidence(party) {
-				f := w.raise(v, alert, possible)
-				f.entry, f.key = party, party
-			}
-		}
-	}
 }
 
 // compareWithFile notes whose reference or document a session uses.
@@ -95,7 +85,8 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	}
 
 	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
-	isKnown := some(alike, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
+	records := filter(onFile, func(o *visit) bool { return some(alike, func(a *visit) bool { return a.person == o.person }) })
+	isKnown := some(records, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
 	documents := map[string]bool{}
 	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
 		documents[o.document] = true
@@ -105,7 +96,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 		w.raise(v, similar, certain)
 	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2, w.old,
 		some(alike, func(o *visit) bool { return o.accepted.hasEnded() || o.accepted.isRenamed }),
-		some(alike, func(o *visit) bool { return some(o.names, v.read.isStrangerTo) }): // the bank's files disagree on who that is
+		some(records, func(o *visit) bool { return some(o.names, v.read.isStrangerTo) }): // the bank's records disagree on who that is
 		w.raise(v, similar, possible)
 	}
 }
@@ -263,6 +254,7 @@ func (w *world) displace(approved []*visit, by verdict) {
 		}
 		if by.earlierHolder != state.EarlierSamePerson {
 			w.displaced = append(w.displaced, o.person)
+			w.displaceUnapproved(o, by)
 		}
 		for _, v := range approved {
 			v.earlierHolders = append(slices.Clip(v.earlierHolders), o.id)
@@ -275,6 +267,17 @@ func (w *world) displace(approved []*visit, by verdict) {
 		for _, o := range filter(w.visits, func(o *visit) bool { return o.inCase && o.wasAccepted() && o.accepted.replacedIn == w.now }) {
 			w.revoke(o) // its case stays
 		}
+	}
+}
+
+// displaceUnapproved takes in an earlier holder whose state does not show it: an imported face under another reference is retired,
+// and an approval that was withdrawn is rejected again.
+func (w *world) displaceUnapproved(o *visit, by verdict) {
+	if o.faceFrom != nil && o.inCase {
+		o.accepted.isDisputed = true
+	}
+	if o.owns && o.before.state == state.Rejected && by.earlierHolder == state.EarlierImpostor {
+		w.raise(o, fraud, possible)
 	}
 }
 

@@ -71,10 +71,35 @@ func (m *model) impostorsOf(v *visit) []*visit {
 	})
 }
 
+// ownSessions returns the sessions under the references of v's person that have the only face which the bank has ever accepted for
+// them. Without such a face, it returns those that show the person who has the name in the bank's file.
+func (m *model) ownSessions(v *visit) []*visit {
+	all := m.visitsOf(v)
+	onFile := filter(all, func(o *visit) bool { return o.wasAccepted() || o.kind == imported })
+	return filter(all, func(own *visit) bool {
+		return own.face != "" && only(onFile, func(o *visit) bool {
+			if o.wasAccepted() || o.wasPictured {
+				return o.look() == own.face && !o.wasRetaken
+			}
+			return own.face == own.portrait && !some(o.names, own.read.isStrangerTo) && !own.wasRetaken
+		})
+	})
+}
+
+// checkOwnFaceErased checks, after a customer's erasure, that none of their own sessions is left as an impostor's.
+func (w *world) checkOwnFaceErased(own []*visit) {
+	for _, v := range own {
+		w.expect("G: a customer's own face does not outlast their erasure", !w.isKept(v), "that of %s is kept", v)
+	}
+}
+
+func (m *model) isKept(v *visit) bool {
+	return some(m.visits, func(o *visit) bool { return m.impostors[o.id] == v.id && o.state != state.Erased })
+}
+
 // checkImpostorsKept checks, after the erasure of their victim, that some impostors are still known.
 func (w *world) checkImpostorsKept(impostors []*visit) {
 	for _, v := range impostors {
-		isKept := some(w.visits, func(o *visit) bool { return w.impostors[o.id] == v.id && o.state != state.Erased })
-		w.expectOfRecord("A: erasing the victim keeps the impostor's finding", isKept, "that of %s is gone", v)
+		w.expectOfRecord("A: erasing the victim keeps the impostor's finding", w.isKept(v), "that of %s is gone", v)
 	}
 }

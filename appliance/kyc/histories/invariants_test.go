@@ -136,6 +136,7 @@ func (w *world) checkCauses(v *visit) {
 		isRevoked := v.has("finding.shared") && some(w.recognisedAs(v), (*visit).wasRevoked) && !some(w.visitsOf(v), (*visit).hasVerifiedFace)
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasLostAnything(v) && !w.ownerOf(v).hasStandingFace())
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasRevokedName(v))
+		isRevoked = isRevoked || (v.has("finding.shared") && w.hasOnlyDisputedFaces(v))
 		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held: %s", v, objections{w, v})
 	}
 	if v.has("duplicate.face") {

@@ -99,7 +99,9 @@ func (w *world) checkName(v *visit, shown string) {
 		return
 	}
 
-	isRevoked := func(own *visit) bool { return own.kind != imported && (!own.wasAccepted() || own.accepted.hasLapsed) }
+	isRevoked := func(own *visit) bool {
+		return own.kind != imported && (!own.wasAccepted() || own.accepted.hasLapsed || own.isInDispute())
+	}
 	wasAccepted := func(own *visit) bool { return own.wasAccepted() && strings.EqualFold(shown, own.accepted.read.name) }
 	if all := w.visitsOf(v); only(all, isRevoked) && !some(all, wasAccepted) { // with no approval left, it may show an applicant
 		return

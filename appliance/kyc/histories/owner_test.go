@@ -39,8 +39,9 @@ type acceptance struct {
 	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
 	isReplaced bool // two people have put another face on file since
 	replacedIn int  // that step
-	isRenamed  bool // or another identity
-	isDisputed bool // the upgrade has opened a case, because it contradicts another approval
+	isOutgrown bool // and have recorded that it shows the same person
+	isRenamed  bool // two people have put another identity on file since
+	isDisputed bool // it has got a case because it contradicts another approval, and may be off the record until that is approved
 	isBorrowed bool // only the owner of a linked reference has that identity or face
 }
 
@@ -55,6 +56,8 @@ func (v *visit) isOnRecord() bool {
 
 func (v *visit) hasBroughtPictures() bool { return v.wasAccepted() || v.faceFrom != nil }
 
+func (v *visit) isInDispute() bool { return v.accepted.isDisputed && !v.isCleared() }
+
 // hasEnded reports whether what an approval has brought is no longer on the record.
 func (a acceptance) hasEnded() bool { return a.hasLapsed || a.isReplaced }
 
@@ -66,6 +69,12 @@ func (m *model) hasLostAnything(v *visit) bool {
 		}
 		return some(m.visits, isLost) || some(m.ownersOf(own), func(o *owner) bool { return o.isRetired })
 	})
+}
+
+// hasOnlyDisputedFaces reports whether each face of v's person is from a disputed approval that nobody has approved again.
+func (m *model) hasOnlyDisputedFaces(v *visit) bool {
+	faces := filter(m.visitsOf(v), func(o *visit) bool { return o.face != "" && o.hasBroughtPictures() && !o.accepted.hasEnded() })
+	return only(faces, (*visit).isInDispute)
 }
 
 // hasRevokedName reports whether the approval that has named v's person was revoked, so that the name takes one person again.
@@ -161,6 +170,12 @@ func (o *owner) peopleFor(v *visit, own []*visit) int {
 
 func (m *model) peopleFor(v *visit) int { return m.ownerOf(v).peopleFor(v, m.visitsOf(v)) }
 
+// wouldReplace reports whether v has another identity or face than the owner, or a first face with another name.
+func (m *model) wouldReplace(v *visit) bool {
+	needed := m.peopleFor(v)
+	return needed > 1 || (needed == 1 && v.face != "" && m.ownerOf(v).face == "")
+}
+
 // establish takes in the approval of a session. The rules' verdict has no people.
 func (w *world) establish(v *visit, by verdict) {
 	switch {
@@ -254,13 +269,22 @@ func (m *model) disputeContradictions() {
 		contradicts := func(o *visit) bool {
 			if o.person == v.person {
 				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
-				return o.accepted.hasLapsed || isRetyped
+				isJoined := o.subject != v.subject && o.wasAccepted() && o.identity().isStrangerTo(v.identity())
+				return o.accepted.hasLapsed || isRetyped || isJoined
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}
 		if v.inCase && some(m.visits, contradicts) {
 			v.accepted.isDisputed = true
 			m.ownerOf(v).isNameOpen = true
+		}
+
+		// The upgrade takes approvals in the order of their sessions, so it disputes a face that an older session has replaced.
+		hasReplaced := func(o *visit) bool {
+			return o.id < v.id && o.wasAccepted() && !o.accepted.hasEnded() && o.look() != v.look()
+		}
+		if v.accepted.isReplaced && v.inCase && v.has("finding.shared") && some(m.visitsOf(v), hasReplaced) {
+			v.accepted.hasLapsed = true
 		}
 	}
 }
@@ -286,12 +310,12 @@ func (w *world) takeFace(v *visit, by verdict) {
 	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson
 	isJoining := w.isJustJoined(v) && matching != nil
 	if isJoining {
-		w.retireFaces(v, matching.face)
+		w.retireFaces(v, by, matching.face)
 	}
 
 	o := w.takeOver(v)
 	if !isJoining && o.hasOtherFace(v) && !isOldPortrait {
-		w.retireFaces(v, "")
+		w.retireFaces(v, by, "")
 	}
 
 	switch {
@@ -307,15 +331,16 @@ func (w *world) takeFace(v *visit, by verdict) {
 }
 
 // retireFaces takes in that v replaces the faces of its person, except one that may be empty.
-func (m *model) retireFaces(v *visit, except string) {
-	for _, o := range filter(m.ownersOf(v), func(o *owner) bool { return !same(o.face, except) }) {
+func (w *world) retireFaces(v *visit, by verdict, except string) {
+	for _, o := range filter(w.ownersOf(v), func(o *owner) bool { return !same(o.face, except) }) {
 		o.isRetired = o.face != ""
 		o.portraits = nil
 	}
-	for _, earlier := range filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
+	for _, earlier := range filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
 		if !earlier.accepted.isReplaced && !same(earlier.look(), except) {
 			earlier.accepted.isReplaced = true
-			earlier.accepted.replacedIn = m.now
+			earlier.accepted.replacedIn = w.now
+			earlier.accepted.isOutgrown = by.earlierHolder == state.EarlierSamePerson && w.hasRecords()
 		}
 	}
 }
@@ -395,6 +420,22 @@ func (w *world) revoke(v *visit) {
 	}
 }
 
+// keepRetired takes in that a restore brings back no face that was revoked later, or replaced by that of another person.
+func (w *world) keepRetired(newest memory) {
+	for _, later := range newest.visits {
+		v := w.visit(later.id)
+		if v == nil || v.state == state.Erased || !v.hasBroughtPictures() || v.accepted.hasEnded() {
+			continue
+		}
+
+		v.accepted.isDisputed = v.accepted.isDisputed || later.accepted.isDisputed
+		isDisowned := later.accepted.isReplaced && !later.accepted.isOutgrown
+		if isDisowned || later.accepted.hasLapsed {
+			w.revoke(v)
+		}
+	}
+}
+
 // restoreImportedFace takes in that two people have overturned the rejection of an imported customer.
 func (m *model) restoreImportedFace(v *visit, by verdict) {
 	if o := m.ownerOf(v); o != nil && o.faceFrom == v.id && by.people > 1 && v.accepted.hasLapsed {
@@ -470,6 +511,10 @@ func (w *world) separateOwners(together []*visit) {
 		if v.accepted.isBorrowed && isAlone && !v.accepted.hasLapsed {
 			w.expectOfRecord("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)
 			v.accepted.hasLapsed = w.hasRecords()
+		}
+		hasOtherName := func(o *visit) bool { return o.mayOwn() && some(o.names, v.identity().differsFrom) }
+		if v.wasAccepted() && v.inCase && some(w.visitsOf(v), hasOtherName) { // its name may have passed only because of the link
+			v.accepted.isDisputed = true
 		}
 		for _, o := range w.ownersOf(v) {
 			o.isNameOpen = true

@@ -133,6 +133,9 @@ func (w *world) restore(step) error {
 	if wasOld {
 		w.upgraded()
 	}
+	if w.hasRecords() {
+		w.keepRetired(newest)
+	}
 	w.corrected = everybody
 	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 		w.publish(party)

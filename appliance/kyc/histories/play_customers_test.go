@@ -140,7 +140,7 @@ func (w *world) liftHold(s step) error {
 }
 
 func (w *world) erase(s step) error {
-	impostors := w.impostorsOf(s.visit)
+	impostors, own := w.impostorsOf(s.visit), w.ownSessions(s.visit)
 	if some(w.findings, func(f *finding) bool { return f.certain && f.confirmed && w.isOwn(s.visit, f) }) {
 		isConfirmed := func(f *standing.Finding) bool { return f.Confirmed }
 		w.expect("G: whoever erases a confirmed finding is told", some(w.record(s.visit).Standing.Findings, isConfirmed), "the record of %s has none", s.visit)
@@ -157,6 +157,7 @@ func (w *world) erase(s step) error {
 	}
 	w.observe()
 	w.checkImpostorsKept(impostors)
+	w.checkOwnFaceErased(own)
 	return nil
 }
 

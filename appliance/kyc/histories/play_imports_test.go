@@ -126,6 +126,9 @@ func (w *world) send(f *importFile) error {
 		w.pictured(v, f)
 	}
 	w.importedRow(v, f.row, 2)
+	if got.Face != nil && f.scan != "" {
+		w.named(v, identityOf(f.scan))
+	}
 	w.settle()
 	w.checkImportedRecord(v, f, before)
 	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)
