@@ -43,8 +43,11 @@ func deriveRecord(r scanner, tenant string, subjects []string) (*Record, error) 
 			steps = steps[:min(len(steps), int(s.Past.Steps))]
 		}
 		record.addDerived(s, steps, s.Past.GetWeighed())
-		if s.Past.GetRevoked() { // version 7 has reviewed what rested on it
+		switch {
+		case s.Past.GetRevoked(): // version 7 has reviewed what rested on it
 			record.Entry(s.Id).RevokedBy = max(1, countVotes(Votes(c), Rejected))
+		case c.GetDisputed() && !IsCleared(s): // by a restore to a time before the sessions were filed
+			record.Entry(s.Id).RevokedBy = 1
 		}
 	}
 	return record, nil

@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"slices"
 
 	"gatehouse/store/command"
 )
@@ -10,17 +11,11 @@ import (
 // approval gets a case, in which two people can undo that, as they could have before the restore.
 func (m *restoreMerger) mergeRetiredFaces() error {
 	return eachRow(m.newestRows, persons, func(k []byte, now *command.Person) error {
-		record := &Record{Entries: now.Entries}
-		for _, e := range record.Entries {
-			isAcceptedAnew := record.Entry(e.Session) != e
-			if isAcceptedAnew || !isDisowned(e) {
-				continue
-			}
-			if err := m.retireFace(firstPart(k), e.Session); err != nil {
-				return err
-			}
+		i := slices.IndexFunc(now.Entries, isDisowned)
+		if i < 0 {
+			return nil
 		}
-		return nil
+		return m.retireFaces(firstPart(k), now.Entries[i].Subject)
 	})
 }
 
@@ -30,21 +25,28 @@ func isDisowned(e *command.PersonEntry) bool {
 	return e.Face != "" && (isReplaced || e.RevokedBy > 0)
 }
 
-// retireFace disputes a session, if its face is on file in the restored state.
-func (m *restoreMerger) retireFace(tenant, session string) error {
+// retireFaces disputes the sessions of a subject's person whose face is on file in the restored state, and disowned in the newest.
+func (m *restoreMerger) retireFaces(tenant, subject string) error {
 	a := m.newApplier(tenant)
-	s, err := a.loadLiveSession(session)
-	if s == nil || !keepsRecords(a, tenant) {
+	restored, err1 := loadRecord(a, tenant, subject)
+	newest, err2 := loadRecord(m.newestRows, tenant, subject)
+	if err := errors.Join(err1, err2); err != nil {
 		return err
-	}
-	record, err := loadRecord(a, tenant, s.Subject)
-	if err != nil {
-		return err
-	}
-	if e := record.Entry(session); e == nil || !HasFace(e) {
-		return nil
 	}
 
-	m.report.add(faceRetired, tenant, s.Id, "The face of this session was retired later, and stays so. The customer has a case.")
-	return errors.Join(a.dispute(s), m.flushWrites(&a.tx))
+	var disputed []string
+	for _, e := range restored.Entries {
+		if now := newest.Entry(e.Session); now == nil || !isDisowned(now) || !HasFace(e) {
+			continue
+		}
+		m.report.add(faceRetired, tenant, e.Session, "The face of this session was retired later, and stays so. The customer has a case.")
+		disputed = slices.Concat(disputed, restored.revoke(e.Session, 1), []string{e.Session})
+	}
+
+	if len(disputed) > 0 && keepsRecords(a, tenant) { // otherwise the migration finds them by their disputed cases
+		if err := a.saveRecord(restored); err != nil {
+			return err
+		}
+	}
+	return errors.Join(a.question(disputed), m.flushWrites(&a.tx))
 }
