@@ -168,6 +168,9 @@ func (w *world) checkVote(v *visit, by access.Caller, d review.Decision, c *revi
 	if o := w.ownerOf(v); o != nil && o.face == "" && w.peopleFor(v) > 0 { // a first face takes a document of the record's identity
 		return
 	}
+	if v.has("blocklist.face") { // its case stays as it is when the entry is removed
+		return
+	}
 	if err == nil && isOrdinary && w.isUntouched(v) && !w.isFaded(v) && w.peopleFor(v) < 2 {
 		w.expect("J: one person approves an honest customer", c.State == state.CaseDecided, "%s waits for another", v)
 	}

@@ -39,7 +39,8 @@ func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentit
 
 // vouchesFor reports whether the imported face of v must re-authenticate.
 func (m *model) vouchesFor(v *visit) bool {
-	return m.mayVouchFor(v) && !some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" }) // it may have been a correction
+	mayBeCorrected := some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" })
+	return m.mayVouchFor(v) && !v.accepted.hasEnded() && !mayBeCorrected
 }
 
 func (v *visit) laterFiles() []*importFile {
