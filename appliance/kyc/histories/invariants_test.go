@@ -169,10 +169,23 @@ func (w *world) checkRefusal(v *visit, err error) {
 		verified := some(w.visits, func(o *visit) bool {
 			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless && !o.accepted.hasEnded()
 		})
-		w.expect("F: a verified customer can re-authenticate", !verified || w.days > retentionDays, "%s has no face on file", v.reference)
+		mayBeRefused := w.days > retentionDays || (!w.hasRecords() && w.isNewestFaceReplaced(v.reference))
+		w.expect("F: a verified customer can re-authenticate", !verified || mayBeRefused, "%s has no face on file", v.reference)
 		isImported := some(w.visits, func(o *visit) bool { return o.reference == v.reference && w.vouchesFor(o) && !w.isFaded(o) })
 		w.expect("H: an imported customer can re-authenticate", !isImported || w.wasRestored, "%s has no face on file", v.reference)
 	}
+}
+
+// isNewestFaceReplaced reports whether an older session has replaced the face of the newest approval under a reference. The previous
+// release compares with no other.
+func (m *model) isNewestFaceReplaced(reference string) (is bool) {
+	for _, v := range m.visits {
+		isOwn := some(m.visitsOf(v), func(o *visit) bool { return o.reference == reference })
+		if isOwn && v.kind == state.KindIdentity && v.state == state.Approved {
+			is = v.accepted.isReplaced
+		}
+	}
+	return is
 }
 
 // These are a little less than the retention periods of applicants' templates, of pictures, and of everything else.

@@ -521,10 +521,21 @@ func (w *world) separateOwners(together []*visit) {
 			if !some(w.visitsOf(v), func(own *visit) bool { return slices.Contains(own.names, o.anchor) }) {
 				o.anchor = identity{}
 			}
-			if source := w.visit(o.faceFrom); source != nil && source.person != v.person && !o.isRetired {
-				w.findFaceAgain(o, v)
+			if source := w.visit(o.faceFrom); source != nil && source.person != v.person {
+				w.returnBorrowedFace(o, v)
 			}
 		}
+	}
+}
+
+// returnBorrowedFace takes in that the source of the owner's face has left v's person. A retired face stays so, unless they have
+// no picture of their own.
+func (m *model) returnBorrowedFace(o *owner, v *visit) {
+	if !some(m.visitsOf(v), (*visit).hasBroughtPictures) {
+		o.isRetired = false
+	}
+	if !o.isRetired {
+		m.findFaceAgain(o, v)
 	}
 }
 
