@@ -270,7 +270,7 @@ func (m *model) disputeContradictions() {
 			if o.person == v.person {
 				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
 				isJoined := o.subject != v.subject && o.wasAccepted() && o.identity().isStrangerTo(v.identity())
-				return o.accepted.hasLapsed || isRetyped || isJoined
+				return o.accepted.hasLapsed || isRetyped || isJoined || (o.accepted.isBorrowed && o.wasSeparated)
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}

@@ -86,6 +86,7 @@ func (w *world) wait(s step) error {
 	require.NoError(w.t, err, "the number of days")
 	w.t.passDays(w.bank.Cluster, days)
 	w.days += days
+	w.examineOverdue()
 	w.settle()
 	for _, v := range w.visits {
 		isKept := func(o *visit) bool {
@@ -96,6 +97,17 @@ func (w *world) wait(s step) error {
 		}
 	}
 	return nil
+}
+
+// examineOverdue lets the node end the sessions whose time is up. It submits those in whose document it finds something.
+func (w *world) examineOverdue() {
+	w.bank.Sessions.CheckExpiring(w.ctx)
+	w.observe()
+	for _, v := range filter(w.visits, func(v *visit) bool { return v.state == state.Submitted }) {
+		w.bank.Work(v.session())
+		w.observe()
+		w.submitted(v)
+	}
 }
 
 type backup struct {
