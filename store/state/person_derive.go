@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,27 +18,27 @@ const WeighedFace = "face/"
 // deriveRecord returns the record that the sessions of some linked subjects imply. Its entries have nothing sealed.
 func deriveRecord(r scanner, tenant string, subjects []string) (*Record, error) {
 	var sources []*command.Session
+	casesOf := map[string]*command.Case{}
 	for _, subject := range subjects {
 		for _, id := range sessionsOfSubject(r, tenant, subject) {
 			s, err := load[command.Session](r, sessions, key(tenant, id))
 			if err != nil {
 				return nil, corruptRowError(sessions, key(tenant, id), err)
 			}
-			if is, err := wasAccepted(r, s); err != nil {
-				return nil, err
-			} else if is {
+			is, err := wasAccepted(r, s)
+			if is {
 				sources = append(sources, s)
+				casesOf[id], err = loadOptional[command.Case](r, cases, key(tenant, id))
+			}
+			if err != nil {
+				return nil, err
 			}
 		}
 	}
 
 	record := &Record{}
-	for _, s := range inOrderOfAcceptance(sources) {
-		c, err := loadOptional[command.Case](r, cases, key(tenant, s.Id))
-		if err != nil {
-			return nil, err
-		}
-
+	for _, s := range inOrderOfAcceptance(sources, casesOf) {
+		c := casesOf[s.Id]
 		steps := c.GetSteps()
 		if s.Past != nil {
 			steps = steps[:min(len(steps), int(s.Past.Steps))]
@@ -66,15 +67,19 @@ func wasAccepted(r scanner, s *command.Session) (bool, error) {
 	return isApprovalUnderReview(r, s) // before version 7, a session has no past
 }
 
-// inOrderOfAcceptance sorts sessions by age, but puts one that has replaced a face behind the session that had it.
-func inOrderOfAcceptance(all []*command.Session) []*command.Session {
-	places := make(map[string]string, len(all))
+// inOrderOfAcceptance sorts sessions by their first approval, but puts one that has replaced a face behind the session that had it.
+func inOrderOfAcceptance(all []*command.Session, casesOf map[string]*command.Case) []*command.Session {
+	times := make(map[string]int64, len(all))
 	for _, s := range all {
-		places[s.Id] = s.Id
+		times[s.Id] = firstAcceptedNs(s, casesOf[s.Id])
+	}
+
+	places := maps.Clone(times)
+	for _, s := range all {
 		for _, k := range s.Past.GetWeighed() {
 			if rest, is := strings.CutPrefix(k, WeighedFace+s.Id+"/"); is {
 				_, replaced, _ := strings.Cut(rest, "/")
-				places[s.Id] = max(places[s.Id], replaced+"/")
+				places[s.Id] = max(places[s.Id], times[replaced]+1)
 			}
 		}
 	}
@@ -83,6 +88,21 @@ func inOrderOfAcceptance(all []*command.Session) []*command.Session {
 		return cmp.Or(cmp.Compare(places[a.Id], places[b.Id]), cmp.Compare(a.Id, b.Id))
 	})
 	return all
+}
+
+// firstAcceptedNs returns when people approved a session before its case, which may be nil, was first reopened. If they did not, it
+// returns when the session was created.
+func firstAcceptedNs(s *command.Session, c *command.Case) int64 {
+	ns := s.CreatedNs
+	for _, step := range c.GetSteps() {
+		if step.Action == StepReopen {
+			break
+		}
+		if step.Outcome == Approved {
+			ns = step.AtNs
+		}
+	}
+	return ns
 }
 
 // addDerived adds the entry of a session whose proposer has compared it with no record. steps are those of its case until the last
