@@ -270,10 +270,11 @@ func (w *world) displace(approved []*visit, by verdict) {
 	}
 }
 
-// displaceUnapproved takes in an earlier holder whose state does not show it: an imported face under another reference is retired,
-// and an approval that was withdrawn is rejected again.
+// displaceUnapproved takes in an earlier holder who has no standing selfie. An import or a replaced approval under another reference
+// is disputed, and an approval that was withdrawn is rejected again.
 func (w *world) displaceUnapproved(o *visit, by verdict) {
-	if o.faceFrom != nil && o.inCase {
+	isReplacedAlready := o.accepted.isReplaced && o.accepted.replacedIn < w.now && !o.before.inCase
+	if o.inCase && (o.faceFrom != nil || isReplacedAlready) {
 		o.accepted.isDisputed = true
 	}
 	if o.owns && o.before.state == state.Rejected && by.earlierHolder == state.EarlierImpostor {
@@ -315,6 +316,7 @@ func (w *world) approved(v *visit) {
 	v.faceless = w.isFaded(v) || w.old && w.days-v.day >= applicantDays
 	v.live, v.notLive, v.revoked = v.live || v.kind == state.KindIdentity, false, false
 	v.unproven = v.unproven && v.kind != state.KindIdentity
+	v.isQuestioned = false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names
 		v.owns = true

@@ -158,7 +158,8 @@ func (w *world) checkCauses(v *visit) {
 	}
 	if v.has("document.other_face") {
 		owned := some(w.visits, func(o *visit) bool {
-			return o.mayOwn() && o.hasShown(v.document) && hasOtherFace(o)
+			hasReplacedOne := v.wasRetaken && some(v.names, func(i identity) bool { return o.hasShown(i.number) })
+			return o.mayOwn() && (o.hasShown(v.document) || hasReplacedOne) && hasOtherFace(o)
 		})
 		w.expect(rule, owned, "nobody else was approved with the document of %s", v)
 	}

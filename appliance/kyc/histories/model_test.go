@@ -94,6 +94,7 @@ type visit struct {
 	carrier        string   // the person of the cast whose own pictures and data it has; empty if it has any others
 	isTainted      bool     // it has had others
 	isUnfinished   bool     // it has had no usable selfie
+	isQuestioned   bool     // staff have asked for new pictures since its last approval
 	isCorrecting   bool     // its open case is a correction
 	dismissers     []string // the officers who have called its finding an error
 	isSlip         bool     // a teller has attached another customer's selfie

@@ -188,6 +188,9 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 
 	w.join(v, by)
+	if v.accepted.isDisputed && v.accepted.isReplaced && by.people > 1 { // they accept its face anew
+		v.accepted.hasLapsed = true
+	}
 	if v.isOnRecord() {
 		if v.accepted.isDisputed { // the upgrade may have taken the other approval for the earlier one
 			w.ownerOf(v).isNameOpen = true
@@ -270,21 +273,15 @@ func (m *model) disputeContradictions() {
 			if o.person == v.person {
 				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
 				isJoined := o.subject != v.subject && o.wasAccepted() && o.identity().isStrangerTo(v.identity())
-				return o.accepted.hasLapsed || isRetyped || isJoined || (o.accepted.isBorrowed && o.wasSeparated)
+				isSeparated := o.accepted.isBorrowed && o.wasSeparated
+				isAppealed := o.id < v.id && o.wasRejected && v.accepted.isReplaced // the upgrade takes that for the earlier approval
+				return o.accepted.hasLapsed || isRetyped || isJoined || isSeparated || isAppealed
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}
 		if v.inCase && some(m.visits, contradicts) {
 			v.accepted.isDisputed = true
 			m.ownerOf(v).isNameOpen = true
-		}
-
-		// The upgrade takes approvals in the order of their sessions, so it disputes a face that an older session has replaced.
-		hasReplaced := func(o *visit) bool {
-			return o.id < v.id && o.wasAccepted() && !o.accepted.hasEnded() && o.look() != v.look()
-		}
-		if v.accepted.isReplaced && v.inCase && v.has("finding.shared") && some(m.visitsOf(v), hasReplaced) {
-			v.accepted.hasLapsed = true
 		}
 	}
 }
@@ -314,7 +311,8 @@ func (w *world) takeFace(v *visit, by verdict) {
 	}
 
 	o := w.takeOver(v)
-	if !isJoining && o.hasOtherFace(v) && !isOldPortrait {
+	replacesJoined := w.isJustJoined(v) && by.people > 1 && some(w.ownersOf(v), func(joined *owner) bool { return joined.hasOtherFace(v) })
+	if !isJoining && !isOldPortrait && (replacesJoined || o.hasOtherFace(v)) {
 		w.retireFaces(v, by, "")
 	}
 

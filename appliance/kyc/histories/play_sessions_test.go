@@ -245,7 +245,11 @@ func (w *world) requestRetake(by access.Caller, of string, s step) error {
 	for _, slot := range state.RequiredSlots(s.visit.kind) {
 		pictures[slot] = ""
 	}
-	return errorOf(w.bank.Reviews.RequestRetake(w.ctx, by, of, pictures, confidential, nil))
+	_, err := w.bank.Reviews.RequestRetake(w.ctx, by, of, pictures, confidential, nil)
+	if err == nil {
+		s.visit.isQuestioned = true
+	}
+	return err
 }
 
 func (w *world) enterIdentity(by access.Caller, of string, s step) error {

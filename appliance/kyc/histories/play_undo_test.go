@@ -119,5 +119,5 @@ func (m *model) mayVouchInReview(v *visit) bool {
 // vouchesInReview reports whether, besides, nothing else has happened in its case.
 func (m *model) vouchesInReview(v *visit) bool {
 	isOnlyPEP := slices.Equal(v.reasons, []string{"screening.pep"}) && v.decidedIn == state.CaseID(v.id) && v.typed.name == "" && v.submissions == 1
-	return m.mayVouchInReview(v) && len(v.answers) == 0 && (v.isCorrecting || isOnlyPEP)
+	return m.mayVouchInReview(v) && len(v.answers) == 0 && !v.isQuestioned && (v.isCorrecting || isOnlyPEP)
 }
