@@ -149,6 +149,7 @@ func (w *world) listChanged(party string) {
 			continue
 		}
 		isCustomer := v.customer && (v.owns || !some(w.visitsOf(v), (*visit).mayOwn)) // or it was somebody else under the reference
+		isCustomer = isCustomer && !(v.accepted.isMistaken && v.state == state.Rejected)
 		due := isCustomer && v.relationship != state.RelationshipEnded &&
 			some(v.approved, func(i identity) bool { return i.evidence(party) == v.evidence(party) })
 		if due && !w.old && !seen[v.person] {
@@ -222,7 +223,9 @@ type verdict struct {
 
 func (w *world) approvedByStaff(by verdict) {
 	all := filter(w.visits, func(v *visit) bool { return v.isCleared() && v.before.inCase })
-	for _, v := range all {
+	follows := func(v *visit) bool { return v.before.decidedIn != state.CaseID(v.id) }
+	leaders := filter(all, func(v *visit) bool { return !follows(v) })
+	for _, v := range slices.Concat(filter(all, follows), leaders) { // the case's own session has the last word
 		w.checkApproval(v, by)
 		w.establish(v, by)
 	}
@@ -266,6 +269,7 @@ func (w *world) displace(approved []*visit, by verdict) {
 		w.rejectedByStaff(nil, verdict{reason: reason, people: by.people, agreeing: by.people})
 		for _, o := range filter(w.visits, func(o *visit) bool { return o.inCase && o.wasAccepted() && o.accepted.replacedIn == w.now }) {
 			w.revoke(o) // its case stays
+			o.accepted.isMistaken = true
 		}
 	}
 }

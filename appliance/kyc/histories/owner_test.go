@@ -36,10 +36,12 @@ type evidence struct {
 type acceptance struct {
 	evidence
 	look       string
+	step       int
 	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
 	isReplaced bool // two people have put another face on file since
 	replacedIn int  // that step
-	isOutgrown bool // and have recorded that it shows the same person
+	isMistaken bool // and have called it a mistake or an impostor's while it had a case
+	isOutgrown bool // or have recorded that it shows the same person
 	isRenamed  bool // two people have put another identity on file since
 	isDisputed bool // it has got a case because it contradicts another approval, and may be off the record until that is approved
 	isBorrowed bool // only the owner of a linked reference has that identity or face
@@ -56,7 +58,11 @@ func (v *visit) isOnRecord() bool {
 
 func (v *visit) hasBroughtPictures() bool { return v.wasAccepted() || v.faceFrom != nil }
 
-func (v *visit) isInDispute() bool { return v.accepted.isDisputed && !v.isCleared() }
+// isInDispute reports whether what a visit has brought may be off the record. One person can close the case of an import, and its
+// face then stays retired.
+func (v *visit) isInDispute() bool {
+	return v.accepted.isDisputed && (v.kind == imported || !v.isCleared())
+}
 
 // hasEnded reports whether what an approval has brought is no longer on the record.
 func (a acceptance) hasEnded() bool { return a.hasLapsed || a.isReplaced }
@@ -71,7 +77,7 @@ func (m *model) hasLostAnything(v *visit) bool {
 	})
 }
 
-// hasOnlyDisputedFaces reports whether each face of v's person is from a disputed approval that nobody has approved again.
+// hasOnlyDisputedFaces reports whether each face of v's person is in dispute.
 func (m *model) hasOnlyDisputedFaces(v *visit) bool {
 	faces := filter(m.visitsOf(v), func(o *visit) bool { return o.face != "" && o.hasBroughtPictures() && !o.accepted.hasEnded() })
 	return only(faces, (*visit).isInDispute)
@@ -213,6 +219,7 @@ func (w *world) establish(v *visit, by verdict) {
 	v.accepted = acceptance{
 		evidence:   v.currentEvidence(),
 		look:       v.look(),
+		step:       w.now,
 		hasLapsed:  by.people < needed && needed > 1, // only before the upgrade
 		isBorrowed: max(by.people, needed) < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
 	}
@@ -366,7 +373,7 @@ func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
 	}
 	// The manual does not say whether a document is still known after its holder was replaced, or two were joined.
 	o.isNameOpen = w.isJustJoined(v) || some(others, func(own *visit) bool {
-		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed)
+		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed || own.isInDispute())
 	})
 
 	// Without records, the newest session gives the name, whenever it was approved and whichever document it has.
@@ -407,7 +414,9 @@ func (w *world) revoke(v *visit) {
 			continue
 		}
 		mayStay := !w.hasRecords() || v.kind == imported // a verification does not rest on a file, nor in the previous release on another
-		if mayStay && w.sourceOfFace(o, v) != nil {
+		source := w.sourceOfFace(o, v)
+		isJoinedEarlier := source != nil && source.subject != v.subject && source.wasAccepted() && source.accepted.step < v.accepted.step
+		if isJoinedEarlier || (mayStay && source != nil) {
 			w.findFaceAgain(o, v)
 			continue
 		}
@@ -449,6 +458,9 @@ func (w *world) nameFromFile(v *visit, row identity, people int) {
 		return o.wasAccepted() && (o.accepted.read.name != "" || o.accepted.typed.name != "")
 	})
 	current := w.ownerOf(v)
+	if current != nil && !some(w.visitsOf(v), func(o *visit) bool { return o.wasAccepted() && !o.accepted.hasLapsed }) {
+		current.isNameOpen = true // a revoked approval keeps its place only if it has brought the name
+	}
 	isReplaceable := w.old || (people > 1 && !v.customer) // its monitoring has ended
 	if isNamed || (current != nil && current.hasOtherIdentity(row) && !isReplaceable) {
 		return
@@ -511,7 +523,7 @@ func (w *world) separateOwners(together []*visit) {
 			v.accepted.hasLapsed = w.hasRecords()
 		}
 		hasOtherName := func(o *visit) bool { return o.mayOwn() && some(o.names, v.identity().differsFrom) }
-		if v.wasAccepted() && v.inCase && some(w.visitsOf(v), hasOtherName) { // its name may have passed only because of the link
+		if v.wasAccepted() && v.inCase && !v.accepted.isReplaced && some(w.visitsOf(v), hasOtherName) { // its name may have passed only because of the link
 			v.accepted.isDisputed = true
 		}
 		for _, o := range w.ownersOf(v) {

@@ -40,7 +40,7 @@ func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentit
 // vouchesFor reports whether the imported face of v must re-authenticate.
 func (m *model) vouchesFor(v *visit) bool {
 	mayBeCorrected := some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" })
-	return m.mayVouchFor(v) && !v.accepted.hasEnded() && !mayBeCorrected
+	return m.mayVouchFor(v) && !v.accepted.hasEnded() && !v.isInDispute() && !mayBeCorrected
 }
 
 func (v *visit) laterFiles() []*importFile {

@@ -84,7 +84,7 @@ func (w *world) checkReleased(ended []*finding) {
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.isOnlyReached }) {
 		wasHeld := some(ended, func(f *finding) bool { return f.certain && f.confirmed && w.shares(v, f) })
 		hasOtherCause := some(w.visitsOf(v), func(o *visit) bool {
-			return o.hasAlertCase || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
+			return o.hasAlertCase || (o.inCase && o.isQuestioned) || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
 		})
 		mayStay := !wasHeld || hasOtherCause || w.hasLostAnything(v) || w.isFaded(v)
 		w.expect("J: a dismissal releases whom only that finding held", mayStay, "%s is %s: %s", v, v.state, objections{w, v})
