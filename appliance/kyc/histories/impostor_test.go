@@ -41,9 +41,11 @@ func (m *model) loseImpostorsFace(v *visit) {
 // keepImpostor adds the visit that has the face and the confirmed finding of an erased session, and nothing else of it.
 func (w *world) keepImpostor(original *visit, id string) {
 	v := &visit{name: original.name + "-kept", id: id, kind: kept, day: original.day}
-	v.face, v.selfie, v.live, v.unproven = original.face, original.selfie, original.live, original.unproven
+	v.face, v.selfie = original.face, original.selfie
+	v.live, v.unproven = original.live, original.unproven
 	v.shown = filter(original.shown, func(one string) bool { return passports[one].Face != "" })
-	v.wasRetaken, v.disputed, v.isTainted = original.wasRetaken, original.disputed, true
+	v.wasRetaken, v.disputed = original.wasRetaken, original.disputed
+	v.isTainted = true
 	w.visits = append(w.visits, v)
 
 	confirmed := filter(w.findings, func(f *finding) bool { return f.source == original.id && f.kind == fraud })

@@ -330,8 +330,10 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
 		hasCause = hasCause || (f.elsewhere && w.visit(f.source).detached && w.visit(f.source).person == v.person) // its case has stayed
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {                                                   // a revoked or replaced record has no face that could show otherwise
-			return o.mayOwn() && (w.mayBeVictim(o, f) || (o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs)
+
+		// A revoked or replaced record has no face that could show otherwise.
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {
+			return o.mayOwn() && (w.mayBeVictim(o, f) || ((o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs))
 		})
 		_, overruled := w.overruled(v, f)
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {

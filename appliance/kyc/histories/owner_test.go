@@ -36,15 +36,15 @@ type evidence struct {
 type acceptance struct {
 	evidence
 	look       string
-	step       int
-	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
-	isReplaced bool // two people have put another face on file since
-	replacedIn int  // that step
-	isMistaken bool // and have called it a mistake or an impostor's while it had a case
-	isOutgrown bool // or have recorded that it shows the same person
-	isRenamed  bool // two people have put another identity on file since
-	isDisputed bool // it has got a case because it contradicts another approval, and may be off the record until that is approved
-	isBorrowed bool // only the owner of a linked reference has that identity or face
+	person     string // to whom its subject belonged then
+	hasLapsed  bool   // it was revoked, or has contradicted the owner, so that approving it again is a change
+	isReplaced bool   // two people have put another face on file since
+	replacedIn int    // that step
+	isMistaken bool   // and have called it a mistake or an impostor's while it had a case
+	isOutgrown bool   // or have recorded that it shows the same person
+	isRenamed  bool   // two people have put another identity on file since
+	isDisputed bool   // it has got a case because it contradicts another approval, and may be off the record until that is approved
+	isBorrowed bool   // only the owner of a linked reference has that identity or face
 }
 
 func (v *visit) currentEvidence() evidence { return evidence{v.submissions, v.read, v.typed} }
@@ -216,10 +216,11 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 	w.checkAuthority(v, by, current, holders)
 	own := first(w.established, func(o *owner) bool { return o.subject == v.subject })
+	wasRenamed := v.accepted.isRenamed
 	v.accepted = acceptance{
 		evidence:   v.currentEvidence(),
 		look:       v.look(),
-		step:       w.now,
+		person:     v.person,
 		hasLapsed:  by.people < needed && needed > 1, // only before the upgrade
 		isBorrowed: max(by.people, needed) < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
 	}
@@ -230,6 +231,9 @@ func (w *world) establish(v *visit, by verdict) {
 
 	w.takeFace(v, by)
 	w.takeName(v, by, isKnownDocument)
+	if wasRenamed { // its own document may still be known, like another session's
+		w.ownerOf(v).isNameOpen = true
+	}
 	if by.people > 1 && by.earlierHolder != state.EarlierSamePerson {
 		w.award(holders)
 	}
@@ -415,8 +419,8 @@ func (w *world) revoke(v *visit) {
 		}
 		mayStay := !w.hasRecords() || v.kind == imported // a verification does not rest on a file, nor in the previous release on another
 		source := w.sourceOfFace(o, v)
-		isJoinedEarlier := source != nil && source.subject != v.subject && source.wasAccepted() && source.accepted.step < v.accepted.step
-		if isJoinedEarlier || (mayStay && source != nil) {
+		isIndependent := source != nil && source.wasAccepted() && source.subject != v.subject && source.accepted.person != v.accepted.person
+		if isIndependent || (mayStay && source != nil) {
 			w.findFaceAgain(o, v)
 			continue
 		}
