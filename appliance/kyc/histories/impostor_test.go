@@ -41,9 +41,11 @@ func (m *model) loseImpostorsFace(v *visit) {
 // keepImpostor adds the visit that has the face and the confirmed finding of an erased session, and nothing else of it.
 func (w *world) keepImpostor(original *visit, id string) {
 	v := &visit{name: original.name + "-kept", id: id, kind: kept, day: original.day}
-	v.face, v.selfie, v.live, v.unproven = original.face, original.selfie, original.live, original.unproven
+	v.face, v.selfie = original.face, original.selfie
+	v.live, v.unproven = original.live, original.unproven
 	v.shown = filter(original.shown, func(one string) bool { return passports[one].Face != "" })
-	v.wasRetaken, v.disputed, v.isTainted = original.wasRetaken, original.disputed, true
+	v.wasRetaken, v.disputed = original.wasRetaken, original.disputed
+	v.isTainted = true
 	w.visits = append(w.visits, v)
 
 	confirmed := filter(w.findings, func(f *finding) bool { return f.source == original.id && f.kind == fraud })
@@ -71,10 +73,35 @@ func (m *model) impostorsOf(v *visit) []*visit {
 	})
 }
 
+// ownSessions returns the sessions under the references of v's person that have the only face which the bank has ever accepted for
+// them. Without such a face, it returns those that show the person who has the name in the bank's file.
+func (m *model) ownSessions(v *visit) []*visit {
+	all := m.visitsOf(v)
+	onFile := filter(all, func(o *visit) bool { return o.wasAccepted() || o.kind == imported })
+	return filter(all, func(own *visit) bool {
+		return own.face != "" && only(onFile, func(o *visit) bool {
+			if o.wasAccepted() || o.wasPictured {
+				return o.look() == own.face && !o.wasRetaken
+			}
+			return own.face == own.portrait && !some(o.names, own.read.isStrangerTo) && !own.wasRetaken
+		})
+	})
+}
+
+// checkOwnFaceErased checks, after a customer's erasure, that none of their own sessions is left as an impostor's.
+func (w *world) checkOwnFaceErased(own []*visit) {
+	for _, v := range own {
+		w.expect("G: a customer's own face does not outlast their erasure", !w.isKept(v), "that of %s is kept", v)
+	}
+}
+
+func (m *model) isKept(v *visit) bool {
+	return some(m.visits, func(o *visit) bool { return m.impostors[o.id] == v.id && o.state != state.Erased })
+}
+
 // checkImpostorsKept checks, after the erasure of their victim, that some impostors are still known.
 func (w *world) checkImpostorsKept(impostors []*visit) {
 	for _, v := range impostors {
-		isKept := some(w.visits, func(o *visit) bool { return w.impostors[o.id] == v.id && o.state != state.Erased })
-		w.expectOfRecord("A: erasing the victim keeps the impostor's finding", isKept, "that of %s is gone", v)
+		w.expectOfRecord("A: erasing the victim keeps the impostor's finding", w.isKept(v), "that of %s is gone", v)
 	}
 }

@@ -136,6 +136,7 @@ func (w *world) checkCauses(v *visit) {
 		isRevoked := v.has("finding.shared") && some(w.recognisedAs(v), (*visit).wasRevoked) && !some(w.visitsOf(v), (*visit).hasVerifiedFace)
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasLostAnything(v) && !w.ownerOf(v).hasStandingFace())
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasRevokedName(v))
+		isRevoked = isRevoked || (v.has("finding.shared") && w.hasOnlyDisputedFaces(v))
 		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held: %s", v, objections{w, v})
 	}
 	if v.has("duplicate.face") {
@@ -157,7 +158,8 @@ func (w *world) checkCauses(v *visit) {
 	}
 	if v.has("document.other_face") {
 		owned := some(w.visits, func(o *visit) bool {
-			return o.mayOwn() && o.hasShown(v.document) && hasOtherFace(o)
+			hasReplacedOne := v.wasRetaken && some(v.names, func(i identity) bool { return o.hasShown(i.number) })
+			return o.mayOwn() && (o.hasShown(v.document) || hasReplacedOne) && hasOtherFace(o)
 		})
 		w.expect(rule, owned, "nobody else was approved with the document of %s", v)
 	}
@@ -168,10 +170,23 @@ func (w *world) checkRefusal(v *visit, err error) {
 		verified := some(w.visits, func(o *visit) bool {
 			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless && !o.accepted.hasEnded()
 		})
-		w.expect("F: a verified customer can re-authenticate", !verified || w.days > retentionDays, "%s has no face on file", v.reference)
+		mayBeRefused := w.days > retentionDays || (!w.hasRecords() && w.isNewestFaceReplaced(v.reference))
+		w.expect("F: a verified customer can re-authenticate", !verified || mayBeRefused, "%s has no face on file", v.reference)
 		isImported := some(w.visits, func(o *visit) bool { return o.reference == v.reference && w.vouchesFor(o) && !w.isFaded(o) })
 		w.expect("H: an imported customer can re-authenticate", !isImported || w.wasRestored, "%s has no face on file", v.reference)
 	}
+}
+
+// isNewestFaceReplaced reports whether an older session has replaced the face of the newest approval under a reference. The previous
+// release compares with no other.
+func (m *model) isNewestFaceReplaced(reference string) (is bool) {
+	for _, v := range m.visits {
+		isOwn := some(m.visitsOf(v), func(o *visit) bool { return o.reference == reference })
+		if isOwn && v.kind == state.KindIdentity && v.state == state.Approved {
+			is = v.accepted.isReplaced
+		}
+	}
+	return is
 }
 
 // These are a little less than the retention periods of applicants' templates, of pictures, and of everything else.
@@ -315,8 +330,10 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
 		hasCause = hasCause || (f.elsewhere && w.visit(f.source).detached && w.visit(f.source).person == v.person) // its case has stayed
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {                                                   // a revoked or replaced record has no face that could show otherwise
-			return o.mayOwn() && (w.mayBeVictim(o, f) || (o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs)
+
+		// A revoked or replaced record has no face that could show otherwise.
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {
+			return o.mayOwn() && (w.mayBeVictim(o, f) || ((o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs))
 		})
 		_, overruled := w.overruled(v, f)
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {

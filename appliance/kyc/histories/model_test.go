@@ -94,6 +94,7 @@ type visit struct {
 	carrier        string   // the person of the cast whose own pictures and data it has; empty if it has any others
 	isTainted      bool     // it has had others
 	isUnfinished   bool     // it has had no usable selfie
+	isQuestioned   bool     // staff have asked for new pictures since its last approval
 	isCorrecting   bool     // its open case is a correction
 	dismissers     []string // the officers who have called its finding an error
 	isSlip         bool     // a teller has attached another customer's selfie
@@ -396,7 +397,7 @@ func (m *model) against(v *visit) []*finding {
 func (m *model) mayHold(v *visit, f *finding) bool {
 	overruled, _ := m.overruled(v, f)
 	isExact := f.certain && f.kind != alert && !v.wasRetaken && !m.visit(f.source).wasRetaken && !m.visit(f.source).disputed
-	isExact = isExact && m.peopleFor(v) < 2 // what was overruled for the owner is not for whoever would replace them
+	isExact = isExact && !m.wouldReplace(v) // what was overruled for the owner is not for whoever would replace them
 	if isExact && m.shares(v, f) && m.ways(v, f)&^overruled == 0 {
 		return false
 	}

@@ -36,12 +36,15 @@ type evidence struct {
 type acceptance struct {
 	evidence
 	look       string
-	hasLapsed  bool // it was revoked, or has contradicted the owner, so that approving it again is a change
-	isReplaced bool // two people have put another face on file since
-	replacedIn int  // that step
-	isRenamed  bool // or another identity
-	isDisputed bool // the upgrade has opened a case, because it contradicts another approval
-	isBorrowed bool // only the owner of a linked reference has that identity or face
+	person     string // to whom its subject belonged then
+	hasLapsed  bool   // it was revoked, or has contradicted the owner, so that approving it again is a change
+	isReplaced bool   // two people have put another face on file since
+	replacedIn int    // that step
+	isMistaken bool   // and have called it a mistake or an impostor's while it had a case
+	isOutgrown bool   // or have recorded that it shows the same person
+	isRenamed  bool   // two people have put another identity on file since
+	isDisputed bool   // it has got a case because it contradicts another approval, and may be off the record until that is approved
+	isBorrowed bool   // only the owner of a linked reference has that identity or face
 }
 
 func (v *visit) currentEvidence() evidence { return evidence{v.submissions, v.read, v.typed} }
@@ -55,6 +58,12 @@ func (v *visit) isOnRecord() bool {
 
 func (v *visit) hasBroughtPictures() bool { return v.wasAccepted() || v.faceFrom != nil }
 
+// isInDispute reports whether what a visit has brought may be off the record. One person can close the case of an import, and its
+// face then stays retired.
+func (v *visit) isInDispute() bool {
+	return v.accepted.isDisputed && (v.kind == imported || !v.isCleared())
+}
+
 // hasEnded reports whether what an approval has brought is no longer on the record.
 func (a acceptance) hasEnded() bool { return a.hasLapsed || a.isReplaced }
 
@@ -66,6 +75,12 @@ func (m *model) hasLostAnything(v *visit) bool {
 		}
 		return some(m.visits, isLost) || some(m.ownersOf(own), func(o *owner) bool { return o.isRetired })
 	})
+}
+
+// hasOnlyDisputedFaces reports whether each face of v's person is in dispute.
+func (m *model) hasOnlyDisputedFaces(v *visit) bool {
+	faces := filter(m.visitsOf(v), func(o *visit) bool { return o.face != "" && o.hasBroughtPictures() && !o.accepted.hasEnded() })
+	return only(faces, (*visit).isInDispute)
 }
 
 // hasRevokedName reports whether the approval that has named v's person was revoked, so that the name takes one person again.
@@ -161,6 +176,12 @@ func (o *owner) peopleFor(v *visit, own []*visit) int {
 
 func (m *model) peopleFor(v *visit) int { return m.ownerOf(v).peopleFor(v, m.visitsOf(v)) }
 
+// wouldReplace reports whether v has another identity or face than the owner, or a first face with another name.
+func (m *model) wouldReplace(v *visit) bool {
+	needed := m.peopleFor(v)
+	return needed > 1 || (needed == 1 && v.face != "" && m.ownerOf(v).face == "")
+}
+
 // establish takes in the approval of a session. The rules' verdict has no people.
 func (w *world) establish(v *visit, by verdict) {
 	switch {
@@ -173,6 +194,9 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 
 	w.join(v, by)
+	if v.accepted.isDisputed && v.accepted.isReplaced && by.people > 1 { // they accept its face anew
+		v.accepted.hasLapsed = true
+	}
 	if v.isOnRecord() {
 		if v.accepted.isDisputed { // the upgrade may have taken the other approval for the earlier one
 			w.ownerOf(v).isNameOpen = true
@@ -192,9 +216,11 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 	w.checkAuthority(v, by, current, holders)
 	own := first(w.established, func(o *owner) bool { return o.subject == v.subject })
+	wasRenamed := v.accepted.isRenamed
 	v.accepted = acceptance{
 		evidence:   v.currentEvidence(),
 		look:       v.look(),
+		person:     v.person,
 		hasLapsed:  by.people < needed && needed > 1, // only before the upgrade
 		isBorrowed: max(by.people, needed) < 2 && own.peopleFor(v, filter(w.visitsOf(v), func(o *visit) bool { return o.subject == v.subject })) > 1,
 	}
@@ -205,6 +231,9 @@ func (w *world) establish(v *visit, by verdict) {
 
 	w.takeFace(v, by)
 	w.takeName(v, by, isKnownDocument)
+	if wasRenamed { // its own document may still be known, like another session's
+		w.ownerOf(v).isNameOpen = true
+	}
 	if by.people > 1 && by.earlierHolder != state.EarlierSamePerson {
 		w.award(holders)
 	}
@@ -254,7 +283,10 @@ func (m *model) disputeContradictions() {
 		contradicts := func(o *visit) bool {
 			if o.person == v.person {
 				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
-				return o.accepted.hasLapsed || isRetyped
+				isJoined := o.subject != v.subject && o.wasAccepted() && o.identity().isStrangerTo(v.identity())
+				isSeparated := o.accepted.isBorrowed && o.wasSeparated
+				isAppealed := o.id < v.id && o.wasRejected && v.accepted.isReplaced // the upgrade takes that for the earlier approval
+				return o.accepted.hasLapsed || isRetyped || isJoined || isSeparated || isAppealed
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}
@@ -286,12 +318,13 @@ func (w *world) takeFace(v *visit, by verdict) {
 	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson
 	isJoining := w.isJustJoined(v) && matching != nil
 	if isJoining {
-		w.retireFaces(v, matching.face)
+		w.retireFaces(v, by, matching.face)
 	}
 
 	o := w.takeOver(v)
-	if !isJoining && o.hasOtherFace(v) && !isOldPortrait {
-		w.retireFaces(v, "")
+	replacesJoined := w.isJustJoined(v) && by.people > 1 && some(w.ownersOf(v), func(joined *owner) bool { return joined.hasOtherFace(v) })
+	if !isJoining && !isOldPortrait && (replacesJoined || o.hasOtherFace(v)) {
+		w.retireFaces(v, by, "")
 	}
 
 	switch {
@@ -307,15 +340,16 @@ func (w *world) takeFace(v *visit, by verdict) {
 }
 
 // retireFaces takes in that v replaces the faces of its person, except one that may be empty.
-func (m *model) retireFaces(v *visit, except string) {
-	for _, o := range filter(m.ownersOf(v), func(o *owner) bool { return !same(o.face, except) }) {
+func (w *world) retireFaces(v *visit, by verdict, except string) {
+	for _, o := range filter(w.ownersOf(v), func(o *owner) bool { return !same(o.face, except) }) {
 		o.isRetired = o.face != ""
 		o.portraits = nil
 	}
-	for _, earlier := range filter(m.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
+	for _, earlier := range filter(w.visitsOf(v), func(own *visit) bool { return own != v && own.hasBroughtPictures() }) {
 		if !earlier.accepted.isReplaced && !same(earlier.look(), except) {
 			earlier.accepted.isReplaced = true
-			earlier.accepted.replacedIn = m.now
+			earlier.accepted.replacedIn = w.now
+			earlier.accepted.isOutgrown = by.earlierHolder == state.EarlierSamePerson && w.hasRecords()
 		}
 	}
 }
@@ -343,7 +377,7 @@ func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
 	}
 	// The manual does not say whether a document is still known after its holder was replaced, or two were joined.
 	o.isNameOpen = w.isJustJoined(v) || some(others, func(own *visit) bool {
-		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed)
+		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed || own.isInDispute())
 	})
 
 	// Without records, the newest session gives the name, whenever it was approved and whichever document it has.
@@ -384,13 +418,31 @@ func (w *world) revoke(v *visit) {
 			continue
 		}
 		mayStay := !w.hasRecords() || v.kind == imported // a verification does not rest on a file, nor in the previous release on another
-		if mayStay && w.sourceOfFace(o, v) != nil {
+		source := w.sourceOfFace(o, v)
+		isIndependent := source != nil && source.wasAccepted() && source.subject != v.subject && source.accepted.person != v.accepted.person
+		if isIndependent || (mayStay && source != nil) {
 			w.findFaceAgain(o, v)
 			continue
 		}
 		o.isRetired = true
 		for _, resting := range filter(w.visitsOf(v), func(own *visit) bool { return own.wasAccepted() && own.face == o.face }) {
 			resting.accepted.hasLapsed = resting.accepted.hasLapsed || !resting.accepted.isReplaced
+		}
+	}
+}
+
+// keepRetired takes in that a restore brings back no face that was revoked later, or replaced by that of another person.
+func (w *world) keepRetired(newest memory) {
+	for _, later := range newest.visits {
+		v := w.visit(later.id)
+		if v == nil || v.state == state.Erased || !v.hasBroughtPictures() || v.accepted.hasEnded() {
+			continue
+		}
+
+		v.accepted.isDisputed = v.accepted.isDisputed || later.accepted.isDisputed
+		isDisowned := later.accepted.isReplaced && !later.accepted.isOutgrown
+		if isDisowned || later.accepted.hasLapsed {
+			w.revoke(v)
 		}
 	}
 }
@@ -410,6 +462,9 @@ func (w *world) nameFromFile(v *visit, row identity, people int) {
 		return o.wasAccepted() && (o.accepted.read.name != "" || o.accepted.typed.name != "")
 	})
 	current := w.ownerOf(v)
+	if current != nil && !some(w.visitsOf(v), func(o *visit) bool { return o.wasAccepted() && !o.accepted.hasLapsed }) {
+		current.isNameOpen = true // a revoked approval keeps its place only if it has brought the name
+	}
 	isReplaceable := w.old || (people > 1 && !v.customer) // its monitoring has ended
 	if isNamed || (current != nil && current.hasOtherIdentity(row) && !isReplaceable) {
 		return
@@ -471,15 +526,30 @@ func (w *world) separateOwners(together []*visit) {
 			w.expectOfRecord("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)
 			v.accepted.hasLapsed = w.hasRecords()
 		}
+		hasOtherName := func(o *visit) bool { return o.mayOwn() && some(o.names, v.identity().differsFrom) }
+		if v.wasAccepted() && v.inCase && !v.accepted.isReplaced && some(w.visitsOf(v), hasOtherName) { // its name may have passed only because of the link
+			v.accepted.isDisputed = true
+		}
 		for _, o := range w.ownersOf(v) {
 			o.isNameOpen = true
 			if !some(w.visitsOf(v), func(own *visit) bool { return slices.Contains(own.names, o.anchor) }) {
 				o.anchor = identity{}
 			}
-			if source := w.visit(o.faceFrom); source != nil && source.person != v.person && !o.isRetired {
-				w.findFaceAgain(o, v)
+			if source := w.visit(o.faceFrom); source != nil && source.person != v.person {
+				w.returnBorrowedFace(o, v)
 			}
 		}
+	}
+}
+
+// returnBorrowedFace takes in that the source of the owner's face has left v's person. A retired face stays so, unless they have
+// no picture of their own.
+func (m *model) returnBorrowedFace(o *owner, v *visit) {
+	if !some(m.visitsOf(v), (*visit).hasBroughtPictures) {
+		o.isRetired = false
+	}
+	if !o.isRetired {
+		m.findFaceAgain(o, v)
 	}
 }
 

@@ -39,7 +39,8 @@ func (v *visit) isVerified() bool { return v.owns && v.kind == state.KindIdentit
 
 // vouchesFor reports whether the imported face of v must re-authenticate.
 func (m *model) vouchesFor(v *visit) bool {
-	return m.mayVouchFor(v) && !some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" }) // it may have been a correction
+	mayBeCorrected := some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" })
+	return m.mayVouchFor(v) && !v.accepted.hasEnded() && !v.isInDispute() && !mayBeCorrected
 }
 
 func (v *visit) laterFiles() []*importFile {
@@ -130,6 +131,9 @@ func (w *world) send(f *importFile) error {
 		people = 2
 	}
 	w.importedRow(v, f.row, people)
+	if got.Face != nil && f.scan != "" {
+		w.named(v, identityOf(f.scan))
+	}
 	w.settle()
 	w.checkImportedRecord(v, f, before)
 	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)

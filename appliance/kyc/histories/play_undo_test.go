@@ -84,7 +84,7 @@ func (w *world) checkReleased(ended []*finding) {
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.isOnlyReached }) {
 		wasHeld := some(ended, func(f *finding) bool { return f.certain && f.confirmed && w.shares(v, f) })
 		hasOtherCause := some(w.visitsOf(v), func(o *visit) bool {
-			return o.hasAlertCase || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
+			return o.hasAlertCase || (o.inCase && o.isQuestioned) || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
 		})
 		mayStay := !wasHeld || hasOtherCause || w.hasLostAnything(v) || w.isFaded(v)
 		w.expect("J: a dismissal releases whom only that finding held", mayStay, "%s is %s: %s", v, v.state, objections{w, v})
@@ -119,5 +119,5 @@ func (m *model) mayVouchInReview(v *visit) bool {
 // vouchesInReview reports whether, besides, nothing else has happened in its case.
 func (m *model) vouchesInReview(v *visit) bool {
 	isOnlyPEP := slices.Equal(v.reasons, []string{"screening.pep"}) && v.decidedIn == state.CaseID(v.id) && v.typed.name == "" && v.submissions == 1
-	return m.mayVouchInReview(v) && len(v.answers) == 0 && (v.isCorrecting || isOnlyPEP)
+	return m.mayVouchInReview(v) && len(v.answers) == 0 && !v.isQuestioned && (v.isCorrecting || isOnlyPEP)
 }
