@@ -156,6 +156,6 @@ func TestRestoreWithImportedPack(t *testing.T) {
 func abandonPack(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	var status struct{ Other struct{ Name string } }
-	n.Home.Admin.Do(t, "POST", "/v1/models/rollback", appliancetest.JSON(`{}`), "Idempotency-Key", "rollback").Want(t, 200).JSON(t, &status)
-	n.Home.Admin.Do(t, "POST", "/v1/models/retire", appliancetest.JSON(`{"pack": "`+status.Other.Name+`"}`), "Idempotency-Key", "retire").Want(t, 200)
+	n.Home.Admin.Do(t, "POST", "/v1/models/rollback", appliancetest.JSON(`{}`), "Idempotency-Key: rollback").Want(t, 200).JSON(t, &status)
+	n.Home.Admin.Do(t, "POST", "/v1/models/retire", appliancetest.JSON(`{"pack": "`+status.Other.Name+`"}`), "Idempotency-Key: retire").Want(t, 200)
 }

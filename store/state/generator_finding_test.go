@@ -76,8 +76,8 @@ func (g *generator) impostorMove() {
 	})
 
 	subject := &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id)}
-	p.Impostor = &command.Impostor{Session: s.Id, Finding: []byte("sealed"), Template: g.templateOf(id),
-		Record: &command.MonitoredCustomer{Session: id, Identity: []byte("a"), Subject: subject}}
+	record := &command.MonitoredCustomer{Session: id, Identity: []byte("a"), Subject: subject}
+	p.Impostor = &command.Impostor{Session: s.Id, Record: record, Finding: []byte("sealed"), Template: g.templateOf(id)}
 	g.step(g.command(command.Type_FOLLOW_UP, "ten_a", p))
 	g.view(func(v *state.View) {
 		if _, err := v.Session("ten_a", id); err == nil {

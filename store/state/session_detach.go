@@ -248,8 +248,16 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 	s := &command.Session{Id: m.Session, Tenant: a.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: of.Id,
 		CreatedBy: a.Actor.GetId(), CreatedNs: a.ProposedAtNs, ExpiresNs: a.ProposedAtNs}
 	a.put(sessionsBySubject, key(a.Tenant, u.Id, s.Id), nil)
-	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.MonitoringStart), ObjectType: "session", ObjectId: s.Id,
-		Subject: u.Id, Result: string(audit.OK), Reason: reason, Facts: map[string]string{"session": of.Id}})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.deriveEventID(0),
+		Action:     string(audit.MonitoringStart),
+		ObjectType: "session",
+		ObjectId:   s.Id,
+		Subject:    u.Id,
+		Result:     string(audit.OK),
+		Reason:     reason,
+		Facts:      map[string]string{"session": of.Id},
+	})
 	return s, errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
 		a.saveSession(s))
 }

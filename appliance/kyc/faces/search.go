@@ -232,7 +232,8 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		}
 		skipped := own
 		if list == applicants && q.deciding { // applicants are few, so always compare all of them
-			q.K, q.since, skipped = MaxAttempts, 0, nil
+			q.K, q.since = MaxAttempts, 0
+			skipped = nil
 		}
 		to.Others, to.Fallback = others[list], max(0, missing[list]-others[list])
 		to.Compared, to.Engine, to.FPIR = first.lists[list].len()+to.Fallback, string(cmp.Or(q.Engine, gallery.Exact)), q.FPIR

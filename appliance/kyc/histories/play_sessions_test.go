@@ -148,7 +148,7 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 	if err != nil {
 		return err
 	}
-	s.visit.answers = append(slices.Clip(s.visit.answers), answer{by.Client, d.EarlierHolder})
+	s.visit.answers = append(slices.Clip(s.visit.answers), answer{by.Client, d.EarlierHolder, s.visit.typed})
 	w.observe()
 	if c.State != state.CaseDecided {
 		return nil
@@ -161,7 +161,11 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 			if vote.Reason == d.Reason {
 				verdict.agreeing++
 			}
-			verdict.earlierHolder = agreeOn(verdict.earlierHolder, s.visit.lastAnswerOf(vote.By.GetId()))
+			last := s.visit.lastAnswerOf(vote.By.GetId())
+			verdict.earlierHolder = agreeOn(verdict.earlierHolder, last.earlierHolder)
+			if d.Outcome == state.Approved && last.voter != "" && len(vote.ChangeSum) > 0 {
+				w.expect("I: a vote is for one change", last.typed == s.visit.typed, "%s has not seen %s", last.voter, s.visit.typed.name)
+			}
 			verdict.officers += strings.Count(vote.By.GetId(), "officer")
 		}
 	}
@@ -176,8 +180,11 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 	return nil
 }
 
-// answer is what a voter has said about the earlier holder. It may be empty.
-type answer struct{ voter, earlierHolder string }
+// answer is what a voter has said about the earlier holder, which may be nothing, and which typed identity they have seen.
+type answer struct {
+	voter, earlierHolder string
+	typed                identity
+}
 
 // agreeOn returns what two answers about the earlier holder have in common. An impostor was also a mistake.
 func agreeOn(a, b string) string {
@@ -190,10 +197,10 @@ func agreeOn(a, b string) string {
 	return ""
 }
 
-func (v *visit) lastAnswerOf(voter string) (last string) {
+func (v *visit) lastAnswerOf(voter string) (last answer) {
 	for _, a := range v.answers {
 		if a.voter == voter {
-			last = a.earlierHolder
+			last = a
 		}
 	}
 	return last

@@ -223,7 +223,8 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 	}
 
 	// Only a judgement ends a person's own alert, unless no list has its entry any more.
-	isFinal := f.Kind == Alert && isOwn && !r.isDelisted(f.List, f.Entry) || f.Kind == Fraud && f.Source == r.applicant.Session.Id
+	awaitsJudgement := f.Kind == Alert && isOwn && !r.isDelisted(f.List, f.Entry)
+	isFinal := awaitsJudgement || (f.Kind == Fraud && f.Source == r.applicant.Session.Id)
 	for i, way := range []Way{ByReference, ByFace, ByDocument} {
 		if ![]bool{isOwn, sameFace != "", hasDocument}[i] {
 			continue

@@ -112,9 +112,19 @@ func (p *Standing) addFraud(v *state.View) error {
 		if row == nil || row.Dismissed { // an error leaves no trace in the risk
 			continue
 		}
-		f := &Finding{Kind: Fraud, Confirmed: row.State == state.FindingConfirmed, Since: timeOf(row.SinceNs), Subject: x.Subject, Source: x.Id,
-			key: fmt.Sprintf("%s/%s/%d", row.Origin, row.State, row.SinceNs), compliance: row.Compliance,
-			documents: x.Marks.GetDocuments(), session: x, row: row, KeptIn: row.KeptIn}
+		f := &Finding{
+			Kind:       Fraud,
+			Confirmed:  row.State == state.FindingConfirmed,
+			Since:      timeOf(row.SinceNs),
+			Subject:    x.Subject,
+			Source:     x.Id,
+			KeptIn:     row.KeptIn,
+			key:        fmt.Sprintf("%s/%s/%d", row.Origin, row.State, row.SinceNs),
+			compliance: row.Compliance,
+			documents:  x.Marks.GetDocuments(),
+			session:    x,
+			row:        row,
+		}
 		if x.AlertsOf != "" {
 			if p.Original, err = v.Original(x); err != nil {
 				return err

@@ -245,7 +245,11 @@ func (s *Service) sharesOf(ctx context.Context, p *Standing, findings []*Finding
 				continue
 			}
 			isOwnAlert := o.Reason == screening.HitReason
-			if isOwnAlert && !isUndecided(x) && !r.isDelisted(f.List, f.Entry) || !isOwnAlert && f.Confirmed && f.Source != x.Id {
+			callsForCase := f.Confirmed && f.Source != x.Id
+			if isOwnAlert {
+				callsForCase = !isUndecided(x) && !r.isDelisted(f.List, f.Entry)
+			}
+			if callsForCase {
 				all = append(all, Contradiction{x, o})
 				break
 			}

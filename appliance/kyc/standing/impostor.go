@@ -162,7 +162,8 @@ func (s *Service) copySelfie(ctx context.Context, x *command.Session, u *keys.Su
 	if err != nil {
 		return nil, records.BlobProblem(err, e.Slot)
 	}
-	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
+	e.Blob = ref.Name
+	e.Stored, e.Size = ref.Stored, ref.Size
 	return e, nil
 }
 

@@ -23,8 +23,8 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 		Detail: capitalise(strings.Join(row.Reasons, "; "))}
 	switch {
 	case s.AlertsOf != "":
-		return []ui.TimelineEntry{{Status: ui.Status{Text: "Findings taken over from another customer’s reference", Tone: "info", Icon: "list"}, At: row.At,
-			Session: s.AlertsOf}}
+		status := ui.Status{Text: "Findings taken over from another customer’s reference", Tone: "info", Icon: "list"}
+		return []ui.TimelineEntry{{Status: status, At: row.At, Session: s.AlertsOf}}
 	case state.IsMonitoring(s.Session):
 		e = ui.TimelineEntry{Status: ui.Status{Text: "Monitoring started", Tone: "info", Icon: "list"}, At: row.At, Detail: "From the bank's file"}
 	case s.Decision == nil:
