@@ -155,7 +155,7 @@ func (c *row) note() string {
 	add(c.result.Missing != "", c.result.Missing)
 	add(c.listedIn != "", fmt.Sprintf("the ignored column %q may have a listed name: call it related party, and send the file again", c.listedIn))
 	add(c.renamed, "the name is wholly different from the one that an earlier file had for this reference")
-	add(c.keepsIdentity, "the customer keeps the identity on file; if that is wrong, end their monitoring and import the row with a picture, which takes two people")
+	add(c.keepsIdentity, "the customer keeps the identity on file; if that is wrong, end their monitoring and import the row with a picture")
 	add(c.hasFinding && c.result.Alerts() == 0, "a finding stands against this customer")
 	add(c.unlikeVerified, "the name is wholly different from the one in this customer's verification")
 	add(c.PlaceholderBirth, "the date of birth is a placeholder, and was treated as unknown")
