@@ -28,9 +28,9 @@ import (
 // customer does the same in every run.
 func takeChallenge(t *testing.T, n *appliancetest.Node, in *appliance.Node, c access.Caller, id string, perform func(challenge.Step) []challenge.Frame) {
 	t.Helper()
-	store, proposer := *in.Records(), *in.Records().Proposer
-	proposer.Rand, store.Proposer = rand.NewChaCha8([32]byte{}), &proposer
-	s := liveness.New(&store, in.KYCConfig().Models, in.KYC().Policies)
+	store := copyOfStore(in)
+	store.Proposer.Rand = rand.NewChaCha8([32]byte{})
+	s := liveness.New(store, in.KYCConfig().Models, in.KYC().Policies)
 	st, err := s.Start(t.Context(), c, id, false)
 	for err == nil && st.State == liveness.Running {
 		step := challenge.Step{Kind: challenge.Kind(st.Step.Action), DurationMS: st.Step.DurationMS, IntervalMS: st.Step.IntervalMS}

@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster"
@@ -53,9 +54,17 @@ func servicesWithHook(in *appliance.Node, before func(*command.Command)) (kyc.Se
 
 // servicesWithProposer returns a copy of the node's services that sends its proposals to propose.
 func servicesWithProposer(in *appliance.Node, propose proposeFunc) (kyc.Services, *verification.Pipeline) {
-	c, store, proposer := in.KYCConfig(), *in.Records(), *in.Records().Proposer
-	proposer.Cluster, store.Proposer, c.Store = propose, &proposer, &store
+	c := in.KYCConfig()
+	c.Store = copyOfStore(in)
+	c.Store.Proposer.Cluster = propose
 	return kyc.New(c)
+}
+
+// copyOfStore returns the node's store with a proposer that a test may change.
+func copyOfStore(in *appliance.Node) *records.Store {
+	store, p := *in.Records(), in.Records().Proposer
+	store.Proposer = &proposal.Proposer{Node: p.Node, Cluster: p.Cluster, Now: p.Now, Rand: p.Rand, Location: p.Location}
+	return &store
 }
 
 func callerOf(home *appliancetest.Tenant, c *appliancetest.Client) access.Caller {
