@@ -98,6 +98,19 @@ func (a *applier) question(ids []string) error {
 		return a.markDisputed(ids)
 	}
 
+	// Approving a case accepts its revoked sessions anew, so one of those must lead it. Otherwise the voters would see one face, and
+	// put another on file.
+	record, err := loadRecord(a, a.Tenant, approved[0].Subject)
+	if err != nil {
+		return err
+	}
+	isRevoked := func(s *command.Session) bool { return record.IsRevoked(s.Id) }
+	revoked := slices.DeleteFunc(slices.Clone(approved), func(s *command.Session) bool { return !isRevoked(s) })
+	if len(revoked) > 0 && !record.IsRevoked(leader.GetSession()) {
+		leader = nil
+	}
+	approved = append(slices.DeleteFunc(approved, isRevoked), revoked...) // the last one leads
+
 	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}
 	return cmp.Or(a.holdApproved(approved, leader, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage}), a.markDisputed(ids))
 }
