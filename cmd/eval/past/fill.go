@@ -310,7 +310,7 @@ func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.
 	at := func(field string) keys.FieldLocation {
 		return keys.FieldLocation{Table: "results", Field: field, Row: one, Version: 1}
 	}
-	b := proposal.Backend{State: d.State}
+	b := proposal.Backend{Proposer: &proposal.Proposer{}, State: d.State}
 	var err error
 	if c.Result.Summary, err = b.SealCompact(u, at("summary"), summary); err != nil {
 		return nil, err
