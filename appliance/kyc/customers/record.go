@@ -213,9 +213,11 @@ func (s *Service) readIdentityOnFile(r *Record) error {
 }
 
 // newestAttempt returns a record with what an applicant has last shown, so that staff can find them. Nobody has accepted it.
+// A customer whose approval has no legible name is not named after somebody else's attempt.
 func (s *Service) newestAttempt(r *Record) (person.Record, error) {
+	isCustomer := slices.ContainsFunc(r.Standing.Record.Entries, state.IsLive)
 	for _, x := range r.Standing.Sessions {
-		if state.IsReauthentication(x) {
+		if state.IsReauthentication(x) || (isCustomer && r.Standing.Record.Entry(x.Id) == nil) {
 			continue
 		}
 		u, err := s.store.SubjectKey(x.Tenant, x.Subject)

@@ -118,7 +118,11 @@ func (w *world) checkApproval(v *visit, by verdict) {
 		w.expect("B: replacing a revoked customer takes two people", by.people > 1, "%s is approved", v)
 	}
 	mayReplace := v.kind != imported && v.kind != kept && !(v.isOnRecord() && v.accepted.isReplaced)
-	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && mayReplace {
+	c := w.conflicts(v)
+	if w.hasRevokedName(v) && w.peopleFor(v) < 2 { // two people have accepted that identity before
+		c.identity = false
+	}
+	if (c.identity || c.face || c.documentFace) && mayReplace {
 		w.expect("B: replacing an identity or a face takes two people", by.people > 1, "%s differs: %+v", v, c)
 	}
 }
@@ -142,7 +146,8 @@ func (w *world) checkCauses(v *visit) {
 	if v.has("duplicate.face") {
 		isNew := func(o *visit) bool {
 			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
-			return (o.isCleared() || o.isHeldCustomer()) && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+			hasFace := o.face == v.face || (o.wasRetaken && o.accepted.look == v.face)
+			return (o.isCleared() || o.isHeldCustomer()) && hasFace && o.person != v.person && !some(w.visitsOf(v), isToldApart)
 		}
 		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}

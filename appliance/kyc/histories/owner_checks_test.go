@@ -126,7 +126,7 @@ func (m *model) chooseName(o *owner, v *visit, shown string) {
 	for _, own := range filter(m.visitsOf(v), func(own *visit) bool { return !own.accepted.isBorrowed || !own.accepted.hasLapsed }) {
 		names := []identity{own.accepted.read, own.accepted.typed}
 		if own.kind == imported {
-			names = own.names
+			names = append(slices.Clip(own.names), own.read) // its row, rather than its scan
 		}
 		for _, i := range names {
 			if i.name != "" && strings.EqualFold(i.name, shown) {

@@ -173,7 +173,7 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	w.expect("H: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
 	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
-	isNamed := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.hasName() })
+	isNamed := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.hasName() && !o.accepted.hasLapsed })
 	if isNamed && before.Source != v.id && before.Name != "" {
 		w.expect("H: an import replaces no verified identity", r.Identity == before.Identity, "%s is now %s", before.Name, r.Name)
 	}

@@ -85,7 +85,7 @@ func (s *Store) openFacts(u *keys.Subject, tenant string, row *command.PersonEnt
 
 // SessionFacts returns what a session says about its customer. d and typed may be nil.
 func SessionFacts(evidence []*command.Evidence, d *document.Document, typed *Identity) person.Facts {
-	facts := person.Facts{Spellings: measurement.IdentityOf(d), Pictures: pictureIDs(evidence)}
+	facts := person.Facts{Spellings: measurement.IdentityOf(d), Pictures: PictureIDs(evidence)}
 	holder := measurement.HolderQuery(d)
 	var shown Identity
 	if len(holder.Names) > 0 {
@@ -115,8 +115,8 @@ func SessionFacts(evidence []*command.Evidence, d *document.Document, typed *Ide
 	return facts
 }
 
-// pictureIDs returns the newest evidence in each slot that can show the person.
-func pictureIDs(evidence []*command.Evidence) (ids []string) {
+// PictureIDs returns the newest evidence in each slot that can show the person.
+func PictureIDs(evidence []*command.Evidence) (ids []string) {
 	for _, slot := range []string{state.SlotFront, state.SlotBack, state.SlotSelfie} {
 		for _, e := range slices.Backward(evidence) {
 			if e.Slot == slot {

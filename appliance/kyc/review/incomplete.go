@@ -1,17 +1,60 @@
 package review
 
 import (
+	"slices"
+
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// checkComplete refuses to approve a session that its customer never finished, and that has a case only for its finding.
-func (s *Service) checkComplete(c *command.Case, outcome string) error {
-	row, err := s.store.Session(c.Tenant, c.Session)
-	if err != nil || outcome != state.Approved || !state.IsIncomplete(row) {
-		return err
+// checkComplete refuses to approve a session that its customer has not finished. It may have a case only for its finding, or have
+// got new pictures that were never compared with anything.
+func (s *Service) checkComplete(tenant string, sessions []string) error {
+	for _, id := range sessions {
+		row, err := s.store.Session(tenant, id)
+		if err != nil {
+			return err
+		}
+		if state.IsIncomplete(row) {
+			return problem.New(problem.EvidenceMissing, "the customer has not sent all pictures, so session %s cannot be approved", id).
+				WithAdvice("reject it as withdrawn, unless you confirm its finding; the customer can begin a new session")
+		}
+
+		hasUnchecked, err := s.hasUncheckedPictures(row)
+		if err != nil {
+			return err
+		}
+		if hasUnchecked {
+			return problem.New(problem.EvidenceMissing, "the customer has not finished the retake, so the new pictures of session %s are unchecked", id).
+				WithAdvice("ask for new pictures again, or reject the session as withdrawn")
+		}
 	}
-	return problem.New(problem.EvidenceMissing, "the customer has not sent all pictures, so this session cannot be approved").
-		WithAdvice("reject it as withdrawn, unless you confirm its finding; the customer can begin a new session")
+	return nil
+}
+
+// hasUncheckedPictures reports whether a reviewer's request has brought a picture of the person or the document on which no
+// result rests.
+func (s *Service) hasUncheckedPictures(row *command.Session) (bool, error) {
+	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) {
+		c, err := v.Case(row.Tenant, row.Id)
+		if err != nil || !slices.ContainsFunc(c.Steps, func(step *command.Step) bool { return step.Action == state.StepRetake }) {
+			return nil, err
+		}
+		return v.Result(row.Tenant, row.Id)
+	})
+	if result == nil || err != nil {
+		return false, err
+	}
+
+	u, err := s.store.SubjectKey(row.Tenant, row.Subject)
+	if err != nil {
+		return false, err
+	}
+	d, err := records.OpenDecision(u, row, result)
+	if err != nil || len(d.Evidence) == 0 { // the first releases did not list it
+		return false, err
+	}
+	return slices.ContainsFunc(records.PictureIDs(row.Evidence), func(id string) bool { return !slices.Contains(d.Evidence, id) }), nil
 }

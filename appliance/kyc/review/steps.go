@@ -107,7 +107,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(s.checkMonitoringReason(row, d.Reason), s.checkComplete(row, d.Outcome)); err != nil {
+	if err := s.checkMonitoringReason(row, d.Reason); err != nil {
 		return nil, err
 	}
 	for {
@@ -115,6 +115,9 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		if d.Outcome == state.Approved {
 			p.EarlierHolder = d.EarlierHolder
 			if p.Followers, err = s.store.Followers(c.Tenant, row.Session); err != nil { // first, so that their hits are checked
+				return nil, err
+			}
+			if err := s.checkComplete(c.Tenant, append([]string{row.Session}, p.Followers...)); err != nil {
 				return nil, err
 			}
 			if p.Screened, err = s.CheckCleared(ctx, c.Tenant, row.Session); err != nil {

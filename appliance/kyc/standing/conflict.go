@@ -22,6 +22,10 @@ type conflict struct {
 // isReplacement reports whether two people have accepted the other face, so that the migration retires the earlier ones.
 func (c conflict) isReplacement() bool { return c.entry.AcceptedBy == person.TwoPeople }
 
+// isReported reports whether staff should hear of it. The earlier release has let the older face re-authenticate beside another
+// portrait, so the migration changes that.
+func (c conflict) isReported() bool { return !c.isReplacement() || c.entry.Face == person.Portrait }
+
 // isDisputed reports whether the migration revokes the entry, and opens a case. It only reports the others.
 func (c conflict) isDisputed() bool {
 	return c.Kind.Approvers() == person.TwoPeople && !c.isReplacement() && !c.entry.FromFile
@@ -130,7 +134,7 @@ func (s *Service) applicantOfEntry(ctx context.Context, tenant string, e *person
 // isConflict reports whether a change of a record's i-th entry contradicts what stands today.
 func isConflict(c person.Change, record person.Record, i int) bool {
 	if e := record[i]; e.AcceptedBy == person.TwoPeople {
-		return c.Kind == person.OtherFace && e.Face == person.Selfie
+		return c.Kind == person.OtherFace && e.Face != person.Imported
 	}
 
 	switch c.Kind {

@@ -78,7 +78,7 @@ func (s *Service) contradictionsOf(ctx context.Context, u *command.Subject, add 
 		return err
 	}
 	for _, c := range conflicts {
-		if !c.isReplacement() {
+		if c.isReported() {
 			own = append(own, Contradiction{p.session(c.entry.Session), objectionTo(c.Change)})
 		}
 	}
