@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
@@ -78,6 +79,7 @@ type Node struct {
 	keyRotator  *keyrotation.Rotator
 	tenantKeys  *tenantkey.Manager
 	replica     *replica.Replica
+	walks       *walk.Scheduler
 	wakeups     *wakeups
 	alarms      *health.AlarmLog
 	engine      *engine.Engine // has no pack; it decodes pictures and lends its runtime

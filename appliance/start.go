@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
@@ -76,6 +77,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	n.walks = walk.New(walk.Config{BusyCores: n.busyCores, Now: n.Now, Log: n.Log})
 	n.replica = replica.New(replica.Config{Blobs: n.blobs, Peers: &peerClient{n, peer.Blob}, Log: n.Log, WalkReferenced: n.forEachBlob,
 		CopyTargets: n.copyTargets, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup,
 		Tier: n.fetchFromTier})

@@ -36,6 +36,7 @@ func (n *Node) coreTasks() []task.Task {
 		task.Loop("membership", n.members.Run),
 		task.Loop("key distribution", n.distributor.Run),
 		task.Loop("blob replication", n.replica.Run),
+		task.Loop("background jobs", n.walks.Run),
 	}
 	if n.port != nil {
 		tasks = append(tasks, task.Critical("peer listener", func(context.Context) error { return n.port.Run() }))
@@ -105,6 +106,14 @@ func (n *Node) serviceTasks() []task.Task {
 func (n *Node) isHalfBusy() bool {
 	s := n.jobs.Stats()
 	return 2*s.Running >= min(s.Workers, runtime.NumCPU())
+}
+
+// busyCores returns how many cores the running verifications can use. Each measures its document and its selfie at once.
+func (n *Node) busyCores() int {
+	if !n.open.Load() {
+		return 0
+	}
+	return 2 * n.jobs.Stats().Running
 }
 
 // startupDone reports whether the node has finished starting.

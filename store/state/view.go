@@ -129,6 +129,20 @@ func (v *View) Sessions(tenant, after string, limit int) ([]*command.Session, er
 	return loadPage[command.Session](v, sessions, tenant, after, limit)
 }
 
+// SessionIDs is like Sessions, but decodes nothing.
+func (v *View) SessionIDs(tenant, after string, limit int) []string {
+	return v.pageOfIDs(sessions, tenant, after, limit)
+}
+
+func (v *View) pageOfIDs(t table, tenant, after string, limit int) (ids []string) {
+	prefix := tenantPrefix(tenant)
+	v.scan(t, prefix, append(key(tenant, after), 0), func(k, _ []byte) bool {
+		ids = append(ids, string(k[len(prefix):]))
+		return len(ids) < limit
+	})
+	return ids
+}
+
 func (v *View) Clients(tenant, after string, limit int) ([]*command.Client, error) {
 	return loadPage[command.Client](v, clients, tenant, after, limit)
 }
