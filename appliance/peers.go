@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
@@ -91,6 +92,8 @@ func (n *Node) servePeers() {
 		func(w http.ResponseWriter, r *http.Request) { n.auditLog.ServeCosign(w, r) }))
 	mux.Handle("POST "+archiver.ProbePath, requireReady(n.open.Load, "this node is not ready",
 		func(w http.ResponseWriter, r *http.Request) { n.archive.ServeProbe(w, r) }))
+	mux.Handle("POST "+screening.SharePath, requireReady(n.open.Load, "this node is not ready",
+		func(w http.ResponseWriter, r *http.Request) { n.screening.ServeShare(w, r) }))
 	arrivals := requireReady(n.open.Load, "this node is not ready", func(w http.ResponseWriter, r *http.Request) { n.kyc.Sessions.ServeArrival(w, r) })
 	mux.Handle("POST "+session.HolderPath, arrivals)
 	mux.Handle("POST "+session.CheckPath, arrivals)

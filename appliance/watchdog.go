@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
@@ -128,7 +129,9 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			n.watchdog.SetAlarm(watch.ListStale, age > screening.StaleAfter, which)
 			outdated := n.screening.OutdatedLists()
 			n.watchdog.SetAlarm(watch.ListOutdated, len(outdated) > 0, strings.Join(outdated, "; "))
-			n.setAlarm(watch.RescreeningStalled, n.screening.DescribeStalls())
+			jobs := n.walks.Jobs()
+			n.setAlarm(watch.RescreeningStalled, screening.DescribeStalls(jobs, n.Now()))
+			n.setAlarm(watch.JobOverdue, walk.DescribeOverdue(slices.DeleteFunc(jobs, screening.IsRescreening), n.Now()))
 			if paused, err := n.screening.DescribeLongPause(); err == nil { // the state reports its own errors
 				n.setAlarm(watch.RescreeningPaused, paused)
 			}

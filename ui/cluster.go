@@ -28,6 +28,15 @@ type Cluster struct {
 	Whole    bool  // also show per-node figures, for the cluster's operators
 
 	TenantKeys []TenantKey
+	Jobs       []BackgroundJob
+}
+
+// BackgroundJob is the row of a long walk over customers or pictures.
+type BackgroundJob struct {
+	Kind, Name, Tenant string
+	Priority, Progress string
+	Deadline           time.Time // may be zero
+	Overdue, Failing   bool
 }
 
 // HealthProblem is an entry of the list of problems.

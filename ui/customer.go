@@ -101,7 +101,7 @@ type Customer struct {
 	OlderSessions       int // those that are not listed
 	Screening           ScreeningHistory
 	Findings            []CustomerFinding
-	LastScreened        time.Time
+	ScreenedLists       []api.ListScreened
 	NotScreened         string // why the tenant's customers are not screened, if so
 	OpenCases           []OpenCase
 	TrueMatches         []string        // a heading for each category but PEP

@@ -13,7 +13,8 @@ type Lists struct {
 	Name      string      // list name, as typed
 	Ask       *NameSearch // nil if the user may not screen names
 
-	Rescreening string // the stage of an unfinished full rescreening
+	Rescreening string          // the stage of an unfinished full rescreening
+	Jobs        []BackgroundJob // the runs that have yet to reach every customer
 }
 
 func (*Lists) template() string { return "lists" }

@@ -1433,6 +1433,41 @@ type AuthorityWait struct {
 	Why  string `json:"why"`
 }
 
+// BackgroundJob A long walk over customers or pictures
+type BackgroundJob struct {
+	Deadline *time.Time `json:"deadline,omitempty"`
+
+	// Done Rows or pictures
+	Done int64 `json:"done"`
+
+	// Error Why it last failed on the node that answers; only for the platform tenant. It is tried again
+	Error *string `json:"error,omitempty"`
+
+	// Kind Example: rescreening
+	Kind string `json:"kind"`
+
+	// Name Tells the jobs of a kind apart
+	//
+	// Example: list un
+	Name    *string `json:"name,omitempty"`
+	Overdue bool    `json:"overdue"`
+
+	// Priority `urgent`, `normal` or `low`
+	Priority string `json:"priority"`
+
+	// RemainingSeconds An estimate from its recent speed; absent until there is one
+	RemainingSeconds *int64 `json:"remaining_seconds,omitempty"`
+
+	// Since When it became due
+	Since time.Time `json:"since"`
+
+	// Tenant Absent if the job is the node's or the cluster's
+	Tenant *string `json:"tenant,omitempty"`
+
+	// Total Absent while it is unknown
+	Total *int64 `json:"total,omitempty"`
+}
+
 // Backup defines model for Backup.
 type Backup struct {
 	// Copy The cluster was restored with `--copy`: it sends no webhooks and forwards no audit events
@@ -2247,7 +2282,7 @@ type CurrentIdentity struct {
 	Name           string `json:"name"`
 }
 
-// Customer Dates are YYYY-MM-DD. A list leaves out `findings`, `last_screened_at`, `identities`, `notes` and `attachments`.
+// Customer Dates are YYYY-MM-DD. A list leaves out `findings`, `last_screened_at`, `screened_lists`, `identities`, `notes` and `attachments`.
 type Customer struct {
 	Attachments *[]Attachment `json:"attachments,omitempty"`
 	BirthDate   *string       `json:"birth_date,omitempty"`
@@ -2269,7 +2304,7 @@ type Customer struct {
 	// Imports Present for an imported customer, the oldest first
 	Imports *[]ImportedFacts `json:"imports,omitempty"`
 
-	// LastScreenedAt When the person was last compared with a screening list, with or without a hit
+	// LastScreenedAt When the person was last compared with the screening lists, with or without a hit. A list that is `pending` holds it back
 	LastScreenedAt *time.Time `json:"last_screened_at,omitempty"`
 	Name           *string    `json:"name,omitempty"`
 
@@ -2282,8 +2317,9 @@ type Customer struct {
 	Risk string `json:"risk"`
 
 	// RiskOfRules Only if compliance has overridden it
-	RiskOfRules *string `json:"risk_of_rules,omitempty"`
-	RiskReason  *string `json:"risk_reason,omitempty"`
+	RiskOfRules   *string         `json:"risk_of_rules,omitempty"`
+	RiskReason    *string         `json:"risk_reason,omitempty"`
+	ScreenedLists *[]ListScreened `json:"screened_lists,omitempty"`
 
 	// Session That the name is from
 	Session *string   `json:"session,omitempty"`
@@ -3310,6 +3346,16 @@ type ListReading struct {
 
 	// Sheet The sheet of a workbook that was read
 	Sheet *string `json:"sheet,omitempty"`
+}
+
+// ListScreened defines model for ListScreened.
+type ListScreened struct {
+	// At When the person was last compared with it; absent if never
+	At   *time.Time `json:"at,omitempty"`
+	List string     `json:"list"`
+
+	// Pending It has newer entries that have yet to reach the person
+	Pending bool `json:"pending"`
 }
 
 // ListState Of the version in force: `stale` 48 hours after `checked_at`, `unavailable` 14 days after it. A list of your own stays `current`
@@ -4605,12 +4651,17 @@ type ScreeningPart struct {
 // ScreeningRepeat Comparison of all customers with what was new when a version came into force
 type ScreeningRepeat struct {
 	// Compared Sessions so far, approved or in review
-	Compared   int        `json:"compared"`
+	Compared int `json:"compared"`
+
+	// FinishedAt When the entries of this and all earlier versions had reached every customer
 	FinishedAt *time.Time `json:"finished_at,omitempty"`
 
 	// Hits Each has opened a case, or is part of one
-	Hits      int       `json:"hits"`
-	StartedAt time.Time `json:"started_at"`
+	Hits int `json:"hits"`
+
+	// PendingSince When the oldest version came into force whose entries have not reached every customer
+	PendingSince *time.Time `json:"pending_since,omitempty"`
+	StartedAt    time.Time  `json:"started_at"`
 
 	// Withdrawn Earlier hits whose entries were changed or removed
 	Withdrawn int `json:"withdrawn"`
@@ -5152,7 +5203,10 @@ type Status struct {
 	Alarms       *[]StatusAlarm `json:"alarms,omitempty"`
 	AppliedIndex int64          `json:"applied_index"`
 	Audit        []LogHead      `json:"audit"`
-	Cluster      string         `json:"cluster"`
+
+	// BackgroundJobs The unfinished jobs of the caller's tenant, the most urgent first. The platform tenant gets all that the node knows of; an operator gets none
+	BackgroundJobs *[]BackgroundJob `json:"background_jobs,omitempty"`
+	Cluster        string           `json:"cluster"`
 
 	// Devices Graphics cards of the node that answers; only for administrators of the platform
 	Devices *[]StatusDevice `json:"devices,omitempty"`
@@ -5259,18 +5313,19 @@ type Subject struct {
 	Findings  *[]Finding `json:"findings,omitempty"`
 	Id        string     `json:"id"`
 
-	// LastScreenedAt When the person was last compared with a screening list, with or without a hit
+	// LastScreenedAt When the person was last compared with the screening lists, with or without a hit. A list that is `pending` holds it back
 	LastScreenedAt *time.Time `json:"last_screened_at,omitempty"`
 
 	// Linked Other subjects that are the same person: a customer who came back without subject_ref, recognised by document and face
 	Linked *[]string `json:"linked,omitempty"`
 
 	// Monitoring The monitoring of a customer from a file. Only reviewers and compliance see it
-	Monitoring   *Monitoring   `json:"monitoring,omitempty"`
-	OnHold       *bool         `json:"on_hold,omitempty"`
-	Relationship *Relationship `json:"relationship,omitempty"`
-	Sessions     []string      `json:"sessions"`
-	SubjectRef   *string       `json:"subject_ref,omitempty"`
+	Monitoring    *Monitoring     `json:"monitoring,omitempty"`
+	OnHold        *bool           `json:"on_hold,omitempty"`
+	Relationship  *Relationship   `json:"relationship,omitempty"`
+	ScreenedLists *[]ListScreened `json:"screened_lists,omitempty"`
+	Sessions      []string        `json:"sessions"`
+	SubjectRef    *string         `json:"subject_ref,omitempty"`
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`

@@ -6152,6 +6152,10 @@ components:
           type: array
           description: Destinations of audit log forwarding
           items: {$ref: "#/components/schemas/Forwarding"}
+        background_jobs:
+          type: array
+          description: The unfinished jobs of the caller's tenant, the most urgent first. The platform tenant gets all that the node knows of; an operator gets none
+          items: {$ref: "#/components/schemas/BackgroundJob"}
         webhooks: {$ref: "#/components/schemas/WebhookBacklog"}
         retention: {$ref: "#/components/schemas/Retention"}
         test: {$ref: "#/components/schemas/TenantTest"}
@@ -6165,6 +6169,29 @@ components:
           type: array
           description: Recommendations that need no urgent action; only for administrators of the platform
           items: {type: string}
+    BackgroundJob:
+      type: object
+      description: A long walk over customers or pictures
+      required: [kind, priority, since, done, overdue]
+      properties:
+        kind: {type: string, example: rescreening}
+        name: {type: string, description: Tells the jobs of a kind apart, example: list un}
+        tenant: {type: string, description: Absent if the job is the node's or the cluster's}
+        priority: {type: string, description: "`urgent`, `normal` or `low`"}
+        since: {type: string, format: date-time, description: When it became due}
+        deadline: {type: string, format: date-time}
+        overdue: {type: boolean}
+        done: {type: integer, format: int64, description: Rows or pictures}
+        total: {type: integer, format: int64, description: Absent while it is unknown}
+        remaining_seconds: {type: integer, format: int64, description: An estimate from its recent speed; absent until there is one}
+        error: {type: string, description: Why it last failed on the node that answers; only for the platform tenant. It is tried again}
+    ListScreened:
+      type: object
+      required: [list, pending]
+      properties:
+        list: {type: string}
+        at: {type: string, format: date-time, description: When the person was last compared with it; absent if never}
+        pending: {type: boolean, description: It has newer entries that have yet to reach the person}
     ModelForm:
       type: object
       description: Exactly one of `name` and `file` is required.
@@ -7264,7 +7291,7 @@ components:
         unreadable: {type: integer, description: "Customers whose data cannot be decrypted, and who may be missing"}
     Customer:
       type: object
-      description: Dates are YYYY-MM-DD. A list leaves out `findings`, `last_screened_at`, `identities`, `notes` and `attachments`.
+      description: Dates are YYYY-MM-DD. A list leaves out `findings`, `last_screened_at`, `screened_lists`, `identities`, `notes` and `attachments`.
       required: [subject, status, risk, since]
       properties:
         subject: {type: string, description: The person's first subject}
@@ -7287,7 +7314,8 @@ components:
         since: {type: string, format: date-time}
         consent_withdrawn_at: {type: string, format: date-time, description: Unless a newer session has a new consent}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
-        last_screened_at: {type: string, format: date-time, description: "When the person was last compared with a screening list, with or without a hit"}
+        last_screened_at: {type: string, format: date-time, description: "When the person was last compared with the screening lists, with or without a hit. A list that is `pending` holds it back"}
+        screened_lists: {type: array, items: {$ref: "#/components/schemas/ListScreened"}}
         imports: {type: array, items: {$ref: "#/components/schemas/ImportedFacts"}, description: "Present for an imported customer, the oldest first"}
         identities: {type: array, items: {$ref: "#/components/schemas/CustomerIdentity"}}
         notes: {type: array, items: {$ref: "#/components/schemas/CustomerNote"}}
@@ -7968,7 +7996,8 @@ components:
         on_hold: {type: boolean}
         monitoring: {$ref: "#/components/schemas/Monitoring"}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
-        last_screened_at: {type: string, format: date-time, description: "When the person was last compared with a screening list, with or without a hit"}
+        last_screened_at: {type: string, format: date-time, description: "When the person was last compared with the screening lists, with or without a hit. A list that is `pending` holds it back"}
+        screened_lists: {type: array, items: {$ref: "#/components/schemas/ListScreened"}}
         linked: {type: array, items: {type: string}, description: "Other subjects that are the same person: a customer who came back without subject_ref, recognised by document and face"}
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
     Erasure:
@@ -8753,7 +8782,8 @@ components:
         hits: {type: integer, description: "Each has opened a case, or is part of one"}
         withdrawn: {type: integer, description: Earlier hits whose entries were changed or removed}
         started_at: {type: string, format: date-time}
-        finished_at: {type: string, format: date-time}
+        finished_at: {type: string, format: date-time, description: When the entries of this and all earlier versions had reached every customer}
+        pending_since: {type: string, format: date-time, description: When the oldest version came into force whose entries have not reached every customer}
     ListVersion:
       type: object
       required: [id, format, files, entries, names, added, changed, removed, second_person, imported_by, imported_at, checked_at]

@@ -45,6 +45,7 @@ const (
 	EmergencyAccess    Kind = "emergency_access"
 	RescreeningStalled Kind = "rescreening_stalled"
 	RescreeningPaused  Kind = "rescreening_paused"
+	JobOverdue         Kind = "job_overdue"
 	BackupKeepsKeys    Kind = "backup_keeps_keys"
 	StandbyLate        Kind = "standby_late"
 	FenceInvalid       Kind = "fence_invalid"
@@ -86,7 +87,7 @@ func Kinds() []Kind {
 		TierFailing, QueueLong,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
-		TrustUnreadable}
+		TrustUnreadable, JobOverdue}
 }
 
 // DisqualifiesLeader reports whether a node with this alarm must neither keep nor take over leadership.
@@ -201,8 +202,10 @@ func (k Kind) Description() string {
 	case RolledBack:
 		return "The cluster was rolled back, as to a VM snapshot, and has stopped serving."
 	case RescreeningStalled:
-		return "The rescreening of existing customers against a changed list makes no progress, or had to skip customers. A newly listed customer " +
+		return "The rescreening of existing customers against a changed list is overdue, or had to skip customers. A newly listed customer " +
 			"may not have been found."
+	case JobOverdue:
+		return "A background job has not finished in time."
 	case RescreeningPaused:
 		return "The rescreening of all customers with the new name matcher has been paused for a day. Listed customers whom the earlier matcher " +
 			"missed stay approved."
@@ -328,8 +331,10 @@ func (k Kind) Advice() string {
 	case RolledBack:
 		return "To get the lost changes back, stop all nodes and run 'gatehouse restore'. To go on without them, run 'gatehouse backup continue'."
 	case RescreeningStalled:
-		return "'gatehouse lists status' names the list, and the leader's log has the cause. Check that the leader is unsealed. If the cause is a " +
+		return "'gatehouse status' shows its progress, and on the leader the cause. Check that the leader is unsealed. If the cause is a " +
 			"list entry, correct it and import the list again."
+	case JobOverdue:
+		return "'gatehouse status' on that node shows the job's progress, and any error. If it is only slow, the node needs more cores or a faster disk."
 	case RescreeningPaused:
 		return "Ask the tenant's compliance staff to continue it, at a slower pace if need be: 'gatehouse rescreening start --max-open N'."
 	case CanaryRolledBack:

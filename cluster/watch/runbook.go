@@ -42,6 +42,8 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#two-approvers-have-the-same-creator"
 	case RescreeningStalled:
 		return "docs/runbook.md#rescreening-is-stalled"
+	case JobOverdue:
+		return "docs/runbook.md#a-background-job-is-overdue"
 	case RescreeningPaused:
 		return "docs/runbook.md#rescreening-is-paused"
 	case CanaryRolledBack:

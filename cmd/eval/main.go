@@ -60,6 +60,8 @@ func commands() []command {
 		{"spike", "send a node ten times its normal load; five minutes", service.Spike},
 		{"soak", "keep a node at its rated load, and write its memory to build/soak.csv; two hours", service.Soak},
 		{"scale", "start a node with a million sessions, join another to it, restore it; 90 minutes and 35 GB", service.Scale},
+		{"aged", "age a bank of 10,000 and of 100,000 customers, and measure its jobs and live verifications beside them", service.Aged},
+		{"peps", "compare 2,000 customers with a million PEPs, and with new sanctions meanwhile", service.PEPs},
 		{"console", "decide cases in a browser, by keys alone; a queue of 100,000", service.Console},
 		{"clients", "verify with generated clients of other languages; try the API's schema", service.Clients},
 		{"gallery", "search for faces beside FAISS, and load them at a start; takes 7 GB of disk, or 20 with --long", subsystem.Gallery},
@@ -103,7 +105,7 @@ func targets() []target {
 		{name: "bench-gallery", commands: []string{"gallery --long", "index"}},
 		{name: "bench-audit", commands: []string{"audit --long"}},
 		{name: "bench-cluster", commands: []string{"cluster"}, prepare: "-C cmd/eval/peers build -o ../../../" + subsystem.EtcdProgram},
-		{name: "bench-scale", commands: []string{"scale"}},
+		{name: "bench-scale", commands: []string{"scale", "aged", "peps"}},
 		{name: "bench-spike", commands: []string{"spike"}},
 		{name: "bench-soak", commands: []string{"soak"}},
 		{name: "gpu-check", commands: []string{"gpu"}, prepare: "run ./cmd/assets --provider build/gpu-check", unpublished: true},
@@ -266,11 +268,12 @@ func (o *options) flags() *flag.FlagSet {
 	fs.BoolVar(&o.Verbose, "verbose", false, "print every misread line (accuracy, zones), every wrong verdict (selfies) or every step (challenge)")
 	fs.BoolVar(&o.Quick, "quick", false, "a shorter run, whose figures vary more (speed, service, gallery, cluster, audit, zones, console, screening)")
 	fs.IntVar(&o.Rows, "rows", 0, "the size of the run: `N` faces (gallery, index), events (audit), MRZs (zones), open cases (console), people (keys, "+
-		"challenge), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) or of each operation and role (clients)")
+		"challenge), customers (aged, peps), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) "+
+		"or of each operation and role (clients)")
 	fs.IntVar(&o.Sessions, "sessions", 1_000_000, "decide `N` sessions, each with a template (scale)")
 	fs.Uint64Var(&o.Seed, "seed", 0,
 		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
-	fs.StringVar(&o.Release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
+	fs.StringVar(&o.Release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions, aged, peps)")
 	fs.StringVar(&o.Failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions), or of all pictures (camera)")
 	fs.BoolVar(&o.Native, "native", false, "let both engines use all of the CPU's instructions instead of AVX2 alone (gallery)")
 	fs.BoolVar(&o.Long, "long", false, "10,000,000 faces too (gallery); 10,000,000 events (audit)")

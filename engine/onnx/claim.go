@@ -14,6 +14,8 @@ type Claim struct {
 	Owner      string
 	Background bool // yields to interactive work
 	Reserved   int  // percentage of time; the owner has priority until it has used that much
+	// Flooding counts the unreserved time twice. An owner who needs half of all time then has some to spare, and need not wait.
+	Flooding bool
 }
 
 type claimKey struct{}
@@ -75,6 +77,9 @@ func (s *fairShare) charge(c Claim, took time.Duration) {
 		a.reserved[c.Owner] = max(a.reserved[c.Owner], c.reservedTime(a.total)-maxCredit) + took
 	} else {
 		a.shared[c.Owner] = a.usage(c.Owner) + took
+		if c.Flooding {
+			a.shared[c.Owner] += took
+		}
 		a.maxShared = max(a.maxShared, a.shared[c.Owner])
 	}
 	a.total += took

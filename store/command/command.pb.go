@@ -8556,6 +8556,11 @@ type RepeatScreening struct {
 	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`                          // and why
 	Matcher       uint32                 `protobuf:"varint,55,opt,name=matcher,proto3" json:"matcher,omitempty"`                      // version of the matcher that compared
 	StartedNs     int64                  `protobuf:"varint,56,opt,name=started_ns,json=startedNs,proto3" json:"started_ns,omitempty"` // of the run, which tells two runs for one version apart; 0: not checked
+	Changes       []byte                 `protobuf:"bytes,300,opt,name=changes,proto3" json:"changes,omitempty"`                      // as in Repeat, like what follows; empty: unchanged
+	Milder        bool                   `protobuf:"varint,301,opt,name=milder,proto3" json:"milder,omitempty"`
+	Skipped       []string               `protobuf:"bytes,302,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	Passed        uint64                 `protobuf:"varint,303,opt,name=passed,proto3" json:"passed,omitempty"` // since the last time
+	Total         uint64                 `protobuf:"varint,304,opt,name=total,proto3" json:"total,omitempty"`   // 0: unchanged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8663,6 +8668,41 @@ func (x *RepeatScreening) GetMatcher() uint32 {
 func (x *RepeatScreening) GetStartedNs() int64 {
 	if x != nil {
 		return x.StartedNs
+	}
+	return 0
+}
+
+func (x *RepeatScreening) GetChanges() []byte {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *RepeatScreening) GetMilder() bool {
+	if x != nil {
+		return x.Milder
+	}
+	return false
+}
+
+func (x *RepeatScreening) GetSkipped() []string {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
+}
+
+func (x *RepeatScreening) GetPassed() uint64 {
+	if x != nil {
+		return x.Passed
+	}
+	return 0
+}
+
+func (x *RepeatScreening) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
 	}
 	return 0
 }
@@ -19633,17 +19673,24 @@ func (x *ListLoss) GetOf() uint64 {
 	return 0
 }
 
-// Repeat of the screening of everybody on file. It begins when a version comes into force.
+// Repeat is a run that screens everybody on file again. It begins when a version comes into force.
 type Repeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"` // empty: none is in force
-	Against       string                 `protobuf:"bytes,2,opt,name=against,proto3" json:"against,omitempty"` // the version that everybody was compared with before; empty: none
+	Against       string                 `protobuf:"bytes,2,opt,name=against,proto3" json:"against,omitempty"` // the version whose entries it leaves out; empty: none
 	After         string                 `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`     // sessions up to this one are done
 	Compared      uint64                 `protobuf:"varint,4,opt,name=compared,proto3" json:"compared,omitempty"`
 	Raised        uint64                 `protobuf:"varint,5,opt,name=raised,proto3" json:"raised,omitempty"`
 	Withdrawn     uint64                 `protobuf:"varint,6,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	StartedNs     int64                  `protobuf:"varint,7,opt,name=started_ns,json=startedNs,proto3" json:"started_ns,omitempty"`
 	FinishedNs    int64                  `protobuf:"varint,8,opt,name=finished_ns,json=finishedNs,proto3" json:"finished_ns,omitempty"`
+	Earlier       []*Repeat              `protobuf:"bytes,300,rep,name=earlier,proto3" json:"earlier,omitempty"`                          // unfinished runs of earlier versions, the oldest first; they go on with the entries that are in force
+	Changes       []byte                 `protobuf:"bytes,301,opt,name=changes,proto3" json:"changes,omitempty"`                          // a Bloom filter of its entries' ids, which outlasts its two versions; empty: not known
+	Milder        bool                   `protobuf:"varint,302,opt,name=milder,proto3" json:"milder,omitempty"`                           // the sanctions are done, and after is about the other entries
+	Skipped       []string               `protobuf:"bytes,303,rep,name=skipped,proto3" json:"skipped,omitempty"`                          // sessions up to after that could not be compared
+	Passed        uint64                 `protobuf:"varint,304,opt,name=passed,proto3" json:"passed,omitempty"`                           // sessions up to after
+	Total         uint64                 `protobuf:"varint,305,opt,name=total,proto3" json:"total,omitempty"`                             // sessions when it began
+	CompleteNs    int64                  `protobuf:"varint,306,opt,name=complete_ns,json=completeNs,proto3" json:"complete_ns,omitempty"` // when the list had last reached everybody before it; 0: never
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19730,6 +19777,55 @@ func (x *Repeat) GetStartedNs() int64 {
 func (x *Repeat) GetFinishedNs() int64 {
 	if x != nil {
 		return x.FinishedNs
+	}
+	return 0
+}
+
+func (x *Repeat) GetEarlier() []*Repeat {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
+func (x *Repeat) GetChanges() []byte {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *Repeat) GetMilder() bool {
+	if x != nil {
+		return x.Milder
+	}
+	return false
+}
+
+func (x *Repeat) GetSkipped() []string {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
+}
+
+func (x *Repeat) GetPassed() uint64 {
+	if x != nil {
+		return x.Passed
+	}
+	return 0
+}
+
+func (x *Repeat) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *Repeat) GetCompleteNs() int64 {
+	if x != nil {
+		return x.CompleteNs
 	}
 	return 0
 }
@@ -22289,7 +22385,7 @@ const file_command_proto_rawDesc = "" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\tR\x05entry\x12:\n" +
 	"\tjudgement\x18\x03 \x01(\v2\x1c.gatehouse.command.JudgementR\tjudgement\x12\x18\n" +
-	"\asubject\x18\x04 \x01(\tR\asubject\"\xfd\x02\n" +
+	"\asubject\x18\x04 \x01(\tR\asubject\"\xfc\x03\n" +
 	"\x0fRepeatScreening\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
@@ -22302,7 +22398,12 @@ const file_command_proto_rawDesc = "" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12\x18\n" +
 	"\amatcher\x187 \x01(\rR\amatcher\x12\x1d\n" +
 	"\n" +
-	"started_ns\x188 \x01(\x03R\tstartedNs\"\x82\x03\n" +
+	"started_ns\x188 \x01(\x03R\tstartedNs\x12\x19\n" +
+	"\achanges\x18\xac\x02 \x01(\fR\achanges\x12\x17\n" +
+	"\x06milder\x18\xad\x02 \x01(\bR\x06milder\x12\x19\n" +
+	"\askipped\x18\xae\x02 \x03(\tR\askipped\x12\x17\n" +
+	"\x06passed\x18\xaf\x02 \x01(\x04R\x06passed\x12\x15\n" +
+	"\x05total\x18\xb0\x02 \x01(\x04R\x05total\"\x82\x03\n" +
 	"\x0fFullRescreening\x12\x18\n" +
 	"\amatcher\x18\x01 \x01(\rR\amatcher\x12?\n" +
 	"\apreview\x18\x02 \x01(\v2%.gatehouse.command.RescreeningPreviewR\apreview\x12\x1b\n" +
@@ -23316,7 +23417,7 @@ const file_command_proto_rawDesc = "" +
 	"\x02ns\x18\x02 \x01(\x03R\x02ns\"4\n" +
 	"\bListLoss\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\x04R\aentries\x12\x0e\n" +
-	"\x02of\x18\x02 \x01(\x04R\x02of\"\xe4\x01\n" +
+	"\x02of\x18\x02 \x01(\x04R\x02of\"\xbb\x03\n" +
 	"\x06Repeat\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x18\n" +
 	"\aagainst\x18\x02 \x01(\tR\aagainst\x12\x14\n" +
@@ -23327,7 +23428,15 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"started_ns\x18\a \x01(\x03R\tstartedNs\x12\x1f\n" +
 	"\vfinished_ns\x18\b \x01(\x03R\n" +
-	"finishedNs\"\x8b\x02\n" +
+	"finishedNs\x124\n" +
+	"\aearlier\x18\xac\x02 \x03(\v2\x19.gatehouse.command.RepeatR\aearlier\x12\x19\n" +
+	"\achanges\x18\xad\x02 \x01(\fR\achanges\x12\x17\n" +
+	"\x06milder\x18\xae\x02 \x01(\bR\x06milder\x12\x19\n" +
+	"\askipped\x18\xaf\x02 \x03(\tR\askipped\x12\x17\n" +
+	"\x06passed\x18\xb0\x02 \x01(\x04R\x06passed\x12\x15\n" +
+	"\x05total\x18\xb1\x02 \x01(\x04R\x05total\x12 \n" +
+	"\vcomplete_ns\x18\xb2\x02 \x01(\x03R\n" +
+	"completeNs\"\x8b\x02\n" +
 	"\x06Raised\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04list\x18\x02 \x01(\tR\x04list\x12\x14\n" +
@@ -24244,43 +24353,44 @@ var file_command_proto_depIdxs = []int32{
 	252, // 232: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
 	247, // 233: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
 	251, // 234: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	199, // 235: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	257, // 236: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 237: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 238: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	252, // 239: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 240: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	247, // 241: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	201, // 242: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	259, // 243: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	260, // 244: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	261, // 245: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	119, // 246: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	254, // 247: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	265, // 248: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	265, // 249: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	268, // 250: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	262, // 251: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	265, // 252: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	263, // 253: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	168, // 254: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	199, // 255: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	262, // 256: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	273, // 257: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	130, // 258: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	168, // 259: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	166, // 260: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	279, // 261: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	279, // 262: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	279, // 263: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	279, // 264: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	280, // 265: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 266: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	267, // [267:267] is the sub-list for method output_type
-	267, // [267:267] is the sub-list for method input_type
-	266, // [266:267] is the sub-list for extension type_name
-	261, // [261:266] is the sub-list for extension extendee
-	0,   // [0:261] is the sub-list for field type_name
+	253, // 235: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	199, // 236: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	257, // 237: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 238: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 239: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	252, // 240: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 241: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	247, // 242: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	201, // 243: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	259, // 244: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	260, // 245: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	261, // 246: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	119, // 247: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	254, // 248: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	265, // 249: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	265, // 250: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	268, // 251: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	262, // 252: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	265, // 253: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	263, // 254: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	168, // 255: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	199, // 256: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	262, // 257: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	273, // 258: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	130, // 259: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	168, // 260: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	166, // 261: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	279, // 262: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	279, // 263: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	279, // 264: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	279, // 265: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	280, // 266: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 267: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	268, // [268:268] is the sub-list for method output_type
+	268, // [268:268] is the sub-list for method input_type
+	267, // [267:268] is the sub-list for extension type_name
+	262, // [262:267] is the sub-list for extension extendee
+	0,   // [0:262] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

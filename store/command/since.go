@@ -262,6 +262,18 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Step.withdrawn_ns":         8,
 	"Policy.pep_alerts":         8,
 	"CancelSession.examined":    8,
+	"Repeat.earlier":            8,
+	"Repeat.changes":            8,
+	"Repeat.milder":             8,
+	"Repeat.skipped":            8,
+	"Repeat.passed":             8,
+	"Repeat.total":              8,
+	"Repeat.complete_ns":        8,
+	"RepeatScreening.changes":   8,
+	"RepeatScreening.milder":    8,
+	"RepeatScreening.skipped":   8,
+	"RepeatScreening.passed":    8,
+	"RepeatScreening.total":     8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

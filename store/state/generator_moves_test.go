@@ -353,12 +353,21 @@ func (g *generator) judgeMove() {
 
 // rescreen raises and withdraws several hits in one entry.
 func (g *generator) rescreen() {
-	r := g.list("un").GetRepeat()
-	if r == nil || r.FinishedNs != 0 {
+	l := g.list("un")
+	if len(state.PendingRuns(l)) == 0 {
 		g.importList("un")
 		return
 	}
+	r := l.Repeat
 	p := &command.RepeatScreening{Version: r.Version, After: r.After, Finished: g.oneIn(10)}
+	if g.version() >= 8 {
+		r = oneOf(g, state.PendingRuns(l)...)
+		p.StartedNs, p.After = r.StartedNs, r.After
+		p.Milder, p.Changes = r.Milder || g.oneIn(3), oneOf(g, nil, hash("changes"))
+		if !p.Finished && g.oneIn(4) {
+			p.Skipped = []string{g.pick(state.Approved).Id}
+		}
+	}
 	for range oneOf(g, 0, 0, 1, 1, 1, 2, 4) {
 		p.Raised = append(p.Raised, &command.Raised{Session: g.pick(state.Approved).Id, Entry: oneOf(g, "7", "8"),
 			Sum: hash(oneOf(g, "a", "b")), Sealed: []byte("hit")})

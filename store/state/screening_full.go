@@ -41,9 +41,10 @@ func fullRescreeningKey(tenant string) []byte { return key("rescreening", tenant
 // isWholeListPending reports whether the rescreening for a list is about to compare the first customer with
 // all of its entries.
 func isWholeListPending(l *command.List) bool {
-	r := l.Repeat
-	return r != nil && r.FinishedNs == 0 && r.Against == "" && r.After == ""
+	return slices.ContainsFunc(PendingRuns(l), beginsWholeList)
 }
+
+func beginsWholeList(r *command.Repeat) bool { return r.Against == "" && r.After == "" && !r.Milder }
 
 // FullRescreening returns a tenant's full rescreening with a matcher, or nil if it never needed one. One that
 // is due has the default pace until its first command is applied.

@@ -215,22 +215,6 @@ func (a *applier) finishActivation(l *command.List) error {
 	return a.saveList(l)
 }
 
-// startRescreening starts to screen everybody against the changes in a list. If the previous run did not
-// finish, the changes are unknown and the whole list is used.
-func (a *applier) startRescreening(l *command.List) {
-	r := &command.Repeat{StartedNs: a.ProposedAtNs}
-	if a.isVersionActive(sinceFullRescreening) { // the time identifies the run
-		r.StartedNs = max(r.StartedNs, l.Repeat.GetStartedNs()+1)
-	}
-	if ListApplies(l) {
-		r.Version = l.Active.Id
-	}
-	if before := l.Repeat; before.GetFinishedNs() != 0 {
-		r.Against = before.Version
-	}
-	l.Repeat = r
-}
-
 // ListApplies reports whether names are screened against a list. A tenant cannot exclude a sanctions list.
 func ListApplies(l *command.List) bool {
 	return l.Active != nil && !(l.Without && isOwnVersion(l.Active))

@@ -17,13 +17,13 @@ func (a *applier) recordRescreening(p *command.RepeatScreening) error {
 	if err != nil {
 		return err
 	}
-	r := l.Repeat
+	r, run := l.Repeat, a.findRun(l, p)
 	switch {
-	case r == nil || r.FinishedNs != 0 || r.Version != p.Version || p.After < r.After: // another node got there first, or the list has changed
-		return refuse(ListChanged)
-	case a.isVersionActive(sinceFullRescreening) && p.StartedNs != 0 && p.StartedNs != r.StartedNs: // it has changed, and changed back
+	case run == nil: // another node got there first, or the list has changed
 		return refuse(ListChanged)
 	case len(p.Raised)+len(p.Withdrawn) > len(a.Events) || p.Finished && len(a.Events) == 0:
+		return refuse(Malformed)
+	case len(p.Changes) > MaxChanges || len(p.Skipped) > MaxSkipped || (p.Finished && len(p.Skipped) > 0):
 		return refuse(Malformed)
 	}
 	for i, h := range p.Raised {
@@ -49,13 +49,7 @@ func (a *applier) recordRescreening(p *command.RepeatScreening) error {
 			r.Withdrawn++
 		}
 	}
-	if a.isVersionActive(sinceFullRescreening) && isWholeListPending(l) {
-		l.Matcher = p.Matcher
-	}
-	r.After, r.Compared = p.After, r.Compared+p.Compared
-	if p.Finished {
-		r.FinishedNs = a.ProposedAtNs
-	}
+	a.advanceRun(l, run, p)
 	a.answer.Id = p.Version
 	return a.saveList(l)
 }

@@ -44,3 +44,16 @@ func (v *View) AllRaisedHits(tenant string, after *command.Raised, limit int) (a
 	})
 	return all, err
 }
+
+// MayHaveJudgements reports whether a subject has a judgement, or is linked to others who may. It decodes nothing, because a walk
+// over all customers asks it.
+func (v *View) MayHaveJudgements(u *command.Subject) (may bool) {
+	prefix := append(key(u.Tenant, u.Id), 0)
+	for _, t := range []table{judgements, links} {
+		v.scan(t, prefix, nil, func(_, _ []byte) bool {
+			may = true
+			return false
+		})
+	}
+	return may || u.Person != ""
+}

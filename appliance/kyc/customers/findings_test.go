@@ -64,5 +64,5 @@ func TestAlertOnARejectedCustomerLeavesTheDataCopy(t *testing.T) {
 	assert.Equal(t, before, b.DataCopy(s)["person.json"], "the data copy")
 	u, err := b.Subjects.Subject(t.Context(), b.Officer, s.Subject)
 	require.NoError(t, err, "reading the subject")
-	assert.NotZero(t, u.LastScreened, "the last screening")
+	assert.NotZero(t, u.LastScreened.At, "the last screening")
 }

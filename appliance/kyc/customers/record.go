@@ -55,8 +55,8 @@ type Record struct {
 	// ConsentWithdrawn is when consent was withdrawn, unless a newer session has a new one.
 	ConsentWithdrawn time.Time
 	Standing         *standing.Standing
-	// LastScreened is when the person was last compared with the lists, or zero.
-	LastScreened time.Time
+	// LastScreened is when the person was last compared with the lists.
+	LastScreened standing.Screened
 	// Imports holds what imports have said about the person, the oldest first.
 	Imports []records.ImportedFacts
 
@@ -313,7 +313,7 @@ func (s *Service) RecordOf(c access.Caller, subject string) (*Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.LastScreened, err = state.Read(s.store.State, func(v *state.View) (time.Time, error) { return r.Standing.LastScreened(v, c.Tenant) })
+	r.LastScreened, err = state.Read(s.store.State, func(v *state.View) (standing.Screened, error) { return r.Standing.LastScreened(v, c.Tenant) })
 	return r, err
 }
 

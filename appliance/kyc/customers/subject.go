@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -68,7 +67,7 @@ type Subject struct {
 	Monitoring *command.Session
 	// Findings and LastScreened are likewise only for them.
 	Findings     []api.Finding
-	LastScreened time.Time
+	LastScreened standing.Screened
 	// LostFinding means that Erase has deleted a confirmed finding, and that the caller may know.
 	LostFinding bool
 }
@@ -131,7 +130,7 @@ func (s *Service) addStanding(u *Subject) error {
 	if u.Findings, err = s.FindingsOf(p); err != nil {
 		return err
 	}
-	u.LastScreened, err = state.Read(s.store.State, func(v *state.View) (time.Time, error) { return p.LastScreened(v, u.Tenant) })
+	u.LastScreened, err = state.Read(s.store.State, func(v *state.View) (standing.Screened, error) { return p.LastScreened(v, u.Tenant) })
 	return err
 }
 

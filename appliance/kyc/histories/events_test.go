@@ -154,7 +154,7 @@ func (w *world) listChanged(party string) {
 			some(v.approved, func(i identity) bool { return i.evidence(party) == v.evidence(party) })
 		if due && !w.old && !seen[v.person] {
 			seen[v.person] = true
-			at := w.record(v).LastScreened
+			at := w.record(v).LastScreened.At
 			w.expect("D: the record has the last screening", at.Equal(w.bank.Cluster.Now()), "that of %s says %v", v, at)
 		}
 		if w.screen(v, party, due && (!w.old || v.before.isCleared())) {

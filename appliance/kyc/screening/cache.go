@@ -43,6 +43,8 @@ type snapshot struct {
 	lists  []match.List    // sorted by name
 	index  *match.Index
 	counts personCounts
+	// subsets holds a *subset for each runPart that is being rescreened.
+	subsets sync.Map
 
 	ready  chan struct{} // closed when the load has finished or failed
 	err    error
@@ -87,6 +89,15 @@ func (l *listCache) preview(ctx context.Context, tenant string, lists []*command
 		}
 		return l.previews[tenant]
 	})
+}
+
+// activeSnapshot returns the snapshot of a tenant's active lists.
+func (s *Service) activeSnapshot(ctx context.Context, tenant string) (*snapshot, error) {
+	lists, err := s.activeLists(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return s.cache.get(ctx, tenant, lists)
 }
 
 // await calls choose with l.mu held, and waits until the snapshot that it returns is loaded.

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // versionKey identifies a list version in the cache.
@@ -80,17 +81,20 @@ func (l *listCache) longest(tenant string) (entries []list.Entry) {
 }
 
 // prune drops what a tenant with these lists no longer needs. It keeps the active and pending versions, and
-// the previous one until the customers are rescreened against the changes.
+// the previous one while a rescreening needs it to know the changes.
 func (l *listCache) prune(tenant string, lists []*command.List) {
 	needed := map[string]bool{}
 	for _, one := range lists {
 		needed[one.Active.GetId()], needed[one.Waiting.GetId()] = true, true
-		if one.Repeat.GetFinishedNs() == 0 {
+		if slices.ContainsFunc(state.PendingRuns(one), func(r *command.Repeat) bool { return len(r.Changes) == 0 && r.Against != "" }) {
 			needed[one.Before.GetId()] = true
 		}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if s := l.snapshots[tenant]; s != nil {
+		s.dropFinishedSubsets(lists)
+	}
 	maps.DeleteFunc(l.versions, func(key versionKey, _ *parsedVersion) bool { return key.tenant == tenant && !needed[key.version] })
 	if s := l.previews[tenant]; s != nil && slices.ContainsFunc(s.wanted, func(w *command.List) bool { return !needed[w.Active.Id] }) {
 		delete(l.previews, tenant)

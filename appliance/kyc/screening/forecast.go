@@ -1,6 +1,7 @@
 package screening
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -38,26 +39,28 @@ func sampledPages(v *command.ListVersion) int {
 	return int(max(least, most*quick/max(quick, v.Added+v.Changed)))
 }
 
-// comparison is the outcome of comparing customers with a pending version.
-type comparison struct {
+// tally is the outcome of comparing customers with a pending version.
+type tally struct {
 	compared int
 	complete bool
 	matched  map[string][]string // the sessions that would get an alert, by subject
 }
 
-// forecastCache caches comparisons by tenant and list, so that reloading a page is fast.
+// forecastCache caches tallies by tenant and list, so that reloading a page is fast.
 type forecastCache struct {
 	mu  sync.Mutex
-	all map[[2]string]cachedComparison
+	all map[[2]string]cachedTally
+	// counted holds the key for which each list's background job has ended.
+	counted sync.Map
 }
 
-// cachedComparison is a comparison with the key that it is valid for.
-type cachedComparison struct {
+// cachedTally is a tally with the key that it is valid for.
+type cachedTally struct {
 	key string
-	*comparison
+	*tally
 }
 
-// forecastKey identifies the versions, the settings and, if there are few, the customers of a comparison.
+// forecastKey identifies the versions, the settings and, if there are few, the customers of a tally.
 func forecastKey(l *command.List, s *Settings, few []customer) string {
 	h := sha256.New()
 	fmt.Fprintln(h, l.Active.GetId(), l.Waiting.GetId(), *s)
@@ -67,23 +70,23 @@ func forecastKey(l *command.List, s *Settings, few []customer) string {
 	return string(h.Sum(nil))
 }
 
-// get returns the cached comparison, or nil if there is none or it is stale.
-func (f *forecastCache) get(l *command.List, key string) *comparison {
+// get returns the cached tally, or nil if there is none or it is stale.
+func (f *forecastCache) get(l *command.List, key string) *tally {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if was := f.all[[2]string{l.Tenant, l.Name}]; was.key == key {
-		return was.comparison
+		return was.tally
 	}
 	return nil
 }
 
-func (f *forecastCache) put(l *command.List, key string, is *comparison) {
+func (f *forecastCache) put(l *command.List, key string, is *tally) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.all == nil {
-		f.all = map[[2]string]cachedComparison{}
+		f.all = map[[2]string]cachedTally{}
 	}
-	f.all[[2]string{l.Tenant, l.Name}] = cachedComparison{key, is}
+	f.all[[2]string{l.Tenant, l.Name}] = cachedTally{key, is}
 }
 
 // Forecast compares the customers with the pending version. No name is stored or leaves the node.
@@ -112,7 +115,7 @@ func (s *Service) Forecast(ctx context.Context, c access.Caller, name string) (*
 	if found := s.forecasts.get(l, key); found != nil {
 		return s.countCases(l, found)
 	}
-	found := &comparison{complete: all}
+	found := &tally{complete: all}
 	compare, err := s.newComparer(ctx, l, &settings, found)
 	if err != nil {
 		return nil, err
@@ -141,8 +144,8 @@ func (s *Service) fewCustomers(tenant string, pages int) (all []customer, few bo
 	return nil, false, nil
 }
 
-// countCases turns a comparison into a Forecast. It is not cached, because cases are opened and decided meanwhile.
-func (s *Service) countCases(l *command.List, found *comparison) (*Forecast, error) {
+// countCases turns a tally into a Forecast. It is not cached, because cases are opened and decided meanwhile.
+func (s *Service) countCases(l *command.List, found *tally) (*Forecast, error) {
 	f := &Forecast{Compared: found.compared, Complete: found.complete, Alerts: len(found.matched)}
 	if !state.ListApplies(&command.List{Active: l.Waiting, Without: l.Without}) {
 		return f, nil
@@ -174,7 +177,7 @@ func (s *Service) countCases(l *command.List, found *comparison) (*Forecast, err
 
 // newComparer returns a function that compares a page of customers with the new entries of the pending version, and
 // adds them to found. A customer with several sessions counts once.
-func (s *Service) newComparer(ctx context.Context, l *command.List, settings *Settings, found *comparison) (func([]customer) error, error) {
+func (s *Service) newComparer(ctx context.Context, l *command.List, settings *Settings, found *tally) (func([]customer) error, error) {
 	t, err := s.tenantKey(l.Tenant)
 	if err != nil {
 		return nil, err
@@ -192,7 +195,7 @@ func (s *Service) newComparer(ctx context.Context, l *command.List, settings *Se
 			if c.subject == nil {
 				continue
 			}
-			identities, err := s.loadIdentities(t, l.Tenant, c)
+			_, identities, err := s.loadIdentities(t, l.Tenant, c)
 			if err != nil {
 				return err
 			}
@@ -291,4 +294,18 @@ func (s *Service) sampleCustomers(tenant string, pages int, do func([]customer) 
 		}
 	}
 	return nil
+}
+
+// customerPage returns the sessions after one. The subject of those that are not rescreened is nil.
+func (s *Service) customerPage(tenant, after string) ([]customer, error) {
+	return state.Read(s.State, func(v *state.View) (page []customer, err error) {
+		for _, session := range v.SessionIDs(tenant, after, pageSize) {
+			f, err := loadCustomer(v, tenant, session)
+			if err != nil {
+				return nil, err
+			}
+			page = append(page, *cmp.Or(f, &customer{session: session}))
+		}
+		return page, nil
+	})
 }

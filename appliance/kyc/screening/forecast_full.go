@@ -2,11 +2,9 @@ package screening
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"time"
 
-	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/command"
 )
 
@@ -14,45 +12,53 @@ import (
 // that anyone satisfied with the sample has activated it by then.
 const countAfter = 10 * time.Minute
 
-// forecastLoop completes forecasts until ctx is done. It runs on one core of every node, because any node may
-// be asked.
-func (s *Service) forecastLoop(ctx context.Context) {
-	for task.Sleep(ctx, countAfter) == nil {
-		if s.Keys.Sealed() {
-			continue
-		}
-		if err := s.CompleteForecasts(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("cannot forecast the alerts of a pending list version yet", "error", err)
-		}
+// forecastJobs returns a job for each version that has been pending for countAfter, and whose forecast is still a sample. Every node
+// computes its own in memory, because any node may be asked. They have no deadline, because the sample stands in meanwhile.
+func (s *Service) forecastJobs() (jobs []walk.Job, err error) {
+	if s.Keys.Sealed() {
+		return nil, nil
 	}
-}
+	tenants, err := s.unlockedTenants()
+	if err != nil {
+		return nil, err
+	}
 
-// CompleteForecasts computes the forecast over all customers for each version that has been pending for
-// countAfter.
-func (s *Service) CompleteForecasts(ctx context.Context) error {
-	all, err := s.unlockedTenants()
-	errs := []error{err}
-	for _, t := range all {
+	for _, t := range tenants {
 		lists, err := s.loadLists(t.Id)
-		errs = append(errs, err)
+		if err != nil {
+			return nil, err
+		}
 		for _, l := range lists {
-			if l.Waiting != nil && s.Now().Sub(time.Unix(0, l.Waiting.ImportedNs)) >= countAfter {
-				errs = append(errs, s.completeForecast(ctx, l))
+			if l.Waiting == nil || s.Now().Sub(time.Unix(0, l.Waiting.ImportedNs)) < countAfter {
+				continue
+			}
+			settings, err := s.settings(l.Tenant)
+			if err != nil {
+				return nil, err
+			}
+			if key, _ := s.forecasts.counted.Load([2]string{l.Tenant, l.Name}); key != forecastKey(l, &settings, nil) {
+				jobs = append(jobs, s.forecastJob(l, &settings))
 			}
 		}
 	}
-	return errors.Join(errs...)
+	return jobs, nil
 }
 
-func (s *Service) completeForecast(ctx context.Context, l *command.List) error {
-	settings, err := s.settings(l.Tenant)
-	if err != nil {
-		return err
+func (s *Service) forecastJob(l *command.List, settings *Settings) walk.Job {
+	return walk.Job{
+		Key:      walk.Key{Kind: "list_forecast", Tenant: l.Tenant, Name: "list " + l.Name, Serial: l.Waiting.ImportedNs},
+		Priority: walk.Low,
+		Run: func(ctx context.Context, w *walk.Worker) error {
+			err := s.completeForecast(ctx, w, l, settings)
+			if err == nil {
+				s.forecasts.counted.Store([2]string{l.Tenant, l.Name}, forecastKey(l, settings, nil))
+			}
+			return err
+		},
 	}
-	key := forecastKey(l, &settings, nil)
-	if was := s.forecasts.get(l, key); was != nil && was.complete {
-		return nil
-	}
+}
+
+func (s *Service) completeForecast(ctx context.Context, w *walk.Worker, l *command.List, settings *Settings) error {
 	// Even without customers, every node parses the version now, or searches would wait for that after its activation.
 	if _, err := s.cache.version(ctx, l.Tenant, l.Waiting); err != nil {
 		return err
@@ -60,27 +66,31 @@ func (s *Service) completeForecast(ctx context.Context, l *command.List) error {
 	if _, few, err := s.fewCustomers(l.Tenant, sampledPages(l.Waiting)); err != nil || few { // Forecast compares them all
 		return err
 	}
-	found := &comparison{complete: true}
-	compare, err := s.newComparer(ctx, l, &settings, found)
+	found := &tally{complete: true}
+	compare, err := s.newComparer(ctx, l, settings, found)
 	if err != nil {
 		return err
 	}
-	page, err := s.customerPage(l.Tenant, "")
+	total, err := s.countSessions(ctx, w, l.Tenant)
 	if err != nil {
 		return err
 	}
-	for len(page) > 0 {
-		if err := compare(page); err != nil {
+
+	for after, done := "", uint64(0); ; {
+		page, err := s.customerPage(l.Tenant, after)
+		if err != nil {
 			return err
 		}
-		now, err := s.loadLists(l.Tenant)
-		if !slices.ContainsFunc(now, func(o *command.List) bool { return o.Waiting.GetId() == l.Waiting.Id }) {
-			return err // no longer pending
+		if len(page) == 0 {
+			s.forecasts.put(l, forecastKey(l, settings, nil), found)
+			return nil
 		}
-		if page, err = s.customerPage(l.Tenant, page[len(page)-1].session); err != nil {
-			return err
+		for i := range page {
+			if err := w.Step(ctx, func() error { return compare(page[i : i+1]) }); err != nil {
+				return err
+			}
 		}
+		after, done = page[len(page)-1].session, done+uint64(len(page))
+		w.Report(done, total)
 	}
-	s.forecasts.put(l, key, found)
-	return nil
 }

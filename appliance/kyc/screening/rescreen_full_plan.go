@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"time"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -85,32 +85,31 @@ func (b *planBuilder) add(person string, f *customerHit) {
 
 // planRescreening compares all customers with all lists, and raises nothing. Entries that change meanwhile are
 // left to the rescreening for their list.
-func (s *Service) planRescreening(ctx context.Context, tenant string) (*rescreeningPlan, error) {
+func (s *Service) planRescreening(ctx context.Context, w *walk.Worker, tenant string) (*rescreeningPlan, error) {
 	p := &rescreeningPlan{preview: &command.RescreeningPreview{}, skipped: map[string]error{}}
 	b := planBuilder{map[string]*plannedCustomer{}, map[[2]string]*command.AlertCount{}, map[[3]string]bool{}, map[[3]string]bool{}}
-	for after := ""; ; {
-		if !s.Leading() {
-			return nil, errNotLeading
-		}
-		page, err := s.customerPage(tenant, after)
+	total, err := s.countSessions(ctx, w, tenant)
+	if err != nil {
+		return nil, err
+	}
+
+	for after, passed := "", uint64(0); ; {
+		w.Report(passed, total)
+		page, err := s.sessionsAfter(tenant, after, pageSize)
 		if err != nil {
 			return nil, err
 		}
 		if len(page) == 0 {
 			break
 		}
-		after = page[len(page)-1].session
-		hits, _, err := s.unseenAlerts(ctx, tenant, page)
+		after, passed = page[len(page)-1], passed+uint64(len(page))
+
+		found, err := s.unseenAlerts(ctx, w, tenant, page)
 		if err != nil {
 			return nil, err
 		}
-		persons := map[string]string{}
-		for _, f := range page {
-			if f.subject == nil {
-				continue
-			}
-			persons[f.session] = cmp.Or(f.subject.Person, f.subject.Id)
-			p.preview.Compared++
+		p.preview.Compared += found.compared
+		for _, f := range found.noted {
 			if f.unreadable != nil {
 				s.skipInPlan(p, f.session, f.unreadable)
 			}
@@ -118,11 +117,12 @@ func (s *Service) planRescreening(ctx context.Context, tenant string) (*rescreen
 				p.preview.Unnamed++
 				s.Log.Warn("a customer has no name on file, and cannot be rescreened", "session", f.session)
 			}
-		}
-		for i := range hits {
-			b.add(persons[hits[i].session], &hits[i])
+			for i := range f.hits {
+				b.add(cmp.Or(f.subject.Person, f.subject.Id), &f.hits[i])
+			}
 		}
 	}
+
 	for _, c := range b.people {
 		p.queue = append(p.queue, *c)
 	}
@@ -136,9 +136,6 @@ func (s *Service) planRescreening(ctx context.Context, tenant string) (*rescreen
 	return p, nil
 }
 
-// errNotLeading ends a plan that another node computes now.
-var errNotLeading = errors.New("this node is no longer the leader")
-
 // retrySkippedAfter is the pause before skipped customers are tried again. Damaged data needs a person, so
 // frequent attempts would only fill the log.
 const retrySkippedAfter = 10 * time.Minute
@@ -148,49 +145,48 @@ func (s *Service) skipInPlan(p *rescreeningPlan, session string, cause error) {
 	p.skipped[session], p.retryAt = cause, s.Now().Add(retrySkippedAfter)
 }
 
-// unseenAlerts compares customers with all active lists, and returns the alerts that nobody has seen or judged,
-// and the unaccepted true matches of approved sessions, with the versions of the lists. It uses a quarter of the
-// cores, which leaves the rescreening for a changed list its half.
-func (s *Service) unseenAlerts(ctx context.Context, tenant string, page []customer) (unseen []customerHit, with *command.Screened, err error) {
-	lists, err := s.activeLists(tenant)
-	if err != nil || len(lists) == 0 {
-		return nil, nil, err
+// unseen is the result of unseenAlerts.
+type unseen struct {
+	compared uint64
+	noted    []*customer
+	with     *command.Screened // the versions of the lists
+}
+
+// unseenAlerts compares customers with all active lists. Their hits are the alerts that nobody has seen or judged, and the
+// unaccepted true matches of approved sessions.
+func (s *Service) unseenAlerts(ctx context.Context, w *walk.Worker, tenant string, sessions []string) (found unseen, err error) {
+	snap, err := s.activeSnapshot(ctx, tenant)
+	if err != nil || len(snap.lists) == 0 {
+		return found, err
 	}
-	snap, err := s.cache.get(ctx, tenant, lists)
+	found.with = &command.Screened{}
+	for _, l := range snap.lists {
+		found.with.Versions = append(found.with.Versions, l.Version)
+	}
+
+	c, err := s.newComparison(tenant, snap, snap.index)
 	if err != nil {
-		return nil, nil, err
+		return found, err
 	}
-	with = &command.Screened{}
-	for _, l := range lists {
-		with.Versions = append(with.Versions, l.Active.Id)
+	if found.compared, found.noted, err = s.screenSessions(ctx, w, c, sessions); err != nil {
+		return found, err
 	}
-	hits, err := s.screenPage(ctx, tenant, snap.index, page, max(1, runtime.NumCPU()/4))
-	if err != nil {
-		return nil, nil, err
-	}
-	for i := range page {
-		f := &page[i]
-		n := 0
-		for n < len(hits) && hits[n].session == f.session {
-			n++
-		}
-		if n == 0 {
+
+	for _, f := range found.noted {
+		if len(f.hits) == 0 {
 			continue
 		}
-		own := hits[:n]
-		hits = hits[n:]
-		earlier, err := s.Results.Screened(own[0].key, tenant, f.session)
+		earlier, err := s.Results.Screened(f.hits[0].key, tenant, f.session)
 		if errors.Is(err, keys.ErrSealed) {
-			return nil, nil, err
+			return found, err
 		}
 		if err != nil {
-			f.unreadable = fmt.Errorf("the earlier hits cannot be read: %w", err)
-			continue
+			f.hits, f.unreadable = nil, fmt.Errorf("the earlier hits cannot be read: %w", err)
 		}
-		unseen = append(unseen, slices.DeleteFunc(own, func(h customerHit) bool {
+		f.hits = slices.DeleteFunc(f.hits, func(h customerHit) bool {
 			stands := slices.ContainsFunc(f.unaccepted, func(j state.Judged) bool { return j.List == h.hit.List && j.Entry == h.hit.Entry })
 			return !stands && (h.hit.Judged != "" || earlier.HasAlert(h.hit))
-		})...)
+		})
 	}
-	return unseen, with, nil
+	return found, nil
 }

@@ -8,72 +8,79 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
+	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// fullRescreenings is what the leader keeps between two steps of the tenants' full rescreenings.
-type fullRescreenings struct {
-	mu     sync.Mutex                  // held during a step
-	plans  map[string]*rescreeningPlan // keyed by tenant
-	stalls rescreenFailures            // keyed by tenant
+// fullRescreeningKind is the kind of the full rescreening's job.
+const fullRescreeningKind = "full_rescreening"
+
+// fullRescreeningJobs returns the full rescreenings that have work to do. They have no deadline, because people set their pace.
+func (s *Service) fullRescreeningJobs() (jobs []walk.Job, err error) {
+	active := map[string]bool{}
+	err = s.eachPendingRescreening(func(t *command.Tenant, f FullRescreening) {
+		active[t.Id] = s.canRescreen(t)
+		isStarting := f.Stage() == Due && s.Now().UnixNano() >= f.StartsNs
+		if f.Preview != nil && f.Stage() != Running && !isStarting {
+			return
+		}
+
+		j := walk.Job{
+			Key:      walk.Key{Kind: fullRescreeningKind, Tenant: t.Id},
+			Priority: walk.Normal,
+			Done:     f.Cases,
+			Total:    f.Cases + f.Waiting,
+		}
+		if f.StartedNs != 0 {
+			j.Since = time.Unix(0, f.StartedNs)
+		}
+		if active[t.Id] {
+			j.Run = func(ctx context.Context, w *walk.Worker) error { return s.rescreenFully(ctx, w, t.Id) }
+		}
+		jobs = append(jobs, j)
+	})
+
+	for tenant := range s.plans.Range {
+		if !active[tenant.(string)] {
+			s.plans.Delete(tenant)
+		}
+	}
+	return jobs, err
 }
 
-// fullRescreeningLoop runs RescreenFully until ctx is done. It is apart from rescreenLoop, so that a new list
-// version never waits for it.
-func (s *Service) fullRescreeningLoop(ctx context.Context) {
-	task.Job{Every: checkpointEvery, Trouble: "the full rescreening is incomplete", Log: s.Log,
-		Step: func(ctx context.Context) (bool, error) { return false, s.RescreenFully(ctx) }}.Run(ctx)
-}
+// rescreenFully advances a tenant's full rescreening as far as its pace allows.
+func (s *Service) rescreenFully(ctx context.Context, w *walk.Worker, tenant string) error {
+	r := &fullRun{s: s, worker: w, caller: access.Caller{Tenant: tenant}}
+	if plan, exists := s.plans.Load(tenant); exists {
+		r.plan = plan.(*rescreeningPlan)
+	}
 
-// RescreenFully advances every tenant's full rescreening as far as its pace allows. It acts only on an unsealed
-// leader.
-func (s *Service) RescreenFully(ctx context.Context) error {
-	s.full.mu.Lock()
-	defer s.full.mu.Unlock()
-	if !s.Leading() || s.Keys.Sealed() {
-		s.full.plans = nil
-		s.full.stalls.store(nil)
+	err := r.advance(ctx)
+	if r.plan != nil {
+		s.plans.Store(tenant, r.plan)
+	}
+	if isOvertaken(err) {
 		return nil
 	}
-	var errs []error
-	plans, before, failing := map[string]*rescreeningPlan{}, s.full.stalls.load(), map[string]rescreenFailure{}
-	err := s.eachPendingRescreening(func(t *command.Tenant, _ FullRescreening) {
-		if s.Keys.TenantLocked(t.Id, t.Key) {
-			return
-		}
-		r := &fullRun{s: s, caller: access.Caller{Tenant: t.Id}, plan: s.full.plans[t.Id]}
-		err := r.advance(ctx)
-		plans[t.Id] = r.plan
-		if err == nil || isOvertaken(err) {
-			return
-		}
-		st := rescreenFailure{since: cmp.Or(before[t.Id].since, s.Now()), err: err, skipped: errors.As(err, new(*skippedError))}
-		if failing[t.Id] = st; !st.skipped || !before[t.Id].skipped { // each skipped customer is logged already
-			errs = append(errs, fmt.Errorf("tenant %s: %w", t.Id, err))
-		}
-	})
-	s.full.plans = plans
-	s.full.stalls.store(failing)
-	return errors.Join(append(errs, err)...)
+	return err
 }
 
-// isOvertaken reports whether a step failed because a person, a list or the leader has changed something. The
+// isOvertaken reports whether a step failed because a person or a list has changed something. The
 // next step starts from the new state.
 func isOvertaken(err error) bool {
 	var r proposal.RefusalError
-	return errors.Is(err, errNotLeading) ||
-		errors.As(err, &r) && slices.Contains([]state.Refusal{state.RescreeningChanged, state.NoRescreening, state.ScreenAgain, state.NoList}, r.Refusal)
+	return errors.As(err, &r) && slices.Contains([]state.Refusal{state.RescreeningChanged, state.NoRescreening, state.ScreenAgain, state.NoList}, r.Refusal)
 }
 
 // fullRun is one turn of a tenant's full rescreening.
 type fullRun struct {
 	s      *Service
+	worker *walk.Worker
 	caller access.Caller
 	plan   *rescreeningPlan
 }
@@ -104,8 +111,7 @@ func (r *fullRun) advance(ctx context.Context) error {
 				p.queue = p.queue[1:]
 			}
 		case len(p.skipped) > 0:
-			first := slices.Min(slices.Collect(maps.Keys(p.skipped)))
-			return &skippedError{len(p.skipped), first, p.skipped[first]}
+			return skippedError(p.skipped)
 		default:
 			return nil
 		}
@@ -122,7 +128,7 @@ func (r *fullRun) preview(ctx context.Context) error {
 		return err
 	}
 	if now := fmt.Sprint(settings); r.plan == nil || r.plan.settings != now {
-		if r.plan, err = r.s.planRescreening(ctx, r.caller.Tenant); err != nil {
+		if r.plan, err = r.s.planRescreening(ctx, r.worker, r.caller.Tenant); err != nil {
 			return err
 		}
 		r.plan.settings = now
@@ -140,49 +146,23 @@ func (r *fullRun) preview(ctx context.Context) error {
 // raise screens one customer's sessions again and raises their alerts. Since the plan was made, the customer
 // may have been erased, and the lists and judgements may have changed.
 func (r *fullRun) raise(ctx context.Context, sessions []string) error {
-	page, err := r.s.loadCustomers(r.caller.Tenant, sessions)
+	found, err := r.s.unseenAlerts(ctx, r.worker, r.caller.Tenant, sessions)
 	if err != nil {
 		return err
 	}
-	hits, with, err := r.s.unseenAlerts(ctx, r.caller.Tenant, page)
-	if err != nil {
-		return err
-	}
-	err = r.recordHits(ctx, hits, with)
+	err = r.recordHits(ctx, hitsOf(found.noted), found.with)
 	if err != nil && (isOvertaken(err) || !isRejected(err)) {
 		return err
 	}
 	for _, session := range sessions {
 		delete(r.plan.skipped, session)
 	}
-	for _, f := range page {
+	for _, f := range found.noted {
 		if cause := cmp.Or(f.unreadable, err); cause != nil {
 			r.s.skipInPlan(r.plan, f.session, cause)
 		}
 	}
 	return nil
-}
-
-// loadCustomers returns those of the sessions that still exist.
-func (s *Service) loadCustomers(tenant string, sessions []string) (page []customer, err error) {
-	err = s.State.View(func(v *state.View) error {
-		for _, id := range sessions {
-			one, err := v.Session(tenant, id)
-			if errors.Is(err, state.ErrNotFound) {
-				continue
-			}
-			if err != nil {
-				return err
-			}
-			f, err := loadCustomer(v, one)
-			if err != nil {
-				return err
-			}
-			page = append(page, f)
-		}
-		return nil
-	})
-	return page, err
 }
 
 func (r *fullRun) recordHits(ctx context.Context, hits []customerHit, with *command.Screened) error {

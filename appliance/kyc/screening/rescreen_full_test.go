@@ -218,11 +218,9 @@ func TestFullRescreeningSkipsUnreadableCustomer(t *testing.T) {
 		Identity: []byte("damaged")})
 	w.finalise()
 	w.control(state.StartRescreening, 10)
-	require.Error(t, w.lists.RescreenFully(t.Context()))
-	assert.Contains(t, w.lists.DescribeStalls(), "ses_0")
-	w.rescreenFully(screening.Running, "review review review review approved")
+	require.ErrorContains(t, w.lists.RescreenFully(t.Context()), "ses_0")
+	assert.Equal(t, "review review review review approved ", w.states("a", "b", "c", "d", "e"), "the other customers")
 	w.eraseCustomer("0")
 	w.Advance(time.Hour)
 	w.rescreenFully(screening.Finished, "review review review review approved")
-	assert.Empty(t, w.lists.DescribeStalls(), "stalled")
 }

@@ -1,109 +1,248 @@
 package screening
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"runtime"
+	"maps"
 	"slices"
 	"strconv"
-	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
-// rescreenRun is one rescreening pass over all customers.
+// This file is the leader's work on one run.
+
+const (
+	// maxBatch bounds the hits of one log entry: each is a few kilobytes.
+	maxBatch = 16
+	// sinceBatches is the command version from which one log entry can safely turn several
+	// customers into applicants. Before it, their faces would get the same number.
+	sinceBatches = 5
+)
+
+// rescreenRun continues a run from its stored progress.
 type rescreenRun struct {
+	runPart
 	s      *Service
+	worker *walk.Worker
 	caller access.Caller
-	list   *command.List
-	batch  int // hits in one log entry
+	paces  map[string]*pace // by node
 
-	after          string           // every session up to this one is done
-	pending        uint64           // customers up to after that the state has not counted yet
-	lastCheckpoint time.Time        // time of the last checkpoint
-	skipped        map[string]error // reasons for skipping, keyed by session
+	batch      int // hits in one log entry
+	maxSkipped int // sessions that the stored cursor can leave behind
 
-	compared                   uint64 // counted by the state during this run
+	stored  place
+	skipped map[string]error // causes, by session
+
 	raised, withdrawn, unnamed int
 }
 
-// screenPage compares one page of customers and records their hits.
-func (r *rescreenRun) screenPage(ctx context.Context, w *match.Subindex, page []customer) error {
-	hits, err := r.s.screenPage(ctx, r.caller.Tenant, w, page, max(1, runtime.NumCPU()/2)) // verifications continue on the other half
+// place is the progress that a command stores.
+type place struct {
+	milder  bool
+	after   string
+	skipped []string
+}
+
+// progress is a place with the numbers of the sessions that lead to it from the stored one.
+type progress struct {
+	place
+	passed, compared uint64
+}
+
+// rescreen continues a run until it has finished, or its sanctions have. A customer who cannot be read, or whose hit cannot be
+// recorded, holds up no other: the run goes on, and ends with an error.
+func (s *Service) rescreen(ctx context.Context, w *walk.Worker, tenant, name string, startedNs int64) error {
+	r := &rescreenRun{s: s, worker: w, caller: access.Caller{Tenant: tenant}, paces: map[string]*pace{}, batch: 1, skipped: map[string]error{}}
+	r.runPart = runPart{Tenant: tenant, List: name, StartedNs: startedNs, Part: allParts}
+	l, stored, err := s.loadRun(r.runPart)
 	if err != nil {
 		return err
 	}
-	hits = slices.DeleteFunc(hits, func(f customerHit) bool { return f.hit.List != r.list.Name }) // true matches on other lists
-	for batch := range slices.Chunk(hits, r.batch) {
-		if err := r.recordHits(ctx, batch); err != nil {
+	r.Version, r.stored = l.Repeat.Version, place{stored.Milder, stored.After, stored.Skipped}
+	if err := r.prepare(ctx, l, stored); err != nil {
+		return err
+	}
+
+	if err := r.walk(ctx); err != nil {
+		return err
+	}
+	if r.Part == sanctionsPart {
+		if !r.canAdvance() {
+			return skippedError(r.skipped)
+		}
+		if isLeft, err := r.leaveMilderPart(ctx); isLeft || err != nil {
 			return err
 		}
 	}
-	for _, f := range page {
+	if err := r.retry(ctx, stored.Skipped); err != nil {
+		return err
+	}
+	if err := r.withdrawHits(ctx); err != nil {
+		return err
+	}
+	if len(r.skipped) > 0 {
+		return r.keepSkipped(ctx)
+	}
+	return r.finish(ctx)
+}
+
+// prepare finds out what the active command version can store. It stores the changes of a new run at once, because the next version
+// deletes what they are computed from.
+func (r *rescreenRun) prepare(ctx context.Context, l *command.List, stored *command.Repeat) error {
+	err := r.s.State.View(func(v *state.View) error {
+		if v.Version() >= sinceBatches {
+			r.batch = maxBatch
+		}
+		if v.SupportsRuns() {
+			r.Part, r.maxSkipped = sanctionsPart, state.MaxSkipped
+		}
+		return nil
+	})
+	if stored.Milder {
+		r.Part = milderPart
+	}
+	for _, session := range stored.Skipped {
+		r.skipped[session] = errors.New("it is not tried again yet")
+	}
+	if err != nil || r.Part == allParts || stored.Total > 0 {
+		return err
+	}
+
+	p := &command.RepeatScreening{}
+	if p.Changes, err = r.s.changesOf(ctx, l, stored); err != nil {
+		return err
+	}
+	if p.Total, err = r.s.countSessions(ctx, r.worker, r.Tenant); err != nil {
+		return err
+	}
+	return r.propose(ctx, p, progress{place: r.stored})
+}
+
+// walk compares the sessions after the stored cursor with the entries of the run's present part.
+func (r *rescreenRun) walk(ctx context.Context) error {
+	for after := r.stored.after; ; {
+		c, err := r.s.comparisonFor(ctx, r.runPart) // anew in each round, so that no outdated index stays in memory
+		if c == nil {
+			return err
+		}
+		shares, err := r.divide(after)
+		if len(shares) == 0 || err != nil {
+			return err
+		}
+		if err := r.screenShares(ctx, c, shares); err != nil {
+			return err
+		}
+
+		var noted []*customer
+		made := progress{place: r.stored}
+		for _, one := range shares {
+			noted = append(noted, one.noted...)
+			made.after = one.sessions[len(one.sessions)-1]
+			made.passed += uint64(len(one.sessions))
+			made.compared += one.compared
+		}
+		if err := r.record(ctx, noted, made); err != nil {
+			return err
+		}
+		after = made.after
+	}
+}
+
+// canAdvance reports whether the state can hold the skipped sessions. Otherwise its cursor stays before them.
+func (r *rescreenRun) canAdvance() bool { return len(r.skipped) <= r.maxSkipped }
+
+// leaveMilderPart leaves the entries that are no sanctions to a job of less priority, and reports whether there are any.
+func (r *rescreenRun) leaveMilderPart(ctx context.Context) (bool, error) {
+	r.Part = milderPart
+	c, err := r.s.comparisonFor(ctx, r.runPart)
+	if c == nil {
+		return false, err
+	}
+	return true, r.propose(ctx, &command.RepeatScreening{}, progress{place: place{milder: true}})
+}
+
+// retry compares the sessions that were skipped earlier with all of the run's entries.
+func (r *rescreenRun) retry(ctx context.Context, sessions []string) error {
+	if len(sessions) == 0 {
+		return nil
+	}
+	noted, err := r.screenWhole(ctx, r.StartedNs, sessions)
+	if err != nil {
+		return err
+	}
+	for _, session := range sessions {
+		delete(r.skipped, session)
+	}
+	return r.recordHits(ctx, r.takeNote(noted), nil)
+}
+
+// screenWhole compares some sessions with all entries of one of the list's runs.
+func (r *rescreenRun) screenWhole(ctx context.Context, startedNs int64, sessions []string) ([]*customer, error) {
+	whole := r.runPart
+	whole.StartedNs, whole.Part = startedNs, allParts
+	c, err := r.s.comparisonFor(ctx, whole)
+	if c == nil {
+		return nil, err
+	}
+	_, noted, err := r.s.screenSessions(ctx, r.worker, c, sessions)
+	return noted, err
+}
+
+// keepSkipped stores that only the skipped sessions are left, and returns the error that names them.
+func (r *rescreenRun) keepSkipped(ctx context.Context) error {
+	isStored := r.stored.after == state.AfterAll && slices.Equal(r.stored.skipped, slices.Sorted(maps.Keys(r.skipped)))
+	if r.canAdvance() && !isStored {
+		if err := r.propose(ctx, &command.RepeatScreening{}, progress{place: place{milder: true, after: state.AfterAll}}); err != nil {
+			return err
+		}
+	}
+	return skippedError(r.skipped)
+}
+
+// record stores what a round has found. Its progress goes with the last hits.
+func (r *rescreenRun) record(ctx context.Context, noted []*customer, made progress) error {
+	hits := r.takeNote(noted)
+	if len(hits) > 0 || r.canAdvance() {
+		return r.recordHits(ctx, hits, &made)
+	}
+	return nil
+}
+
+// takeNote notes the customers who could not be compared, and returns the hits of the others.
+func (r *rescreenRun) takeNote(noted []*customer) []customerHit {
+	for _, f := range noted {
 		if f.unreadable != nil {
 			r.skip(f.session, f.unreadable)
 		}
 		if f.unnamed {
 			r.unnamed++
-			r.s.Log.Warn("a customer has no name on file, and cannot be rescreened", "session", f.session, "list", r.list.Name)
+			r.s.Log.Warn("a customer has no name on file, and cannot be rescreened", "session", f.session, "list", r.List)
 		}
 	}
-	if len(r.skipped) > 0 {
-		return nil
-	}
-	r.after = page[len(page)-1].session
-	for _, f := range page {
-		if f.subject != nil {
-			r.pending++
+	return slices.DeleteFunc(hitsOf(noted), func(f customerHit) bool { return f.hit.List != r.List }) // true matches on other lists
+}
+
+// recordHits records hits in as few log entries as it may, the last of them with made. That is nil if the cursor stays.
+func (r *rescreenRun) recordHits(ctx context.Context, hits []customerHit, made *progress) error {
+	for len(hits) > r.batch {
+		if err := r.recordBatch(ctx, hits[:r.batch], nil); err != nil {
+			return err
 		}
+		hits = hits[r.batch:]
 	}
-	if r.s.Now().Sub(r.lastCheckpoint) > checkpointEvery {
-		return r.propose(ctx, &command.RepeatScreening{})
-	}
-	return nil
+	return r.recordBatch(ctx, hits, made)
 }
 
-// propose proposes p with the progress of the run.
-func (r *rescreenRun) propose(ctx context.Context, p *command.RepeatScreening, events ...*command.Event) (err error) {
-	if p.Triage, err = r.s.MonitoringTriage(r.caller.Tenant, HitReason); err != nil {
-		return err
-	}
-	p.List, p.Version, p.Reason, p.After, p.Compared = r.list.Name, r.list.Repeat.Version, HitReason, r.after, r.pending
-	p.Matcher, p.StartedNs = matcherVersion(), r.list.Repeat.StartedNs
-	if _, err := r.s.Propose(ctx, r.caller, command.Type_REPEAT_SCREENING, p, nil, events...); err != nil {
-		return err
-	}
-	r.compared, r.pending, r.lastCheckpoint = r.compared+r.pending, 0, r.s.Now()
-	return nil
-}
-
-// isRejected reports whether a command failed because of its content, and not because the list has changed or
-// the cluster is unavailable.
-func isRejected(err error) bool {
-	refused := errors.As(err, new(*problem.Problem)) && !isListChanged(err) && !errors.Is(err, proposal.Refusal(state.NoList))
-	return refused || errors.Is(err, command.ErrTooLarge)
-}
-
-func (r *rescreenRun) skip(session string, cause error) {
-	r.s.Log.Error("rescreening skips a customer, and will try again", "session", session, "list", r.list.Name, "error", cause)
-	r.skipped[session] = cause
-}
-
-// recordHits records hits in one log entry. If that is rejected, it records them one by one, and skips the
-// customers whose hits are rejected again.
-func (r *rescreenRun) recordHits(ctx context.Context, hits []customerHit) error {
+// recordBatch records hits in one log entry. If that is rejected, it records them one by one, and skips the customers whose hits are
+// rejected again.
+func (r *rescreenRun) recordBatch(ctx context.Context, hits []customerHit, made *progress) error {
 	p, events := &command.RepeatScreening{}, []*command.Event{}
 	for _, f := range hits {
 		one, err := f.seal()
@@ -117,122 +256,81 @@ func (r *rescreenRun) recordHits(ctx context.Context, hits []customerHit) error 
 		}
 		p.Raised, events = append(p.Raised, one), append(events, e)
 	}
-	switch err := r.propose(ctx, p, events...); {
+
+	to := progress{place: r.stored}
+	if made != nil && r.canAdvance() {
+		to = *made
+	} else if len(events) == 0 {
+		return nil
+	}
+
+	switch err := r.propose(ctx, p, to, events...); {
 	case err == nil:
 		r.raised += len(p.Raised)
-	case !isRejected(err):
+		return nil
+	case !isRejected(err) || len(hits) == 0:
 		return err
 	case len(hits) == 1:
 		r.skip(hits[0].session, err)
 	default:
 		for one := range slices.Chunk(hits, 1) {
-			if err := r.recordHits(ctx, one); err != nil {
+			if err := r.recordBatch(ctx, one, nil); err != nil {
 				return err
 			}
 		}
 	}
+	return r.recordBatch(ctx, nil, made)
+}
+
+// propose proposes p with the run's progress. A session leaves the stored skipped ones only when the cursor moves, and so not
+// before all its hits are recorded.
+func (r *rescreenRun) propose(ctx context.Context, p *command.RepeatScreening, to progress, events ...*command.Event) (err error) {
+	if p.Triage, err = r.s.MonitoringTriage(r.Tenant, HitReason); err != nil {
+		return err
+	}
+	if to.milder != r.stored.milder || to.after != r.stored.after || to.skipped == nil && r.canAdvance() {
+		to.skipped = slices.Sorted(maps.Keys(r.skipped))
+	}
+
+	p.List, p.Version, p.StartedNs = r.List, r.Version, r.StartedNs
+	p.Reason, p.Matcher = HitReason, matcherVersion()
+	p.Milder, p.After, p.Skipped = to.milder, to.after, to.skipped
+	p.Passed, p.Compared = to.passed, to.compared
+	if _, err := r.s.Propose(ctx, r.caller, command.Type_REPEAT_SCREENING, p, nil, events...); err != nil {
+		return err
+	}
+	r.stored = to.place
 	return nil
 }
 
-// hitEvent returns the audit event of a hit that rescreening raises.
-func (s *Service) hitEvent(c access.Caller, f *customerHit) (*command.Event, error) {
-	e := proposal.Event(c, audit.ScreeningPerform, "session", f.session)
-	e.Subject, e.Facts = f.subject, map[string]string{}
-	entries := s.AddToEvent(e, &Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}})
-	return e, s.AddCommitments(e, f.key, c.Tenant, entries)
+// isRejected reports whether a command failed because of its content, and not because the list has changed or
+// the cluster is unavailable.
+func isRejected(err error) bool {
+	refused := errors.As(err, new(*problem.Problem)) && !isListChanged(err)
+	return refused || errors.Is(err, command.ErrTooLarge)
 }
 
-// withdrawHits withdraws the hits whose entries were removed or changed. Customers who match a changed entry
-// already have a new hit. Each withdrawal has its own log entry, because it may enrol a customer, and a log
-// entry can enrol only one customer.
-func (r *rescreenRun) withdrawHits(ctx context.Context, entries []list.Entry) error {
-	if r.pending > 0 {
-		if err := r.propose(ctx, &command.RepeatScreening{}); err != nil {
-			return err
-		}
-	}
-	for after := (*command.Raised)(nil); ; {
-		page, err := state.Read(r.s.State, func(v *state.View) ([]*command.Raised, error) {
-			return v.AllRaisedHits(r.caller.Tenant, after, pageSize)
-		})
-		if err != nil || len(page) == 0 {
-			return err
-		}
-		after = page[len(page)-1]
-		for _, h := range page {
-			// A skipped customer may match the changed entry, and must not be approved again.
-			if h.List != r.list.Name || r.skipped[h.Session] != nil {
-				continue
-			}
-			if e := findSuccessor(entries, h.Entry); e != nil && string(e.Sum[:]) == string(h.Sum) {
-				continue
-			}
-			e := proposal.Event(r.caller, audit.ScreeningRepeat, "session", h.Session)
-			e.Reason, e.Facts = "withdrawn", map[string]string{"list": h.List}
-			switch err := r.propose(ctx, &command.RepeatScreening{Withdrawn: []*command.Raised{{Session: h.Session, Entry: h.Entry}}}, e); {
-			case err == nil:
-				r.withdrawn++
-			case isRejected(err):
-				r.skip(h.Session, err)
-			default:
-				return err
-			}
-		}
-	}
+func (r *rescreenRun) skip(session string, cause error) {
+	r.s.Log.Error("rescreening skips a customer, and will try again", "session", session, "list", r.List, "error", cause)
+	r.skipped[session] = cause
 }
 
 func (r *rescreenRun) finish(ctx context.Context) error {
-	e := proposal.Event(r.caller, audit.ScreeningRepeat, "list", r.list.Name)
-	e.Facts = map[string]string{"version": r.list.Repeat.Version, "compared": strconv.FormatUint(r.list.Repeat.Compared+r.compared+r.pending, 10),
-		"hits": strconv.Itoa(r.raised), "withdrawn": strconv.Itoa(r.withdrawn)}
-	r.s.addContent(e, "content", r.list.Repeat.Version)
+	_, stored, err := r.s.loadRun(r.runPart)
+	if err != nil {
+		return err
+	}
+
+	e := proposal.Event(r.caller, audit.ScreeningRepeat, "list", r.List)
+	e.Facts = map[string]string{
+		"version":   stored.Version,
+		"compared":  strconv.FormatUint(stored.Compared, 10),
+		"hits":      strconv.Itoa(r.raised),
+		"withdrawn": strconv.Itoa(r.withdrawn),
+	}
+	r.s.addContent(e, "content", stored.Version)
 	if r.unnamed > 0 {
 		e.Facts["unnamed"] = strconv.Itoa(r.unnamed)
 	}
-	return r.propose(ctx, &command.RepeatScreening{Finished: true}, e)
-}
-
-// seal returns the hit as the state stores it.
-func (f *customerHit) seal() (*command.Raised, error) {
-	sum, err := f.hit.sum()
-	if err != nil {
-		return nil, err
-	}
-	b, err := json.Marshal(f.hit)
-	if err != nil {
-		return nil, err
-	}
-	one := &command.Raised{Session: cmp.Or(f.through, f.session), List: f.hit.List, Entry: f.hit.Entry, Sum: sum, Beyond: f.hit.Beyond,
-		Reason: f.hit.Category.Reason(), Triage: f.triage}
-	one.Sealed, err = f.key.Seal(raisedPlace(one), b)
-	return one, err
-}
-
-func raisedPlace(h *command.Raised) keys.FieldLocation {
-	field := h.List + " " + h.Entry
-	if len(field) > maxField {
-		field = fmt.Sprintf("%x", sha256.Sum256([]byte(field)))
-	}
-	return keys.FieldLocation{Table: "raised", Field: field, Row: h.Session, Version: 1}
-}
-
-// AddRescreeningHits adds the hits found after a session's decision to r, which may be nil.
-func (s *Service) AddRescreeningHits(tenant, session string, u *keys.Subject, r *Result) (*Result, error) {
-	later, err := state.Read(s.State, func(v *state.View) ([]*command.Raised, error) { return v.RaisedHits(tenant, session) })
-	if err != nil {
-		return nil, err
-	}
-	for _, one := range later {
-		b, err := u.Open(raisedPlace(one), one.Sealed)
-		if err != nil {
-			return nil, err
-		}
-		var h Hit
-		if err := json.Unmarshal(b, &h); err != nil {
-			return nil, err
-		}
-		h.MonitoredAt = time.Unix(0, one.AtNs).UTC()
-		r = r.MergeLater(h)
-	}
-	return r, nil
+	return r.propose(ctx, &command.RepeatScreening{Finished: true}, progress{place: place{milder: r.stored.milder, after: r.stored.after}}, e)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"gatehouse/appliance/base/task"
@@ -16,14 +15,10 @@ import (
 // loadEvery is how often lists are preloaded.
 const loadEvery = time.Minute
 
-// Run preloads the active lists until ctx is done, so that the first search need not wait. It also runs
-// rescreening and forecasts.
+// Run preloads the active lists until ctx is done, so that the first search need not wait. It also offers
+// the rescreening and the forecasts to the scheduler.
 func (s *Service) Run(ctx context.Context) {
-	var again sync.WaitGroup
-	again.Go(func() { s.rescreenLoop(ctx) })
-	again.Go(func() { s.fullRescreeningLoop(ctx) })
-	again.Go(func() { s.forecastLoop(ctx) })
-	defer again.Wait()
+	s.Walks.Add(s.RescreeningJobs, s.fullRescreeningJobs, s.forecastJobs)
 	for range task.Every(ctx, loadEvery, s.cache.wake) {
 		if !s.Keys.Sealed() {
 			err := s.preloadLists(ctx)
@@ -36,8 +31,11 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// Wake triggers the loading of newly activated lists.
-func (s *Service) Wake() { task.Signal(s.cache.wake) }
+// Wake triggers the loading of newly activated lists, and their rescreening.
+func (s *Service) Wake() {
+	task.Signal(s.cache.wake)
+	s.Walks.Wake()
+}
 
 // Open reloads the lists after the node is unsealed.
 func (s *Service) Open() {
@@ -48,7 +46,7 @@ func (s *Service) Open() {
 // Drop removes all lists from memory when the node is sealed.
 func (s *Service) Drop() { s.cache.drop() }
 
-// DropTenant removes the lists of a locked tenant from memory. RescreenFully drops its plan within seconds.
+// DropTenant removes the lists of a locked tenant from memory. The plan of its full rescreening goes within a second.
 func (s *Service) DropTenant(tenant string) {
 	s.cache.prune(tenant, nil)
 	s.cache.forget(tenant)

@@ -14,8 +14,10 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/cluster/peer"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -53,6 +55,10 @@ type Config struct {
 	Results  Results
 	// Leading reports whether this node runs the cluster's rescreening.
 	Leading func() bool
+	// Walks gives the rescreening its time. If it is nil, the rescreening shares that with nothing.
+	Walks *walk.Scheduler
+	// Peers are the nodes that take a share of it. It may be nil.
+	Peers peer.Members
 }
 
 // Service manages lists and screens names. It is safe for concurrent use.
@@ -60,8 +66,7 @@ type Service struct {
 	Config
 	cache *listCache
 
-	stalls    rescreenFailures
-	full      fullRescreenings
+	plans     sync.Map // the leader's *rescreeningPlan of each full rescreening, by tenant
 	fileGaps  sync.Map // the results of checkFileSet, by version
 	contents  sync.Map // the content hash of each version that this node has read, by version
 	forecasts forecastCache
@@ -70,6 +75,9 @@ type Service struct {
 
 // New returns a Service. Run loads the lists.
 func New(c Config) *Service {
+	if c.Walks == nil {
+		c.Walks = walk.New(walk.Config{Now: c.Now, Log: c.Log})
+	}
 	s := &Service{Config: c}
 	s.cache = newListCache(s.readVersion, c.Log)
 	return s

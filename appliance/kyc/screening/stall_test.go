@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/command"
@@ -80,40 +81,34 @@ func TestRescreeningSkipsRefusedHit(t *testing.T) {
 		}
 		return nil, nil
 	})
-	if err := w.lists.Rescreen(t.Context()); err == nil {
-		t.Error("the skipped customer is not reported")
-	}
+	assert.ErrorContains(t, w.lists.Rescreen(t.Context()), "ses_b", "the skipped customer is reported")
 	got := w.states("a", "b", "c")
 	assert.Equal(t, "review approved review ", got, "states")
 	assert.Zero(t, w.repeat("own").FinishedNs, "repeat.FinishedNs")
-	if got := w.lists.DescribeStalls(); !strings.Contains(got, "own of "+bank) || !strings.Contains(got, "ses_b") {
-		t.Errorf("Stalled() = %q", got)
-	}
 	refusing = false
 	must(t, w.lists.Rescreen(t.Context()))
-	if r := w.repeat("own"); w.states("b") != "review " || r.FinishedNs == 0 || r.Compared != 3 || r.Raised != 3 || w.lists.DescribeStalls() != "" {
-		t.Errorf("after the retry: %v, %q", r, w.lists.DescribeStalls())
+	if r := w.repeat("own"); w.states("b") != "review " || r.FinishedNs == 0 || r.Compared != 3 || r.Raised != 3 {
+		t.Errorf("after the retry: %v, want a finished run with 3 customers and 3 hits", r)
 	}
 }
 
-// Rescreening counts as stalled once it has been failing for a minute.
+// Rescreening counts as stalled once it has been failing for a minute, or is overdue.
 func TestRescreeningStalls(t *testing.T) {
 	w := founded(t)
 	w.customer("a", called("Otto Specimen"))
 	w.listOf("p-1,person,Otto Specimen\n")
-	down := errors.New("no quorum")
-	w.intercept(func(*command.RepeatScreening) (*command.Answer, error) { return nil, down })
-	for _, stalled := range []bool{false, true} {
-		if err := w.lists.Rescreen(t.Context()); !errors.Is(err, down) || (w.lists.DescribeStalls() != "") != stalled {
-			t.Errorf("%v, Stalled() = %q", err, w.lists.DescribeStalls())
-		}
-		w.Advance(time.Minute)
+	job := w.jobs()[0]
+	late := walk.Status{Key: job.Key, Since: job.Since, Deadline: job.Since.Add(job.Within), Done: 3, Total: 9}
+	failing := late
+	failing.Failure, failing.FailingSince = errors.New("no quorum"), job.Since
+
+	describe := func(j walk.Status, after time.Duration) string {
+		return screening.DescribeStalls([]walk.Status{j}, job.Since.Add(after))
 	}
-	down = nil
-	must(t, w.lists.Rescreen(t.Context()))
-	if got := w.lists.DescribeStalls(); got != "" || w.states("a") != "review " {
-		t.Errorf("after the recovery, Stalled() = %q", got)
-	}
+	assert.Empty(t, describe(late, 3*time.Hour), "before the deadline")
+	assert.Equal(t, "a listing on the list own of "+bank+" is 5 h old, and has not reached every customer: 3 of 9 done", describe(late, 5*time.Hour))
+	assert.Empty(t, describe(failing, time.Second), "just after a failure")
+	assert.Contains(t, describe(failing, time.Minute), "no quorum")
 }
 
 // Hits are batched only from version 5, and withdrawals never.

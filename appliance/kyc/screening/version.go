@@ -243,8 +243,8 @@ func (s *Service) Remove(ctx context.Context, c access.Caller, name string) (*co
 	if err != nil {
 		return nil, err
 	}
-	if l.Active == nil && l.Repeat != nil && l.Repeat.FinishedNs == 0 { // nothing could withdraw its hits afterwards
-		if err := s.rescreenList(ctx, c.Tenant, l); err != nil && !isListChanged(err) {
+	if l.Active == nil && len(state.PendingRuns(l)) > 0 { // nothing could withdraw its hits afterwards
+		if err := s.Walks.Do(ctx, s.rescreeningJob(l, l.Repeat)); err != nil {
 			return nil, err
 		}
 	}

@@ -148,34 +148,6 @@ func (p *Standing) LosesFinding() bool {
 	return slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Confirmed && f.KeptIn == "" })
 }
 
-// LastScreened returns when the person was last compared with the lists, or zero if no list applies or they never were.
-func (p *Standing) LastScreened(v *state.View, tenant string) (time.Time, error) {
-	lists, err := v.Lists(tenant)
-	if err != nil {
-		return time.Time{}, err
-	}
-	lists = slices.DeleteFunc(lists, func(l *command.List) bool { return !state.ListApplies(l) })
-	var ns int64
-	for _, x := range p.Sessions {
-		if _, err := v.Identity(tenant, x.Id); err != nil && x.State != state.Approved || state.IsReauthentication(x) { // it has no name
-			continue
-		}
-		through, err := v.ScreenedThrough(x)
-		if err != nil {
-			return time.Time{}, err
-		}
-		for _, l := range lists {
-			if arrived := cmp.Or(x.SubmittedNs, x.CreatedNs); state.IsMonitoring(x) || arrived >= cmp.Or(l.Before, l.Active).ActivatedNs {
-				ns = max(ns, arrived)
-			}
-			if finished := l.Repeat.GetFinishedNs(); through != nil || finished < x.MonitoringEndedNs {
-				ns = max(ns, finished)
-			}
-		}
-	}
-	return timeOf(ns), nil
-}
-
 func timeOf(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}

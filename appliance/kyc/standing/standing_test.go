@@ -2,6 +2,7 @@ package standing_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -149,7 +150,7 @@ func TestRevokedCustomerIsStillScreened(t *testing.T) {
 	revoke(b, s, state.ReasonNotValid)
 	b.ActivateList(banktest.Entry("w-1", emeka, "sanctions"))
 	require.Equal(t, state.InReview, b.State(s), "state after the listing")
-	assert.Equal(t, b.Cluster.Now(), record(t, b, s).LastScreened, "last screening")
+	assert.Equal(t, b.Cluster.Now(), record(t, b, s).LastScreened.At, "last screening")
 	b.Judge(b.Officer, s, "w-1", "false_positive")
 	approveByTwo(t, b, s, "not_listed")
 }
@@ -332,4 +333,25 @@ func TestReopeningJoinsCustomersWhomTheLastReleaseLeftApart(t *testing.T) {
 	b.Reopen(second)
 	approveByTwo(t, b, second, state.ReasonSameOnFile)
 	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")
+}
+
+// A list whose new entries have not reached a customer holds their last screening back, but not that of one who arrives later.
+func TestLastScreenedIsTrueForEachList(t *testing.T) {
+	b := banktest.New(t)
+	first := b.Onboard("K-1", emeka)
+	b.ActivateList(banktest.Entry("w-1", rafael, "sanctions"))
+	complete := b.Cluster.Now()
+
+	b.Cluster.Advance(time.Hour)
+	b.PutInForce(banktest.List, "watch.csv", "id,type,name\nw-2,person,Quirin Zwetschke\n")
+	b.Cluster.Advance(time.Hour)
+	later := b.Onboard("K-2", ingrid)
+
+	got := record(t, b, first).LastScreened
+	require.Len(t, got.Lists, 1, "lists")
+	assert.True(t, got.Lists[0].Pending, "pending for the earlier customer")
+	assert.Equal(t, complete, got.At, "their last screening")
+	got = record(t, b, later).LastScreened
+	assert.False(t, got.Lists[0].Pending, "pending for the later customer")
+	assert.Equal(t, b.Cluster.Now(), got.At, "their last screening")
 }

@@ -182,7 +182,7 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 
 // Work makes one attempt at a job.
 func (p *Pipeline) Work(ctx context.Context, j jobs.Job) error {
-	ctx = onnx.Claim{Owner: j.Tenant, Background: j.Batch, Reserved: j.Reserved}.Context(ctx)
+	ctx = onnx.Claim{Owner: j.Tenant, Background: j.Batch, Reserved: j.Reserved, Flooding: j.Flooding}.Context(ctx)
 	for {
 		// Lists and model packs change only a few times a day, so simply measure again.
 		if err := p.runAttempt(ctx, j); !records.IsListsChanged(err) && !records.IsModelsChanged(err) {

@@ -117,7 +117,7 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 		"User.login", "User.external", "ListVersion.sum", "ListContent.sum", "PersonEntry.documents", "PersonEntry.numbers", "Step.change_sum",
 		// These only tell the cluster what has changed, or where to go on.
 		"Raised.sum", "Judgement.sum", "ScreeningRecord.sum", "Policy.sum", "Policy.proofs_sum", "Policy.risk_sum",
-		"RiskPeriod.sum", "TenantDeletion.from":
+		"RiskPeriod.sum", "TenantDeletion.from", "Repeat.changes":
 		return bytesField{treatment: withheld}
 	}
 	return bytesField{treatment: undeclared}

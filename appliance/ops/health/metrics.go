@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/screening"
@@ -49,6 +50,7 @@ type Sources struct {
 	State      *state.State
 	Keys       *keys.Store
 	Jobs       *jobs.Pool
+	Walks      *walk.Scheduler
 	Disk       *DiskMonitor
 	Models     *packs.Registry
 	Faces      *faces.Manager
@@ -170,6 +172,7 @@ func (m *Metrics) registerNode(s Sources) {
 			})
 	}
 	m.registerAnomalies(s.Anomalies)
+	m.registerWalks(s.Walks)
 	m.registerCluster(s)
 	m.registerBackup(s.Backup)
 	m.registerStandbys(s.Backup)

@@ -40,13 +40,14 @@ type Customer struct {
 	Relationship      string    `json:"relationship,omitempty"`
 	RelationshipSince time.Time `json:"relationship_since,omitzero"`
 	// Only reviewers and compliance get the rest.
-	Risk         string         `json:"risk,omitempty"`
-	RiskReason   string         `json:"risk_reason,omitempty"`
-	NextReview   time.Time      `json:"next_review,omitzero"`
-	Findings     []api.Finding  `json:"findings,omitempty"`
-	LastScreened time.Time      `json:"last_screened_at,omitzero"`
-	Notes        []CustomerNote `json:"notes,omitempty"`
-	Attachments  []Attachment   `json:"attachments,omitempty"`
+	Risk          string             `json:"risk,omitempty"`
+	RiskReason    string             `json:"risk_reason,omitempty"`
+	NextReview    time.Time          `json:"next_review,omitzero"`
+	Findings      []api.Finding      `json:"findings,omitempty"`
+	LastScreened  time.Time          `json:"last_screened_at,omitzero"`
+	ScreenedLists []api.ListScreened `json:"screened_lists,omitempty"`
+	Notes         []CustomerNote     `json:"notes,omitempty"`
+	Attachments   []Attachment       `json:"attachments,omitempty"`
 	// Strangers holds the sessions that may show another person.
 	Strangers []string `json:"may_show_another_person,omitempty"`
 }

@@ -172,7 +172,7 @@ func (s *Service) addRecord(c access.Caller, out *Customer) error {
 		return err
 	}
 	out.Risk, out.RiskReason, out.NextReview = r.Risk, r.RiskReason(), r.NextReview
-	out.LastScreened = r.LastScreened
+	out.LastScreened, out.ScreenedLists = r.LastScreened.At, r.LastScreened.Lists
 	if out.Findings, err = s.Customers.FindingsOf(r.Standing); err != nil {
 		return err
 	}

@@ -155,7 +155,21 @@ func (r *KYC) customerGrid() document.Grid {
 	}
 	return grid(3, fact("Identity", source), code("Customer ID", u.Subject), code("Also on file as", strings.Join(u.Linked, "\n")),
 		fact("On file since", formatTime(u.CreatedAt)), fact("Relationship", join(" since ", words(u.Relationship), formatDay(u.RelationshipSince))),
-		fact("Risk", join(", next review ", join(": ", u.Risk, u.RiskReason), formatDay(u.NextReview))), fact("Last screened", formatTime(u.LastScreened)))
+		fact("Risk", join(", next review ", join(": ", u.Risk, u.RiskReason), formatDay(u.NextReview))), fact("Last screened", u.lastScreened()))
+}
+
+// lastScreened names the lists whose newer entries have yet to reach the customer.
+func (u *Customer) lastScreened() string {
+	var pending []string
+	for _, l := range u.ScreenedLists {
+		if l.Pending {
+			pending = append(pending, l.List)
+		}
+	}
+	if len(pending) == 0 {
+		return formatTime(u.LastScreened)
+	}
+	return join("; ", formatTime(u.LastScreened), "not yet with the newest entries of "+strings.Join(pending, ", "))
 }
 
 // recordLines lists the ratings, the periodic reviews and the attachments.

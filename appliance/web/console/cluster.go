@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tenantkey"
@@ -45,7 +46,23 @@ func (v *requestContext) showCluster() error {
 	if d.CanWrite() {
 		p.TenantKeys = v.tenantKeyViews()
 	}
+	p.Jobs = v.jobViews(v.Health.BackgroundJobs(v.who.Tenant, d.Platform))
 	return v.render("System health", p)
+}
+
+// jobViews names only the tenants that are not the caller's.
+func (v *requestContext) jobViews(jobs []walk.Status) (all []ui.BackgroundJob) {
+	for _, j := range jobs {
+		row := ui.BackgroundJob{
+			Kind: strings.ReplaceAll(j.Kind, "_", " "), Name: j.Name, Priority: j.Priority.String(), Progress: j.Progress(),
+			Deadline: j.Deadline, Overdue: j.IsOverdue(v.Now()), Failing: j.Failure != nil,
+		}
+		if j.Tenant != v.who.Tenant {
+			row.Tenant = j.Tenant
+		}
+		all = append(all, row)
+	}
+	return all
 }
 
 func problemViews(problems []membership.Problem, mayAcknowledge bool) (all []ui.HealthProblem) {

@@ -127,7 +127,7 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
 	}
-	p.Relation, p.LastScreened = relationshipText(u), u.LastScreened
+	p.Relation, p.ScreenedLists = relationshipText(u), u.LastScreened.Lists
 	p.Findings = v.findingViews(u)
 	p.Held = u.Held
 	why, err := v.Screening.NotScreened(v.who.Tenant)

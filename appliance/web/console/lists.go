@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -36,6 +38,8 @@ func (v *requestContext) listsPage() (*ui.Lists, error) {
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
 		return nil, err
 	}
+	jobs := v.Health.BackgroundJobs(v.who.Tenant, false)
+	p.Jobs = v.jobViews(slices.DeleteFunc(jobs, func(j walk.Status) bool { return !screening.IsRescreening(j) }))
 	if v.who.CanAccess(v.pages["screenName"].Route) {
 		p.Ask = &ui.NameSearch{}
 	}
@@ -109,7 +113,10 @@ func (v *requestContext) showList() error {
 		p.Changes = append(p.Changes, ui.ListChange{What: what, Entry: e.ID, Name: e.Names[0].Text, Detail: c.Detail()})
 	}
 	if r := l.Repeat; r != nil {
-		p.Repeat = &ui.Rescreening{Compared: int(r.Compared), Hits: int(r.Raised), Withdrawn: int(r.Withdrawn), Finished: timeFromNs(r.FinishedNs)}
+		p.Repeat = &ui.Rescreening{Compared: int(r.Compared), Hits: int(r.Raised), Withdrawn: int(r.Withdrawn), Finished: timeFromNs(state.RescreenedNs(l))}
+		if runs := state.PendingRuns(l); len(runs) > 0 {
+			p.Repeat.Compared = int(runs[0].Compared)
+		}
 	}
 	if w := p.Waiting; w != nil {
 		f, err := v.Screening.Forecast(v.ctx(), v.who, name)

@@ -66,7 +66,8 @@ func (s *Server) wholeRecord(r *request, c *customers.Record, err error) (*api.C
 	identities, err1 := s.Subjects.IdentitiesOf(c)
 	attached, err2 := s.Subjects.AttachmentsOf(c)
 	findings, err3 := s.Subjects.FindingsOf(c.Standing)
-	out.Findings, out.LastScreenedAt = opt.Slice(findings), opt.Of(c.LastScreened)
+	out.Findings = opt.Slice(findings)
+	out.LastScreenedAt, out.ScreenedLists = opt.Of(c.LastScreened.At), opt.Slice(c.LastScreened.Lists)
 	out.Identities = opt.Slice(convertAll(identities, func(i customers.Identity) api.CustomerIdentity {
 		return api.CustomerIdentity{Name: opt.Of(i.Name), BirthDate: opt.Of(i.Birth), Sessions: i.Sessions, Withheld: opt.Slice(i.Withheld)}
 	}))

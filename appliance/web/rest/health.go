@@ -3,6 +3,7 @@ package rest
 import (
 	"encoding/hex"
 	"maps"
+	"math"
 	"net/http"
 
 	"gatehouse/appliance/api"
@@ -128,6 +129,7 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	if out.Webhooks, err = s.webhookBacklog(r.who); err != nil {
 		return nil, err
 	}
+	out.BackgroundJobs = s.backgroundJobsResponse(r.who, d.Platform)
 	if !d.Platform {
 		return s.tenantStatus(r, &out)
 	}
@@ -191,6 +193,23 @@ func (s *Server) alarmsResponse(c access.Caller, platform bool) *[]api.StatusAla
 	var all []api.StatusAlarm
 	for _, a := range active {
 		all = append(all, api.StatusAlarm{Alarm: string(a.Kind), Detail: a.Detail, Next: manual.Cite(a.Kind.Advice(), a.Kind.Runbook())})
+	}
+	return opt.Slice(all)
+}
+
+// backgroundJobsResponse returns the jobs that the caller may see, or nil if there are none.
+func (s *Server) backgroundJobsResponse(c access.Caller, platform bool) *[]api.BackgroundJob {
+	var all []api.BackgroundJob
+	for _, j := range s.Sources.BackgroundJobs(c.Tenant, platform) {
+		one := api.BackgroundJob{
+			Kind: j.Kind, Name: opt.Of(j.Name), Tenant: opt.Of(j.Tenant), Priority: j.Priority.String(),
+			Since: j.Since.UTC(), Deadline: opt.Of(j.Deadline.UTC()), Overdue: j.IsOverdue(s.Sources.Walks.Now()),
+			Done: int64(j.Done), Total: opt.Of(int64(j.Total)), RemainingSeconds: opt.Of(int64(math.Ceil(j.Remaining.Seconds()))),
+		}
+		if j.Failure != nil && platform { // it may name the node's files
+			one.Error = new(j.Failure.Error())
+		}
+		all = append(all, one)
 	}
 	return opt.Slice(all)
 }

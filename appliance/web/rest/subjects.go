@@ -17,7 +17,8 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 	}
 	out := api.Subject{Id: u.Id, CreatedAt: timeFromNs(u.CreatedNs), ErasedAt: opt.Time(u.ErasedNs),
 		SubjectRef: opt.Of(u.Reference), Sessions: u.Sessions, OnHold: opt.Of(u.Held), Test: opt.Of(r.who.Test != "")}
-	out.Linked, out.Findings, out.LastScreenedAt = opt.Slice(u.Linked), opt.Slice(u.Findings), opt.Of(u.LastScreened)
+	out.Linked, out.Findings = opt.Slice(u.Linked), opt.Slice(u.Findings)
+	out.LastScreenedAt, out.ScreenedLists = opt.Of(u.LastScreened.At), opt.Slice(u.LastScreened.Lists)
 	if m := u.Monitoring; m != nil {
 		out.Monitoring = &api.Monitoring{Session: m.Id, State: m.State, Since: timeFromNs(m.CreatedNs), EndedAt: opt.Time(m.MonitoringEndedNs)}
 	}

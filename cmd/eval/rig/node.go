@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -58,6 +59,20 @@ func StartNode(ctx context.Context, program, data string, who Credentials, flags
 	return n, nil
 }
 
+// Restart stops the node, and starts it again at the same address, so that its clients and profiles stay valid.
+func (n *Node) Restart(ctx context.Context) (err error) {
+	if err := n.StopWithin(Patience); err != nil {
+		return err
+	}
+	n.program.Listen = strings.TrimPrefix(n.Address, "https://")
+	again, err := n.program.Begin()
+	if err != nil {
+		return err
+	}
+	n.Node = again
+	return n.connect(ctx)
+}
+
 func (n *Node) connect(ctx context.Context) (err error) {
 	if err = n.Serves(ctx); err == nil && n.SetupCode != "" {
 		n.Who.AdminKey, err = n.SetUp(ctx)
@@ -97,7 +112,7 @@ func WithNewNode(ctx context.Context, r *figure.Report, program string, do func(
 	if err != nil {
 		return err
 	}
-	defer n.Kill()
+	defer func() { n.Kill() }() // it may be restarted
 	if err := do(n); err != nil {
 		return err
 	}

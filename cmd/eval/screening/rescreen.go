@@ -76,7 +76,7 @@ func rescreen(ctx context.Context, r *figure.Report, o rig.Options) error {
 	}
 	r.Measure(name, spent)
 	t := figure.Table{Title: "Rescreening after an import", Head: []string{"customers", "entries", "CPU s", "alerts"},
-		Note: "The time is that of one core; a node uses half of its cores."}
+		Note: "The time is that of one core."}
 	t.Add(fmt.Sprint(customers), fmt.Sprint(changed), fmt.Sprintf("%.0f", spent), fmt.Sprint(alerts))
 	r.Table(t)
 	return nil

@@ -41,6 +41,13 @@ func (b *Bank) ActivateList(rows ...string) {
 // ActivateFile is like ActivateList, for any list and a file of any format.
 func (b *Bank) ActivateFile(list, name, file string) {
 	b.t.Helper()
+	b.PutInForce(list, name, file)
+	require.NoError(b.t, b.Screening.Walks.Finish(b.t.Context(), b.Screening.RescreeningJobs), "rescreening")
+}
+
+// PutInForce is like ActivateFile, but rescreens nobody yet.
+func (b *Bank) PutInForce(list, name, file string) {
+	b.t.Helper()
 	ctx := b.t.Context()
 	b.Cluster.Advance(time.Second)
 	upload, err := b.Screening.NewUpload(b.Officer)
@@ -51,7 +58,6 @@ func (b *Bank) ActivateFile(list, name, file string) {
 	require.NoError(b.t, err, "importing the list")
 	_, err = b.Screening.Activate(ctx, b.SecondOfficer, list, imported.Waiting.GetId(), nil)
 	require.NoError(b.t, err, "activating the list")
-	require.NoError(b.t, b.Screening.Rescreen(ctx), "rescreening")
 }
 
 // SetSettings publishes settings, or proposes them if they need four eyes. It adds the line with the format.

@@ -52,7 +52,7 @@ func newBank(t *testing.T, version uint32) *bank {
 	b := &bank{Cluster: kyctest.NewAt(t, version), t: t, policies: &policies{}, officer: kyctest.Caller(kyctest.Bank, "clara", access.Compliance)}
 	s := b.Store
 	b.lists = screening.New(screening.Config{Backend: s.Backend, Blobs: s.Blobs, Copies: s.Copies,
-		Policies: b.policies, Results: s})
+		Policies: b.policies, Results: s, Leading: func() bool { return true }})
 	b.batch = batch.New(b.people())
 	t.Cleanup(b.lists.Drop)
 	return b
@@ -75,7 +75,7 @@ func (b *bank) activate(name string, rows ...string) {
 	b.must(err)
 	_, err = b.lists.Activate(b.t.Context(), b.officer, name, l.Waiting.Id, nil)
 	b.must(err)
-	b.must(b.lists.Rescreen(b.t.Context()))
+	b.must(b.lists.Walks.Finish(b.t.Context(), b.lists.RescreeningJobs))
 }
 
 func (b *bank) run(text string, monitor bool, w io.Writer) error {

@@ -42,6 +42,8 @@ type Job struct {
 	// Suspect means that the process died while working on this session. The job runs alone, so that another
 	// crash implicates no other job.
 	Suspect bool
+	// Flooding is set by the pool if the tenant sends more than the node can do.
+	Flooding bool
 	// Test jobs are not counted. Simulated jobs run no model, so they are also left out of the timing
 	// statistics.
 	Test, Simulated bool
@@ -326,7 +328,13 @@ func (p *Pool) take() (Job, bool) {
 				if full && (i == queueIndex(true) || p.shares[i].get(tenant).running > 0) {
 					break
 				}
+				now := time.Now()
+				if q.mustLeaveRoom(tenant, p.shares[i], p.c.Workers, now) {
+					break
+				}
+				isFlooding := q.isFlooding(tenant, now)
 				j := q.take(tenant)
+				j.Flooding = isFlooding
 				p.turns++
 				p.shares[i].begin(tenant, p.turns)
 				p.running[j.Session]++

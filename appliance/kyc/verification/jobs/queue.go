@@ -96,6 +96,7 @@ type share struct {
 	running int
 	parked  int
 	turn    uint64
+	began   time.Time
 }
 
 func (s shares) get(tenant string) share {
@@ -123,7 +124,7 @@ func (s shares) begin(tenant string, turn uint64) {
 		s[tenant] = &share{}
 	}
 	s[tenant].running++
-	s[tenant].turn = turn
+	s[tenant].turn, s[tenant].began = turn, time.Now()
 }
 
 func (s shares) end(tenant string) { s[tenant].running-- }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/manual"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/kyc"
@@ -17,8 +19,9 @@ func StatusCommand() cli.Command {
 		Name: "status", Online: true, Summary: "show the state of a node",
 		Manual: `
 Prints the node's version, role, applied index and state hash, its audit logs, its
-queued work, its disk space, and the cluster's problems. It warns if the node accepts
-specimens or uses the starter model pack, and if another node has answered in its place.
+queued work, its background jobs, its disk space, and the cluster's problems. It warns
+if the node accepts specimens or uses the starter model pack, and if another node has
+answered in its place.
 A note recommends a better model pack if there is one.
 It also says if the customers of your tenant are not screened.
 
@@ -105,6 +108,9 @@ func describeStatus(s *api.Status) string {
 		}
 		w.Field("webhooks", text)
 	}
+	for _, j := range cli.ValueOr(s.BackgroundJobs, nil) {
+		w.Field("background", describeBackgroundJob(j))
+	}
 	w.Each("note", cli.ValueOr(s.Notes, nil))
 	for _, warning := range cli.ValueOr(s.Warnings, nil) {
 		w.Field("WARNING", manual.Cite(warning, "docs/runbook.md#status-shows-a-warning"))
@@ -122,6 +128,26 @@ func describeStatus(s *api.Status) string {
 		cli.WritePlacements(&w, *s.Placements)
 	}
 	return w.String()
+}
+
+func describeBackgroundJob(j api.BackgroundJob) string {
+	s := walk.Status{
+		Key:       walk.Key{Kind: j.Kind, Name: cli.ValueOr(j.Name, ""), Tenant: cli.ValueOr(j.Tenant, "")},
+		Done:      uint64(j.Done),
+		Total:     uint64(cli.ValueOr(j.Total, 0)),
+		Remaining: time.Duration(cli.ValueOr(j.RemainingSeconds, 0)) * time.Second,
+	}
+	text := fmt.Sprintf("%s, %s: %s", s.Key, j.Priority, s.Progress())
+	if j.Deadline != nil {
+		text += "; deadline " + cli.FormatTime(*j.Deadline)
+	}
+	if j.Overdue {
+		text += ", OVERDUE"
+	}
+	if j.Error != nil {
+		text += "; FAILING: " + *j.Error
+	}
+	return text
 }
 
 func describeDevice(d api.StatusDevice) string {

@@ -299,7 +299,8 @@ func describeList(l *api.ScreeningList) string {
 			"; another person confirms it with: gatehouse lists undo "+l.Name+" "+l.Active.Id)
 	}
 	if r := l.Repeat; r != nil {
-		text := fmt.Sprintf("%d compared again since %s, hits: %d, withdrawn: %d", r.Compared, cli.FormatTime(r.StartedAt), r.Hits, r.Withdrawn)
+		since := cli.FormatTime(cli.ValueOr(r.PendingSince, r.StartedAt))
+		text := fmt.Sprintf("%d compared again since %s, hits: %d, withdrawn: %d", r.Compared, since, r.Hits, r.Withdrawn)
 		if r.FinishedAt == nil {
 			text += "; not finished yet"
 		}

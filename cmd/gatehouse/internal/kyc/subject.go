@@ -235,6 +235,16 @@ func describeSubject(s *api.Subject) string {
 	w.FieldIf(cli.ValueOr(s.OnHold, false), "ON HOLD", "see 'gatehouse hold list'")
 	w.OptionalTime("erased", s.ErasedAt)
 	w.OptionalTime("last screened", s.LastScreenedAt)
+	for _, l := range cli.ValueOr(s.ScreenedLists, nil) {
+		text := "never"
+		if l.At != nil {
+			text = cli.FormatTime(*l.At)
+		}
+		if l.Pending {
+			text += "; newer entries are still being compared"
+		}
+		w.Fieldf("", "%s: %s", l.List, text)
+	}
 	for _, f := range cli.ValueOr(s.Findings, nil) {
 		w.Fieldf("FINDING", "%s Since %s, in %s", f.Text, cli.FormatTime(f.Since), cli.ValueOr(f.Session, "no session"))
 		if d := f.Dismissal; d != nil {
