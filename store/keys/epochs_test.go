@@ -52,6 +52,7 @@ func TestRewrap(t *testing.T) {
 	if n, err := a.Epoch(shard); n != 2 || err != nil {
 		t.Fatalf("epoch %d, %v", n, err)
 	}
+	a = a.ForBatch() // which keeps the cipher of the key that is destroyed below
 	if _, err := a.Subject(gone, all[gone]); err != nil {
 		t.Errorf("before the end: %v", err)
 	}

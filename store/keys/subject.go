@@ -115,13 +115,9 @@ func (t *Tenant) unwrapSubject(subject string, wrapped []byte, restricted bool) 
 		if err != nil {
 			return err
 		}
-		var erasure, own key
-		defer clear(erasure[:])
+		var own key
 		defer clear(own[:])
-		if err := k.newUnwrapper().open(&erasure, t.id, u.shard, found); err != nil {
-			return err
-		}
-		outer, err := erasure.newCipher(subjectRecordType(wrapped), 0)
+		outer, err := t.erasureCipher(k, u.shard, found, subjectRecordType(wrapped))
 		if err != nil {
 			return err
 		}

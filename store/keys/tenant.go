@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 )
 
 // A tenant has one key, kept by the caller in its wrapped form, and 256 shards
@@ -27,6 +28,7 @@ type Tenant struct {
 	masked  []byte // the tenant's keys, encoded according to kind
 
 	protection protection
+	ciphers    *sync.Map // set only by ForBatch
 }
 
 // NewTenant generates a tenant's key, wrapped by the key-ring, and its erasure keys, which are durable when

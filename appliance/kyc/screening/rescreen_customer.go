@@ -118,7 +118,7 @@ func (s *Service) newComparison(tenant string, snap *snapshot, entries searcher)
 	if err != nil {
 		return nil, err
 	}
-	return &comparison{tenant, key, entries, settings.thresholds(snap.counts)}, nil
+	return &comparison{tenant, key.ForBatch(), entries, settings.thresholds(snap.counts)}, nil
 }
 
 // screenSessions compares the customers of some sessions. It returns how many there were, and those about whom there is anything
