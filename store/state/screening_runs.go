@@ -126,7 +126,8 @@ func (a *applier) advanceRun(l *command.List, r *command.Repeat, p *command.Repe
 		r.Compared, r.Passed = 0, 0
 	}
 
-	r.After, r.Milder, r.Skipped = p.After, p.Milder, p.Skipped
+	r.After, r.Milder = p.After, p.Milder
+	r.Skipped = p.Skipped
 	r.Compared += p.Compared
 	r.Passed += p.Passed
 	r.Total = max(r.Total, p.Total)

@@ -38,8 +38,15 @@ func (f *customerHit) seal() (*command.Raised, error) {
 	if err != nil {
 		return nil, err
 	}
-	one := &command.Raised{Session: cmp.Or(f.through, f.session), List: f.hit.List, Entry: f.hit.Entry, Sum: sum, Beyond: f.hit.Beyond,
-		Reason: f.hit.Category.Reason(), Triage: f.triage}
+	one := &command.Raised{
+		Session: cmp.Or(f.through, f.session),
+		List:    f.hit.List,
+		Entry:   f.hit.Entry,
+		Sum:     sum,
+		Beyond:  f.hit.Beyond,
+		Reason:  f.hit.Category.Reason(),
+		Triage:  f.triage,
+	}
 	one.Sealed, err = f.key.Seal(raisedPlace(one), b)
 	return one, err
 }

@@ -106,7 +106,8 @@ func (s *Service) countSessions(ctx context.Context, w *walk.Worker, tenant stri
 		err = w.Step(ctx, func() error {
 			page, err := s.sessionsAfter(tenant, after, maxShare)
 			total += uint64(len(page))
-			if after = state.AfterAll; len(page) == maxShare {
+			after = state.AfterAll
+			if len(page) == maxShare {
 				after = page[len(page)-1]
 			}
 			return err

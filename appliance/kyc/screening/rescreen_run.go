@@ -288,13 +288,15 @@ func (r *rescreenRun) propose(ctx context.Context, p *command.RepeatScreening, t
 	if p.Triage, err = r.s.MonitoringTriage(r.Tenant, HitReason); err != nil {
 		return err
 	}
-	if to.milder != r.stored.milder || to.after != r.stored.after || to.skipped == nil && r.canAdvance() {
+	if to.milder != r.stored.milder || to.after != r.stored.after || (to.skipped == nil && r.canAdvance()) {
 		to.skipped = slices.Sorted(maps.Keys(r.skipped))
 	}
 
-	p.List, p.Version, p.StartedNs = r.List, r.Version, r.StartedNs
+	p.List, p.Version = r.List, r.Version
+	p.StartedNs = r.StartedNs
 	p.Reason, p.Matcher = HitReason, matcherVersion()
-	p.Milder, p.After, p.Skipped = to.milder, to.after, to.skipped
+	p.Milder, p.After = to.milder, to.after
+	p.Skipped = to.skipped
 	p.Passed, p.Compared = to.passed, to.compared
 	if _, err := r.s.Propose(ctx, r.caller, command.Type_REPEAT_SCREENING, p, nil, events...); err != nil {
 		return err

@@ -18,17 +18,17 @@ import (
 	"gatehouse/store/state"
 )
 
-// crowdSize is more than the first round of a run passes.
-const crowdSize = 40
+// customerCount is more than the first round of a run passes.
+const customerCount = 40
 
-// crowd adds customers 00 to 39, of whom the first and the last have names of their own.
-func (w *world) crowd() {
-	for i := range crowdSize {
+// addCustomers adds customers 00 to 39, of whom the first and the last have names of their own.
+func (w *world) addCustomers() {
+	for i := range customerCount {
 		name := "Berta Musterfrau"
 		switch i {
 		case 0:
 			name = "Otto Specimen"
-		case crowdSize - 1:
+		case customerCount - 1:
 			name = "Xenia Simkute"
 		}
 		w.customer(fmt.Sprintf("%02d", i), called(name))
@@ -69,7 +69,7 @@ const (
 
 func TestNewVersionKeepsProgress(t *testing.T) {
 	w := founded(t)
-	w.crowd()
+	w.addCustomers()
 	w.listOf(xenia)
 	w.interrupt(w.jobs()[0])
 	passed := w.jobs()[0].Done
@@ -81,7 +81,7 @@ func TestNewVersionKeepsProgress(t *testing.T) {
 	jobs := w.jobs()
 	require.Len(t, jobs, 3, "runs")
 	assert.Equal(t, passed, jobs[0].Done, "the progress of the first run")
-	assert.EqualValues(t, crowdSize, jobs[0].Total, "its total")
+	assert.EqualValues(t, customerCount, jobs[0].Total, "its total")
 
 	must(t, w.do(jobs[1]))
 	assert.Equal(t, "review approved ", w.states("00", "39"), "after the second run, which does not wait for the first")
@@ -95,7 +95,7 @@ func TestNewVersionKeepsProgress(t *testing.T) {
 // However many versions arrive before their runs begin, no entry is forgotten.
 func TestManyVersionsLoseNoEntry(t *testing.T) {
 	w := founded(t)
-	w.crowd()
+	w.addCustomers()
 	rows := unknown
 	w.listOf(rows)
 	must(t, w.lists.Rescreen(t.Context()))
@@ -111,7 +111,7 @@ func TestManyVersionsLoseNoEntry(t *testing.T) {
 // An entry that is missing for a day still reaches the customers whom a run has passed meanwhile.
 func TestReturningEntryReachesEverybody(t *testing.T) {
 	w := founded(t)
-	w.crowd()
+	w.addCustomers()
 	w.listOf(unknown + another + xenia)
 	w.interrupt(w.jobs()[0])
 	w.listOf(unknown + another)
@@ -124,7 +124,7 @@ func TestReturningEntryReachesEverybody(t *testing.T) {
 // A party who gets a new id is not approved between the run that withdraws the old one and the run that raises the new one.
 func TestRenumberedPartyStaysInReview(t *testing.T) {
 	w := founded(t)
-	w.crowd()
+	w.addCustomers()
 	w.listOf(unknown + another + otto)
 	must(t, w.lists.Rescreen(t.Context()))
 	w.listOf(unknown + another + otto + xenia)
@@ -135,8 +135,9 @@ func TestRenumberedPartyStaysInReview(t *testing.T) {
 
 func TestSanctionsGoFirst(t *testing.T) {
 	w := founded(t)
-	w.crowd()
-	w.activated(bank, "mixed", map[string][]byte{"own.csv": []byte("id,type,name,category\np-1,person,Otto Specimen,PEP\np-2,person,Xenia Simkute,sanctions\n")})
+	w.addCustomers()
+	const rows = "id,type,name,category\np-1,person,Otto Specimen,PEP\np-2,person,Xenia Simkute,sanctions\n"
+	w.activated(bank, "mixed", map[string][]byte{"own.csv": []byte(rows)})
 	require.Equal(t, walk.Urgent, w.jobs()[0].Priority, "the first part")
 	must(t, w.do(w.jobs()[0]))
 	assert.Equal(t, "approved review ", w.states("00", "39"), "after the sanctions")
@@ -148,7 +149,7 @@ func TestSanctionsGoFirst(t *testing.T) {
 
 func TestProgressCommitsWithItsAlerts(t *testing.T) {
 	w := founded(t)
-	w.crowd()
+	w.addCustomers()
 	w.listOf(otto)
 	w.intercept(func(p *command.RepeatScreening) (*command.Answer, error) {
 		if p.After != "" && w.states("00") == "approved " {
@@ -180,7 +181,7 @@ func (n *otherNodes) Do(node string, r *http.Request) (*http.Response, error) {
 
 func TestOtherNodesTakeShares(t *testing.T) {
 	w := founded(t)
-	w.crowd()
+	w.addCustomers()
 	w.customer("20x", called("Otto Specimen")) // in the share of the node that is down
 	w.listOf(otto + xenia)
 	others := &otherNodes{working: w.service()}
@@ -191,5 +192,5 @@ func TestOtherNodesTakeShares(t *testing.T) {
 	must(t, w.lists.Rescreen(t.Context()))
 	assert.True(t, slices.Contains(others.served, http.StatusOK), "want a share that was taken: %v", others.served)
 	assert.Equal(t, strings.Repeat("review ", 3), w.states("00", "20x", "39"), "the listed customers of the three shares")
-	assert.EqualValues(t, crowdSize+1, w.repeat("own").Compared, "customers compared")
+	assert.EqualValues(t, customerCount+1, w.repeat("own").Compared, "customers compared")
 }

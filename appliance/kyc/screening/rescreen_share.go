@@ -115,7 +115,8 @@ func (r *rescreenRun) askPeer(ctx context.Context, one *share) (answer shareAnsw
 
 	body, err := json.Marshal(shareRequest{r.runPart, one.sessions})
 	if err == nil {
-		answer, err = peer.CallJSON[shareAnswer](ctx, r.s.Peers, one.node, peer.Request{Method: http.MethodPost, Path: SharePath, Body: body, Limit: maxShareBytes})
+		request := peer.Request{Method: http.MethodPost, Path: SharePath, Body: body, Limit: maxShareBytes}
+		answer, err = peer.CallJSON[shareAnswer](ctx, r.s.Peers, one.node, request)
 	}
 	if err != nil {
 		r.s.Log.Debug("a node takes no share of the rescreening for now", "node", one.node, "error", err)

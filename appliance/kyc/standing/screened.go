@@ -46,7 +46,7 @@ func (p *Standing) LastScreened(v *state.View, tenant string) (out Screened, err
 	var newestNs int64
 	reached := make([]reach, len(lists))
 	for _, x := range p.Sessions {
-		if _, err := v.Identity(tenant, x.Id); err != nil && x.State != state.Approved || state.IsReauthentication(x) { // it has no name
+		if _, err := v.Identity(tenant, x.Id); (err != nil && x.State != state.Approved) || state.IsReauthentication(x) { // it has no name
 			continue
 		}
 		through, err := v.ScreenedThrough(x)

@@ -54,8 +54,13 @@ func (v *requestContext) showCluster() error {
 func (v *requestContext) jobViews(jobs []walk.Status) (all []ui.BackgroundJob) {
 	for _, j := range jobs {
 		row := ui.BackgroundJob{
-			Kind: strings.ReplaceAll(j.Kind, "_", " "), Name: j.Name, Priority: j.Priority.String(), Progress: j.Progress(),
-			Deadline: j.Deadline, Overdue: j.IsOverdue(v.Now()), Failing: j.Failure != nil,
+			Kind:     strings.ReplaceAll(j.Kind, "_", " "),
+			Name:     j.Name,
+			Priority: j.Priority.String(),
+			Progress: j.Progress(),
+			Deadline: j.Deadline,
+			Overdue:  j.IsOverdue(v.Now()),
+			Failing:  j.Failure != nil,
 		}
 		if j.Tenant != v.who.Tenant {
 			row.Tenant = j.Tenant

@@ -202,9 +202,16 @@ func (s *Server) backgroundJobsResponse(c access.Caller, platform bool) *[]api.B
 	var all []api.BackgroundJob
 	for _, j := range s.Sources.BackgroundJobs(c.Tenant, platform) {
 		one := api.BackgroundJob{
-			Kind: j.Kind, Name: opt.Of(j.Name), Tenant: opt.Of(j.Tenant), Priority: j.Priority.String(),
-			Since: j.Since.UTC(), Deadline: opt.Of(j.Deadline.UTC()), Overdue: j.IsOverdue(s.Sources.Walks.Now()),
-			Done: int64(j.Done), Total: opt.Of(int64(j.Total)), RemainingSeconds: opt.Of(int64(math.Ceil(j.Remaining.Seconds()))),
+			Kind:             j.Kind,
+			Name:             opt.Of(j.Name),
+			Tenant:           opt.Of(j.Tenant),
+			Priority:         j.Priority.String(),
+			Since:            j.Since.UTC(),
+			Deadline:         opt.Of(j.Deadline.UTC()),
+			Overdue:          j.IsOverdue(s.Sources.Walks.Now()),
+			Done:             int64(j.Done),
+			Total:            opt.Of(int64(j.Total)),
+			RemainingSeconds: opt.Of(int64(math.Ceil(j.Remaining.Seconds()))),
 		}
 		if j.Failure != nil && platform { // it may name the node's files
 			one.Error = new(j.Failure.Error())

@@ -58,8 +58,13 @@ func (s *Server) listResponse(ctx context.Context, l *command.List) api.Screenin
 		out.Undo = &api.ListUndo{ProposedBy: p.By.GetId(), ProposedAt: timeFromNs(p.AtNs)}
 	}
 	if r := l.Repeat; r != nil {
-		out.Repeat = &api.ScreeningRepeat{Compared: int(r.Compared), Hits: int(r.Raised), Withdrawn: int(r.Withdrawn),
-			StartedAt: timeFromNs(r.StartedNs), FinishedAt: opt.Time(state.RescreenedNs(l))}
+		out.Repeat = &api.ScreeningRepeat{
+			Compared:   int(r.Compared),
+			Hits:       int(r.Raised),
+			Withdrawn:  int(r.Withdrawn),
+			StartedAt:  timeFromNs(r.StartedNs),
+			FinishedAt: opt.Time(state.RescreenedNs(l)),
+		}
 		if runs := state.PendingRuns(l); len(runs) > 0 {
 			out.Repeat.Compared, out.Repeat.PendingSince = int(runs[0].Compared), opt.Time(runs[0].StartedNs)
 		}

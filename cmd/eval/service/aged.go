@@ -21,7 +21,7 @@ import (
 const (
 	usualCustomers = 100_000
 	// agedPEPs is the size of the aged bank's PEP list. 'eval peps' has the million.
-	agedPEPs = 20_000
+	agedPEPs = 10_000
 	// photographsDir has small real pictures of different people, below the evaluation data.
 	photographsDir = "faces/fairface"
 	// The seeds differ, so that a customer is on a list only by chance.

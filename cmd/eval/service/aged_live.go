@@ -30,8 +30,11 @@ func (b *benchmark) live(ctx context.Context, bank *agedTenant) error {
 	}
 	half, length := trial.Rate/loadtest.Steady.Rate(1)/2, b.seconds(20, 60)
 
-	t := figure.Table{Title: "Live verifications at half load", Head: []string{"beside", "refused", "p50 ms", "p95 ms"},
-		Note: fmt.Sprintf("By 'gatehouse loadtest steady' on the larger bank's node: %.0f a minute, for %.0f s in each line.", half, length.Seconds())}
+	t := figure.Table{
+		Title: "Live verifications at half load",
+		Head:  []string{"beside", "refused", "p50 ms", "p95 ms"},
+		Note:  fmt.Sprintf("By 'gatehouse loadtest steady' on the larger bank's node: %.0f a minute, for %.0f s in each line.", half, length.Seconds()),
+	}
 	measure := func(beside string) (p95 float64, err error) {
 		result, err := own.test(ctx, loadtest.Steady, length, half)
 		if err != nil {
@@ -67,7 +70,7 @@ func (b *benchmark) live(ctx context.Context, bank *agedTenant) error {
 // duringFirstRun calls do while a list's first run goes on, and fails if that has ended too early.
 func (t *agedTenant) duringFirstRun(ctx context.Context, do func() error) error {
 	const name = "long-peps"
-	days, err := writePEPs(t.node, 10*agedPEPs, pepSeed+1)
+	days, err := writePEPs(t.node, 20*agedPEPs, pepSeed+1)
 	if err != nil {
 		return err
 	}

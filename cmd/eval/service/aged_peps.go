@@ -35,8 +35,11 @@ func PEPs(ctx context.Context, r *figure.Report, o rig.Options) error {
 	}
 	r.Measure("peps_cpu_per_customer", ours.perCustomer)
 	r.Measure("peps_sanctions_during_first_run", ours.during.elapsed.Seconds()/ours.after.elapsed.Seconds())
-	t := figure.Table{Title: fmt.Sprintf("%d new sanctions reach %d customers", newSanctions, customers), Head: []string{"the PEP list", "s"},
-		Note: "From the activation, without a preview. Most of the time goes into the tenant's index, which has all its lists."}
+	t := figure.Table{
+		Title: fmt.Sprintf("%d new sanctions reach %d customers", newSanctions, customers),
+		Head:  []string{"the PEP list", "s"},
+		Note:  "From the activation, without a preview. Most of the time goes into the tenant's index, which has all its lists.",
+	}
 	t.Add("is not there", fmt.Sprintf("%.1f", ours.before.elapsed.Seconds()))
 	t.Add("is in its first run", fmt.Sprintf("%.1f", ours.during.elapsed.Seconds()))
 	t.Add("has reached everybody", fmt.Sprintf("%.1f", ours.after.elapsed.Seconds()))

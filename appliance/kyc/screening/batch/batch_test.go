@@ -51,8 +51,14 @@ type bank struct {
 func newBank(t *testing.T, version uint32) *bank {
 	b := &bank{Cluster: kyctest.NewAt(t, version), t: t, policies: &policies{}, officer: kyctest.Caller(kyctest.Bank, "clara", access.Compliance)}
 	s := b.Store
-	b.lists = screening.New(screening.Config{Backend: s.Backend, Blobs: s.Blobs, Copies: s.Copies,
-		Policies: b.policies, Results: s, Leading: func() bool { return true }})
+	b.lists = screening.New(screening.Config{
+		Backend:  s.Backend,
+		Blobs:    s.Blobs,
+		Copies:   s.Copies,
+		Policies: b.policies,
+		Results:  s,
+		Leading:  func() bool { return true },
+	})
 	b.batch = batch.New(b.people())
 	t.Cleanup(b.lists.Drop)
 	return b
