@@ -22,6 +22,9 @@ const (
 	otherDate     = -5 * oneBit
 )
 
+// maxYearsOff is the greatest difference in years that scores better than otherDate.
+const maxYearsOff = 2
+
 // These are the weights of nationalities, in bits. They are low because the name mostly implies the
 // nationality.
 const (
@@ -38,28 +41,41 @@ type factScore struct {
 // scoreFacts scores the date of birth and nationality, and adds the parts to h if it is not nil.
 func scoreFacts(q *Query, e *list.Entry, h *Hit) (f factScore) {
 	if len(q.Births) > 0 && len(e.Births) > 0 {
-		best, vague := factMatch{bits: otherDate - 1}, false
-		for _, a := range q.Births {
-			for _, b := range e.Births {
-				p := compareBirths(a, b)
-				if p.bits > best.bits {
-					best = p
-				}
-				vague = vague || p.bits == 0 && (a.Day == 0 || b.Day == 0 || isNewYear(a) || isNewYear(b))
-			}
-		}
+		best, vague := bestBirths(q.Births, e.Births)
 		f.birth, f.bits, f.otherBirth = best.bits, best.bits, best.bits <= 0 && !vague
 		best.add(h, Birth)
 	}
-	if len(q.Nationalities) > 0 && len(e.Nationalities) > 0 {
-		p := factMatch{Different, otherNation}
-		if slices.ContainsFunc(q.Nationalities, func(n string) bool { return slices.Contains(e.Nationalities, n) }) {
-			p = factMatch{Same, sameNation}
-		}
+	if p := compareNationalities(q, e); p.how != "" {
 		f.bits += p.bits
 		p.add(h, Nationality)
 	}
 	return f
+}
+
+// bestBirths returns the best match of two sets of dates, and whether some pair is too vague to contradict.
+func bestBirths(asked, listed []list.Date) (best factMatch, vague bool) {
+	best.bits = otherDate - 1
+	for _, a := range asked {
+		for _, b := range listed {
+			p := compareBirths(a, b)
+			if p.bits > best.bits {
+				best = p
+			}
+			vague = vague || p.bits == 0 && (a.Day == 0 || b.Day == 0 || isNewYear(a) || isNewYear(b))
+		}
+	}
+	return best, vague
+}
+
+// compareNationalities returns the zero value unless both sides have a nationality.
+func compareNationalities(q *Query, e *list.Entry) factMatch {
+	switch {
+	case len(q.Nationalities) == 0 || len(e.Nationalities) == 0:
+		return factMatch{}
+	case slices.ContainsFunc(q.Nationalities, func(n string) bool { return slices.Contains(e.Nationalities, n) }):
+		return factMatch{Same, sameNation}
+	}
+	return factMatch{Different, otherNation}
 }
 
 type factMatch struct {
@@ -83,7 +99,7 @@ func compareBirths(a, b list.Date) factMatch {
 	switch {
 	case a.Until > 0 || b.Until > 0 || a.About || b.About:
 		switch {
-		case years == 0, years <= 2 && (a.About || b.About):
+		case years == 0, years <= maxYearsOff && (a.About || b.About):
 			return factMatch{SameYear, inRange}
 		}
 	case a.Day == 0 || b.Day == 0:
@@ -108,7 +124,7 @@ func compareBirths(a, b list.Date) factMatch {
 		return factMatch{SameYear, nearYear}
 	case 1:
 		return factMatch{NearYear, nearYear}
-	case 2:
+	case maxYearsOff:
 		return factMatch{Different, yearsOff}
 	}
 	return factMatch{Different, otherDate}

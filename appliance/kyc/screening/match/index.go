@@ -22,7 +22,9 @@ type Index struct {
 	total      int                // number of entries
 	sizes      []listSize         // indexed like lists
 	documents  map[string][]int32 // number → entries
-	untyped    bool               // some entry is list.Entry.Untyped
+	traits     []traits           // indexed like aliases
+	groups     []*entry           // one entry for each groupKey
+	kinds      []entryKind        // those that some entry has
 	scratches  sync.Pool
 }
 
@@ -88,7 +90,7 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 			return nil, err
 		}
 		e := &ix.entries[i]
-		e.aliases, ix.untyped = int32(len(ix.aliases)), ix.untyped || e.Untyped
+		e.aliases = int32(len(ix.aliases))
 		for _, d := range e.Documents {
 			number := extractNumber(d.Number)
 			for _, n := range []string{normaliseNumber(d.Number), normaliseNumber(number), normaliseNumber(trimLabel(number))} {
@@ -105,8 +107,10 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 		}
 	}
 	ix.buildPostings()
+	ix.addTraits()
 	ix.scratches.New = func() any {
-		return &scratch{found: make([]aliasMatch, len(ix.aliases)), rows: make([]row, ix.vocabulary.Len())}
+		return &scratch{found: make([]aliasMatch, min(len(ix.aliases), blockSize)), rows: make([]row, ix.vocabulary.Len()),
+			groups: make([]groupScore, len(ix.groups))}
 	}
 	return ix, nil
 }

@@ -1,6 +1,7 @@
 package match
 
 import (
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/kyc/screening/list"
@@ -36,12 +37,11 @@ func splitName(r *word.Reader, name string, person bool) []word.Text {
 	return r.SplitOrganisation(name)
 }
 
-// readings returns the ways to read a name of the given kind: true for a person's.
-func (ix *Index) readings(kind list.Kind) []bool {
-	if kind == "" || ix.untyped {
-		return []bool{true, false}
-	}
-	return []bool{kind == list.Person}
+// needsReading reports whether a name of the given kind, read as a person's or as any other, can match some entry.
+func (ix *Index) needsReading(kind list.Kind, person bool) bool {
+	return slices.ContainsFunc(ix.kinds, func(k entryKind) bool {
+		return person == (k.Kind == list.Person) && (kind == "" || kind == k.Kind || k.untyped)
+	})
 }
 
 func (ix *Index) parseName(name string, person bool) queryName {
@@ -51,8 +51,10 @@ func (ix *Index) parseName(name string, person bool) queryName {
 		// In Abdul Azhar, the second word may be the surname, after half of a given name such as Abdul Rauf.
 		texts = []word.Text{{Latin: servant}, {Latin: texts[0].Latin[len(servant):]}}
 	}
-	var roles []word.Kind
-	for _, t := range texts[:min(len(texts), maxWords)] {
+	texts = texts[:min(len(texts), maxWords)]
+	q.words, q.units = make([]word.Word, 0, len(texts)), make([]searchTerm, 0, 2*len(texts))
+	roles := make([]word.Kind, 0, maxWords)
+	for _, t := range texts {
 		w := ix.vocabulary.Word(t)
 		q.words, roles = append(q.words, w), append(roles, w.Kind)
 	}

@@ -5,38 +5,24 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match/word"
-)
-
-const (
-	// maxCandidates is the number of names compared word by word. Ten times as many found no further hits.
-	maxCandidates = 300
-	// maxPerEntry limits the candidates of one entry, so that its aliases do not displace other entries.
-	maxPerEntry = 8
 )
 
 // scratch holds the reusable buffers of one search.
 type scratch struct {
 	stamp   uint32
-	found   []aliasMatch // indexed by alias
+	found   []aliasMatch // indexed by alias within a block
+	groups  []groupScore // indexed like Index.groups
+	credits []credit     // those of a term are adjacent, most similar first
 	rows    []row        // indexed by vocabulary word
 	cells   []cell       // the rows' cells, one per search term
-	touched []int32      // aliases that this search has matched
+	touched []int32      // positions in found
 	chosen  []candidate
 	edges   []wordPair
 	counted []wordPair
 	listed  []*word.Word // the words of the name being compared
 	roles   []word.Kind  // and their roles
 	parts   []Part       // score parts of the name being compared
-}
-
-// aliasMatch accumulates what an alias shares with the query name.
-type aliasMatch struct {
-	stamp uint32
-	unit  int16 // the last search term that matched
-	same  int16 // number of identical words
-	bits  int32
 }
 
 // row locates a word's cells in this search.
@@ -49,8 +35,6 @@ type cell struct {
 	word.Similarity
 }
 
-type candidate struct{ alias, bits int32 }
-
 // Search returns the hits that reach the query's minimum score, are certain or fit, most likely first.
 func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 	least := q.Least
@@ -59,13 +43,17 @@ func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 	}
 	s := ix.scratches.Get().(*scratch)
 	defer ix.scratches.Put(s)
-	best := map[int32]Hit{}
+	best, known := map[int32]Hit{}, similarWords{}
 	for _, name := range q.Names {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		for _, person := range ix.readings(q.Kind) {
+		for _, person := range [...]bool{true, false} {
+			if !ix.needsReading(q.Kind, person) {
+				continue
+			}
 			asked := ix.parseName(name, person)
+			ix.lookupName(s, &asked, known)
 			for _, c := range ix.findCandidates(s, &asked, &q) {
 				of := ix.aliases[c.alias].entry
 				h := ix.compare(s, &asked, c.alias, &q)
@@ -108,50 +96,37 @@ func (ix *Index) isSelected(q *Query, e *entry) bool {
 	return (q.Kind == "" || q.Kind == e.Kind || e.Untyped) && (len(q.Lists) == 0 || slices.Contains(q.Lists, ix.lists[e.list].ID))
 }
 
-// findCandidates returns the listed names that share the most with the query name.
-func (ix *Index) findCandidates(s *scratch, asked *queryName, q *Query) []candidate {
+// lookupName finds the words that are similar to those of a query name. It fills the cells and the credits.
+func (ix *Index) lookupName(s *scratch, asked *queryName, known similarWords) {
 	s.stamp++
-	s.cells, s.touched, s.chosen = s.cells[:0], s.touched[:0], s.chosen[:0]
+	s.cells, s.credits = s.cells[:0], s.credits[:0]
 	for u := range asked.units {
-		ix.lookupTerm(s, asked, u)
+		ix.lookupTerm(s, asked, u, known.find(ix.vocabulary, &asked.units[u].Word))
 		ix.lookupHalves(s, asked, u)
 	}
-	var many [128]int // histogram by whole bits
-	for _, a := range s.touched {
-		f := &s.found[a]
-		if f.bits < minNameBits && int(f.same) < asked.names {
-			continue
-		}
-		e := &ix.entries[ix.aliases[a].entry]
-		if !ix.isSelected(q, e) || asked.person != (e.Kind == list.Person) {
-			continue
-		}
-		c := candidate{a, f.bits + scoreFacts(q, e.Entry, nil).bits}
-		many[min(max(0, c.bits/oneBit), int32(len(many)-1))]++
-		s.chosen = append(s.chosen, c)
-	}
-	// Most candidates have too little in common with the query to be worth sorting.
-	least, n := len(many)-1, 0
-	for ; least > 0 && n < 2*maxCandidates; least-- {
-		n += many[least]
-	}
-	all := slices.DeleteFunc(s.chosen, func(c candidate) bool { return c.bits < int32(least)*oneBit })
-	slices.SortFunc(all, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(b.bits, a.bits), cmp.Compare(a.alias, b.alias))
-	})
-	of := map[int32]int{}
-	all = slices.DeleteFunc(all, func(c candidate) bool {
-		e := ix.aliases[c.alias].entry
-		of[e]++
-		return of[e] > maxPerEntry
-	})
-	return all[:min(len(all), maxCandidates)]
 }
 
-// lookupTerm finds the names that have a word similar to a search term.
-func (ix *Index) lookupTerm(s *scratch, asked *queryName, u int) {
+// similarWords remembers the similar words during one search, because the names of a query and their readings share most words.
+type similarWords map[wordKey][]word.Neighbour
+
+type wordKey struct {
+	word.Text
+	word.Kind
+}
+
+func (known similarWords) find(v *word.Vocabulary, w *word.Word) []word.Neighbour {
+	key := wordKey{word.Text{Latin: w.Text, Loose: w.Loose}, w.Kind}
+	near, found := known[key]
+	if !found {
+		near = v.FindSimilar(w)
+		known[key] = near
+	}
+	return near
+}
+
+// lookupTerm credits the names that have one of the words near a search term.
+func (ix *Index) lookupTerm(s *scratch, asked *queryName, u int, near []word.Neighbour) {
 	unit := &asked.units[u]
-	near := ix.vocabulary.FindSimilar(&unit.Word)
 	names, counted := 0, 0
 	for _, n := range near {
 		for ; counted < len(near) && near[counted].Percent >= n.Percent; counted++ {
@@ -205,27 +180,18 @@ func (ix *Index) lookupHalves(s *scratch, asked *queryName, u int) {
 		if ix.names[b] < ix.names[a] {
 			rarer = b
 		}
+		var both []int32
 		for _, alias := range ix.postings.lookup(rarer) {
 			words := ix.wordsOf(alias)
 			if j := slices.Index(words, a); j >= 0 && j+1 < len(words) && words[j+1] == b {
-				s.credit([]int32{alias}, u, ix.rarity(int(ix.names[rarer])), 1)
+				both = append(both, alias)
 			}
 		}
+		s.credit(both, u, ix.rarity(int(ix.names[rarer])), 1)
 	}
 }
 
-// credit adds the evidence for search term u to the aliases, and the number of identical words.
+// credit records the evidence for search term u in the aliases, and the number of identical words.
 func (s *scratch) credit(aliases []int32, u int, bits int32, same int) {
-	for _, a := range aliases {
-		f := &s.found[a]
-		if f.stamp != s.stamp {
-			*f = aliasMatch{stamp: s.stamp, unit: -1}
-			s.touched = append(s.touched, a)
-		}
-		if f.unit != int16(u) { // else already matched by a more similar word
-			f.unit = int16(u)
-			f.bits += bits
-			f.same += int16(same)
-		}
-	}
+	s.credits = append(s.credits, credit{aliases, int16(u + 1), int16(same), bits})
 }

@@ -39,8 +39,13 @@ func (ix *Index) Subindex(ctx context.Context, lists []List) (*Subindex, error) 
 		return nil, err
 	}
 	w.some = some
-	// Use the word frequencies of the full index.
+	// Use the list sizes and word frequencies of the full index.
 	some.total = ix.total
+	for i, l := range some.lists {
+		if at := slices.IndexFunc(ix.lists, func(o List) bool { return o.ID == l.ID }); at >= 0 {
+			some.sizes[i] = ix.sizes[at]
+		}
+	}
 	for i := range some.vocabulary.Len() {
 		of := some.vocabulary.At(int32(i))
 		names := int32(0)
@@ -56,7 +61,8 @@ func (ix *Index) Subindex(ctx context.Context, lists []List) (*Subindex, error) 
 // the order of pairs can differ.
 const prefilterMargin = 0.1
 
-// Search returns the hits that the full index would return for the subset's entries, with the same scores.
+// Search returns the hits of the full index on the subset's entries that reach the query's minimum score or are certain. It
+// leaves out those that merely fit: they are no alerts, and each would cost a full search.
 func (w *Subindex) Search(ctx context.Context, q Query) ([]Hit, error) {
 	least := q.Least
 	if least == 0 {
@@ -64,7 +70,8 @@ func (w *Subindex) Search(ctx context.Context, q Query) ([]Hit, error) {
 	}
 	if w.some != nil {
 		q.Least = least - prefilterMargin
-		if hits, err := w.some.Search(ctx, q); err != nil || len(hits) == 0 {
+		hits, err := w.some.Search(ctx, q)
+		if err != nil || !slices.ContainsFunc(hits, func(h Hit) bool { return h.Score >= q.Least || h.Certain || h.fitsWholly() }) {
 			return nil, err
 		}
 	}
@@ -72,8 +79,13 @@ func (w *Subindex) Search(ctx context.Context, q Query) ([]Hit, error) {
 	hits, err := w.all.Search(ctx, q)
 	return slices.DeleteFunc(hits, func(h Hit) bool {
 		i, _ := w.all.findEntry(h.List, h.Entry)
-		return !w.wanted[i]
+		return !w.wanted[i] || h.Score < least && !h.Certain
 	}), err
+}
+
+// fitsWholly reports whether a name fits with no word left over. The full search may pair its words so that it is certain.
+func (h *Hit) fitsWholly() bool {
+	return h.Fits && !slices.ContainsFunc(h.Parts, func(p Part) bool { return p.How == Alone })
 }
 
 // findEntry returns the position of an entry in ix.entries, and whether it is there.

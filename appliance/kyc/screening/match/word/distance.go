@@ -51,35 +51,52 @@ const (
 
 // distance returns the weighted edit distance of two words. It stops early once the result must exceed most.
 func distance(a, b string, most int) int {
-	var rows [3][maxWordLen + 1]int
+	var rows [3][maxWordLen + 1]int32
+	var added [maxWordLen]int32
+	row, up, upper := &rows[0], &rows[1], &rows[2]
 	for j := range len(b) {
-		rows[0][j+1] = rows[0][j] + deletionCost(b, j)
+		added[j] = int32(deletionCost(b, j))
+		row[j+1] = row[j] + added[j]
 	}
+	var before byte // the letter of a before x
 	for i := range len(a) {
-		row, up, upper := &rows[(i+1)%3], &rows[i%3], &rows[(i+2)%3]
-		gone := deletionCost(a, i)
-		row[0] = up[0] + gone
-		least := row[0]
+		row, up, upper = upper, row, up
+		x, gone := a[i], int32(deletionCost(a, i))
+		costs, asOne := &substitutionCosts[x&127], ocrLetter(before, x)
+		d := up[0] + gone
+		row[0] = d
+		least, left := d, byte(0) // left is the letter of b before y
 		for j := range len(b) {
-			d := min(up[j]+substitutionCost(a[i], b[j]), up[j+1]+gone, row[j]+deletionCost(b, j))
-			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+			y := b[j]
+			d = min(up[j]+int32(costs[y&127]), up[j+1]+gone, d+added[j])
+			if x == left && before == y {
 				d = min(d, upper[j-1]+exchanged)
 			}
-			if i > 0 && isOCRConfusable(a[i-1], a[i], b[j]) {
+			if y == asOne {
 				d = min(d, upper[j]+twoForOne)
 			}
-			if j > 0 && isOCRConfusable(b[j-1], b[j], a[i]) {
+			if (x == 'm' || x == 'w') && ocrLetter(left, y) == x {
 				d = min(d, up[j-1]+twoForOne)
 			}
-			row[j+1] = d
-			least = min(least, d)
+			row[j+1], least, left = d, min(least, d), y
 		}
-		if least > most+otherLetter { // a transposition could still lower the cost
-			return least
+		if int(least) > most+otherLetter { // a transposition could still lower the cost
+			return int(least)
+		}
+		before = x
+	}
+	return int(row[len(b)])
+}
+
+// substitutionCosts holds substitutionCost for all pairs of ASCII characters.
+var substitutionCosts = func() (costs [128][128]uint8) {
+	for a := range byte(len(costs)) {
+		for b := range byte(len(costs)) {
+			costs[a][b] = uint8(substitutionCost(a, b))
 		}
 	}
-	return rows[len(a)%3][len(b)]
-}
+	return costs
+}()
 
 func deletionCost(s string, i int) int {
 	switch {
@@ -111,8 +128,15 @@ func substitutionCost(a, b byte) int {
 	return otherLetter
 }
 
-func isOCRConfusable(a, b, one byte) bool {
-	return a == 'r' && b == 'n' && one == 'm' || a == 'v' && b == 'v' && one == 'w'
+// ocrLetter returns the letter for which OCR takes two others, or 0.
+func ocrLetter(a, b byte) byte {
+	switch {
+	case a == 'r' && b == 'n':
+		return 'm'
+	case a == 'v' && b == 'v':
+		return 'w'
+	}
+	return 0
 }
 
 func isVowel(c byte) bool {

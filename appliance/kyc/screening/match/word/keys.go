@@ -7,8 +7,8 @@ import (
 
 // newSoundReplacer returns a replacer that unifies the spellings of one sound across languages. Longer
 // patterns come first, because the first match wins.
-func newSoundReplacer() *strings.Replacer {
-	return strings.NewReplacer(
+func newSoundReplacer() *replacer {
+	return newReplacer(
 		"schtsch", "sc", "shch", "sc", "tsch", "c", "tch", "c", "sch", "s", "tsh", "c", "dzh", "j", "dsch", "j",
 		"cz", "c", "dj", "j", "sh", "s", "ch", "c", "zh", "j", "kh", "k", "gh", "g", "ph", "f", "th", "t", "dh", "d", "bh", "b",
 		"ck", "k", "ct", "kt", "cr", "kr", "cl", "kl", "cq", "k", "qu", "k", "q", "k", "tz", "ts", "x", "ks", "w", "v",
@@ -19,8 +19,8 @@ func newSoundReplacer() *strings.Replacer {
 }
 
 // newVowelReplacer returns a replacer that reduces vowels to three, as in Arabic, and merges vowel pairs.
-func newVowelReplacer() *strings.Replacer {
-	return strings.NewReplacer("ai", "a", "ae", "a", "ay", "a", "ei", "a", "ia", "a", "ie", "a", "ya", "a", "au", "u",
+func newVowelReplacer() *replacer {
+	return newReplacer("ai", "a", "ae", "a", "ay", "a", "ei", "a", "ia", "a", "ie", "a", "ya", "a", "au", "u",
 		"ao", "u", "iu", "u", "io", "u", "yu", "u", "e", "a", "o", "u", "y", "i")
 }
 
@@ -36,7 +36,8 @@ func (r *Reader) phoneticKey(s string) string {
 	if stem, ok := strings.CutSuffix(s, "ez"); ok && len(stem) > 2 { // Pérez, Peres
 		s = stem + "es"
 	}
-	b := slices.Compact([]byte(r.vowels.Replace(r.sounds.Replace(s))))
+	var sounds, key [maxWordLen]byte
+	b := slices.Compact(r.vowels.appendReplaced(key[:0], r.sounds.appendReplaced(sounds[:0], []byte(s))))
 	b = b[:min(len(b), maxWordLen)]
 	if n := len(b); n > 2 && b[n-1] == 'h' {
 		b = b[:n-1]
@@ -44,12 +45,12 @@ func (r *Reader) phoneticKey(s string) string {
 	return string(b)
 }
 
-// nicknameKey returns the key of a name in the nickname table. Short names must match exactly.
-func (r *Reader) nicknameKey(s string) string {
+// nicknameKey returns the key in the nickname table of a name with the given phonetic key. Short names must match exactly.
+func nicknameKey(s, sound string) string {
 	if len(s) < 5 {
 		return s
 	}
-	return r.phoneticKey(s)
+	return sound
 }
 
 // trimArticle removes the article from a name of origin written as one word, such as Alhashimi.
@@ -62,9 +63,9 @@ func trimArticle(s string) string {
 
 // skeleton returns a word's consonants, merging those that are easily confused, and for each a mask of the
 // vowels that follow it.
-func (r *Reader) skeleton(s string) (bones, vowels string) {
-	var b, v []byte
-	s = r.sounds.Replace(trimArticle(s))
+func (r *Reader) skeleton(text string) (bones, vowels string) {
+	b, v := make([]byte, 0, maxWordLen), make([]byte, 0, maxWordLen)
+	s := r.sounds.appendReplaced(make([]byte, 0, maxWordLen), []byte(trimArticle(text)))
 	for i := range len(s) {
 		c, sound := s[i], byte(0)
 		switch c {
@@ -116,26 +117,65 @@ func vowelsMatch(loose, latin string) bool {
 	return true
 }
 
-// pinyinReadings returns the pinyin of each way to read a word as one to three Mandarin syllables.
-func (r *Reader) pinyinReadings(s string) (all []string) {
-	const most = 24 // a word rarely has more than four readings
-	if len(s) < 2 || len(s) > 18 {
-		return nil
-	}
-	var read func(rest, as string, syllables int)
-	read = func(rest, as string, syllables int) {
-		if rest == "" && !slices.Contains(all, as) {
-			all = append(all, as)
-		}
-		if rest == "" || syllables == 3 {
+const (
+	maxSyllables   = 3  // of a Chinese name
+	maxSyllableLen = 6  // as in zhuang
+	maxReadings    = 24 // a word rarely has more than four
+)
+
+// syllableTree finds the Mandarin syllables with which a text begins.
+type syllableTree struct {
+	pinyin []string // of the syllables that end here
+	next   [26]*syllableTree
+}
+
+// add adds a spelling of a syllable. One that is not all lower-case letters is in no word.
+func (t *syllableTree) add(spelling, pinyin string) {
+	for i := range len(spelling) {
+		letter := spelling[i] - 'a'
+		if int(letter) >= len(t.next) {
 			return
 		}
-		for n := min(6, len(rest)); n > 0 && len(all) < most; n-- {
-			for _, pinyin := range r.syllables[rest[:n]] {
-				read(rest[n:], as+pinyin, syllables+1)
-			}
+		if t.next[letter] == nil {
+			t.next[letter] = &syllableTree{}
+		}
+		t = t.next[letter]
+	}
+	t.pinyin = append(t.pinyin, pinyin)
+}
+
+// pinyinReadings returns the pinyin of each way to read a word as one to three Mandarin syllables.
+func (r *Reader) pinyinReadings(s string) []string {
+	if len(s) < 2 {
+		return nil
+	}
+	return r.appendReadings(nil, s, [maxSyllables]string{}, 0)
+}
+
+// appendReadings appends the readings that begin with the first n syllables of read, longest syllables first.
+func (r *Reader) appendReadings(all []string, rest string, read [maxSyllables]string, n int) []string {
+	if rest == "" {
+		if text := read[0] + read[1] + read[2]; !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+		return all
+	}
+	if len(rest) > (maxSyllables-n)*maxSyllableLen {
+		return all
+	}
+	var found [maxSyllableLen][]string
+	for i, t := 0, &r.syllables; i < min(len(rest), maxSyllableLen); i++ {
+		letter := rest[i] - 'a'
+		if int(letter) >= len(t.next) || t.next[letter] == nil {
+			break
+		}
+		t = t.next[letter]
+		found[i] = t.pinyin
+	}
+	for i := len(found) - 1; i >= 0 && len(all) < maxReadings; i-- {
+		for _, read[n] = range found[i] {
+			all = r.appendReadings(all, rest[i+1:], read, n+1)
 		}
 	}
-	read(s, "", 0)
 	return all
 }

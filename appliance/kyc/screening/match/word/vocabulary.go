@@ -24,9 +24,9 @@ func NewVocabulary(r *Reader) *Vocabulary {
 
 // These prefixes distinguish the kinds of key in Vocabulary.keys.
 const (
-	bySound    = "s"
-	bySkeleton = "b"
-	byReading  = "m"
+	bySound    = 's'
+	bySkeleton = 'b'
+	byReading  = 'm'
 )
 
 // Add adds a word if it is new, and returns its ID. IDs start at 0.
@@ -39,10 +39,10 @@ func (v *Vocabulary) Add(t Text) int32 {
 	v.ids[t] = id
 	w := v.Word(t)
 	v.words = append(v.words, w)
-	v.keys.add(bySound+w.Sound, id)
-	v.keys.add(bySkeleton+w.Skeleton, id)
+	v.keys.add(bySound, w.Sound, id)
+	v.keys.add(bySkeleton, w.Skeleton, id)
 	for _, p := range w.readings {
-		v.keys.add(byReading+p, id)
+		v.keys.add(byReading, p, id)
 	}
 	for _, f := range w.families {
 		v.families[f] = append(v.families[f], id)
@@ -73,29 +73,29 @@ type Neighbour struct {
 
 // FindSimilar returns all words similar to w, most similar first.
 func (v *Vocabulary) FindSimilar(w *Word) []Neighbour {
-	var out []Neighbour
-	add := func(ids []int32) {
-		for _, id := range ids {
-			if l := w.Compare(&v.words[id]); l.Percent > 0 {
-				out = append(out, Neighbour{id, l})
-			}
-		}
-	}
-	add(v.keys.lookup(bySound + w.Sound))
-	add(v.keys.lookup(bySkeleton + w.Skeleton))
+	ids := v.keys.appendIDs(make([]int32, 0, 16), bySound, w.Sound)
+	ids = v.keys.appendIDs(ids, bySkeleton, w.Skeleton)
 	for _, p := range w.readings {
-		add(v.keys.lookup(byReading + p))
+		ids = v.keys.appendIDs(ids, byReading, p)
 	}
 	for _, f := range w.families {
-		add(v.families[f])
+		ids = append(ids, v.families[f]...)
 	}
 	if !w.Loose {
-		add(v.text.findSimilar(w.Text))
+		ids = v.text.appendSimilar(ids, w.Text)
+	}
+	slices.Sort(ids)
+
+	var out []Neighbour
+	for _, id := range slices.Compact(ids) {
+		if l := w.Compare(&v.words[id]); l.Percent > 0 {
+			out = append(out, Neighbour{id, l})
+		}
 	}
 	slices.SortFunc(out, func(a, b Neighbour) int {
 		return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(a.ID, b.ID))
 	})
-	return slices.CompactFunc(out, func(a, b Neighbour) bool { return a.ID == b.ID })
+	return out
 }
 
 // lengthBuckets groups words by length, which a typo rarely changes much.
@@ -138,21 +138,33 @@ func maxEdits(length int) int {
 	return 3
 }
 
-// findSimilar returns the words within maxEdits of text, including text itself.
-func (s *lengthBuckets) findSimilar(text string) (ids []int32) {
+// appendSimilar appends the words within maxEdits of text, including text itself.
+func (s *lengthBuckets) appendSimilar(ids []int32, text string) []int32 {
 	most := maxEdits(len(text))
 	if most == 0 {
-		return nil
+		return ids
 	}
 	p, letters := newPattern(text), letterSet(text)
 	for n := max(1, len(text)-most); n <= min(maxWordLen, len(text)+most); n++ {
-		longer := max(n-len(text), len(text)-n)
-		f := &s[n]
-		for i, l := range f.letters {
-			if bits.OnesCount64(l^letters) <= 2*most-longer && p.editDistance(f.text[i*n:(i+1)*n]) <= most {
+		f, differing := &s[n], 2*most-max(n-len(text), len(text)-n)
+		for i := skipUnlike(f.letters, 0, letters, differing); i < len(f.letters); i = skipUnlike(f.letters, i+1, letters, differing) {
+			if p.editDistance(f.text[i*n:(i+1)*n]) <= most {
 				ids = append(ids, f.ids[i])
 			}
 		}
 	}
 	return ids
+}
+
+// skipUnlike returns the position, from i on, of the first set that differs from letters in at most the given number of bits.
+// Inlined, its loop would spill registers.
+//
+//go:noinline
+func skipUnlike(sets []uint64, i int, letters uint64, most int) int {
+	for n, set := range sets[i:] {
+		if bits.OnesCount64(set^letters) <= most {
+			return i + n
+		}
+	}
+	return len(sets)
 }

@@ -59,15 +59,15 @@ type Reader struct {
 	letters   map[rune]string
 	kinds     map[string]Kind
 	families  map[string][]int16 // nickname groups, keyed by nicknameKey
-	syllables map[string][]string
+	syllables syllableTree
 	phrases   map[string][]phrase
-	sounds    *strings.Replacer
-	vowels    *strings.Replacer
+	sounds    *replacer
+	vowels    *replacer
 }
 
 // NewReader returns a Reader with the embedded tables.
 func NewReader() (*Reader, error) {
-	r := &Reader{letters: map[rune]string{}, kinds: map[string]Kind{}, families: map[string][]int16{}, syllables: map[string][]string{},
+	r := &Reader{letters: map[rune]string{}, kinds: map[string]Kind{}, families: map[string][]int16{},
 		phrases: parsePhrases(phrasesText), sounds: newSoundReplacer(), vowels: newVowelReplacer()}
 	for _, f := range parseLines(lettersText) {
 		silent := false
@@ -99,13 +99,13 @@ func NewReader() (*Reader, error) {
 		for _, w := range f {
 			all := strings.Split(w, "/")
 			for _, s := range all {
-				r.syllables[s] = append(r.syllables[s], all[0])
+				r.syllables.add(s, all[0])
 			}
 		}
 	}
 	for i, f := range parseLines(alikeText) {
 		for _, w := range f {
-			if s := r.nicknameKey(w); !slices.Contains(r.families[s], int16(i)) {
+			if s := nicknameKey(w, r.phoneticKey(w)); !slices.Contains(r.families[s], int16(i)) {
 				r.families[s] = append(r.families[s], int16(i))
 			}
 		}
@@ -136,8 +136,7 @@ type Text struct {
 
 // Split splits a name into its words.
 func (r *Reader) Split(name string) []Text {
-	var out []Text
-	var b []byte
+	out, b := make([]Text, 0, 4), make([]byte, 0, maxWordLen)
 	loose := false
 	end := func() {
 		if len(b) > 0 {
@@ -153,14 +152,20 @@ func (r *Reader) Split(name string) []Text {
 		}
 	}
 	for _, c := range norm.NFKC.String(name) {
+		switch { // most names need no table
+		case c == ' ':
+			end()
+			continue
+		case c < utf8.RuneSelf && (unicode.IsLetter(c) || unicode.IsDigit(c)):
+			add(string(c))
+			continue
+		}
 		latin, known := r.letters[unicode.ToLower(c)]
 		if !known && unicode.In(c, unicode.Latin, unicode.Greek, unicode.Cyrillic) { // a letter with marks
 			c, _ = utf8.DecodeRuneInString(norm.NFD.String(string(c)))
 			latin, known = r.letters[unicode.ToLower(c)]
 		}
 		switch {
-		case c < utf8.RuneSelf && (unicode.IsLetter(c) || unicode.IsDigit(c)):
-			add(string(c))
 		case known:
 			// An ayn within a word adds no vowel.
 			if loose = loose || unicode.In(c, unicode.Arabic, unicode.Hebrew); c != 'ع' || len(b) == 0 {
@@ -238,12 +243,12 @@ func (r *Reader) Word(t Text) Word {
 	t.Latin = t.Latin[:min(len(t.Latin), maxWordLen)]
 	w := Word{Text: t.Latin, Loose: t.Loose, Kind: r.kinds[t.Latin], Sound: r.phoneticKey(t.Latin)}
 	w.Skeleton, w.vowels = r.skeleton(t.Latin)
-	if strings.Trim(w.Text, digits) == "" {
+	if !strings.ContainsFunc(w.Text, func(c rune) bool { return c < '0' || c > '9' }) {
 		w.Kind = Number
 	} else if len(w.Text) == 1 {
 		w.Kind = Initial
 	}
-	if w.families = r.families[r.nicknameKey(w.Text)]; !t.Loose {
+	if w.families = r.families[nicknameKey(w.Text, w.Sound)]; !t.Loose {
 		w.readings = r.pinyinReadings(w.Text)
 	}
 	return w
