@@ -193,7 +193,7 @@ type Entries struct {
 func (*Entries) template() string { return "entries" }
 
 // Entry is an entry of a list.
-type Entry struct{ ID, Name, Aliases, Births, Nationalities, Documents, Programs, Remarks, Until string }
+type Entry struct{ ID, Name, Aliases, Births, Nationalities, Documents, Programs, Offices, Sanctions, Remarks, Until string }
 
 // EntryPage shows either an entry, or the form that adds or changes one.
 type EntryPage struct {

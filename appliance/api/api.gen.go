@@ -3239,9 +3239,15 @@ type ListEntry struct {
 	Names         []string  `json:"names"`
 	Nationalities *[]string `json:"nationalities,omitempty"`
 
+	// Offices Its public offices, each in words with its term. Current ones come first
+	Offices *[]string `json:"offices,omitempty"`
+
 	// Programs Why it is listed
 	Programs *[]string `json:"programs,omitempty"`
 	Remarks  *string   `json:"remarks,omitempty"`
+
+	// Sanctions The measures against it, each in words with its authority and term. Those in force come first
+	Sanctions *[]string `json:"sanctions,omitempty"`
 
 	// ValidUntil The last day on which it applies, as `2027-12-31`; absent if it does not expire
 	ValidUntil *string `json:"valid_until,omitempty"`

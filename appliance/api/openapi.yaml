@@ -8443,6 +8443,8 @@ components:
         nationalities: {type: array, items: {type: string}}
         documents: {type: array, items: {type: string}}
         programs: {type: array, items: {type: string}, description: Why it is listed}
+        offices: {type: array, items: {type: string}, description: "Its public offices, each in words with its term. Current ones come first"}
+        sanctions: {type: array, items: {type: string}, description: "The measures against it, each in words with its authority and term. Those in force come first"}
         valid_until: {type: string, description: "The last day on which it applies, as `2027-12-31`; absent if it does not expire"}
         category: {type: string, description: "What follows from that: `sanctions`, `pep`, `adverse_media` or `own`"}
         remarks: {type: string}

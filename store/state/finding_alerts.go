@@ -127,7 +127,7 @@ func openAlerts(r reader, tenant string, judged []Judged, history []*command.Scr
 		// A later judgement settles an alert too: a case shows only the newest form of an entry.
 		j := prevailing(judged, h.List, h.Entry)
 		covers := bytes.Equal(j.GetSum(), h.Sum) && (j.GetSame() || !h.Beyond)
-		if current[alertKey{h.Session, h.List, h.Entry}] != h || covers || j.GetIndex() > h.Index {
+		if current[alertKey{h.Session, h.List, h.Entry}] != h || covers || j.GetIndex() > h.Index || isConfirmedSince(r, h, history) {
 			continue
 		}
 		s, err := loadOptional[command.Session](r, sessions, key(tenant, h.Session)) // a load test's session may be gone
@@ -139,6 +139,17 @@ func openAlerts(r reader, tenant string, judged []Judged, history []*command.Scr
 		}
 	}
 	return open, nil
+}
+
+// sinceSettlingConfirmations is the version from which confirming a true match settles the alerts before it.
+const sinceSettlingConfirmations = 8
+
+// isConfirmedSince reports whether the entry of an alert was judged a true match after it. That keeps the judgement's index if
+// the entry has returned to the form that was judged before.
+func isConfirmedSince(r reader, alert *command.ScreeningRecord, history []*command.ScreeningRecord) bool {
+	return metaUint64(r, metaVersion) >= sinceSettlingConfirmations && slices.ContainsFunc(history, func(h *command.ScreeningRecord) bool {
+		return h.Kind == RecordTrueMatch && h.List == alert.List && h.Entry == alert.Entry && h.Index > alert.Index
+	})
 }
 
 // isOpenIn reports whether a session has an alert on an entry that waits for a judgement.

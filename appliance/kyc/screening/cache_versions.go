@@ -109,14 +109,14 @@ func (s *Service) pendingSnapshot(ctx context.Context, l *command.List) (*snapsh
 	return s.cache.preview(ctx, l.Tenant, lists)
 }
 
-// changedEntries returns the entries of after that are new or changed. Both versions must be sorted by ID.
+// changedEntries returns the entries of after with which the customers must be compared. Both versions must be sorted by ID.
 func changedEntries(before, after []list.Entry) []list.Entry {
 	if len(before) == 0 {
 		return after
 	}
 	var changed []list.Entry
 	for c := range diff(before, after) {
-		if c.After != nil {
+		if c.needsComparison() {
 			changed = append(changed, *c.After)
 		}
 	}

@@ -20,15 +20,24 @@ type Category string
 // These are the categories. Only a true match of Sanctions can never be approved.
 const (
 	Sanctions    Category = "sanctions"
-	AdverseMedia Category = "adverse_media"
-	Own          Category = "own" // any other reason on a list of the bank
+	AdverseMedia Category = "adverse_media" // any other reason on a published list
+	Own          Category = "own"           // any other reason on a list of the bank
 	PEP          Category = "pep"
 )
 
 // CategoryOf returns the category of an entry. An entry with several reasons has the most serious one.
 func CategoryOf(e *list.Entry) Category {
-	c, _ := categorise(e.Programs, e.Own)
+	c, _ := categoriseEntry(e)
 	return c
+}
+
+// categoriseEntry returns the category of an entry, and whether it is politically exposed.
+func categoriseEntry(e *list.Entry) (c Category, exposed bool) {
+	c, exposed = categorise(e.Programs, e.Own)
+	if e.Adverse {
+		c = AdverseMedia
+	}
+	return c, exposed
 }
 
 // Reason returns the reason code of a case about an alert of this category.
@@ -70,12 +79,6 @@ func (r *Result) CountCategory(c Category) (n int) {
 // isPEP reports whether an entry is a PEP and nothing worse. Such entries have a threshold of their own.
 func isPEP(e *list.Entry) bool { return CategoryOf(e) == PEP }
 
-// isWeakerCategory reports whether a true match becomes approvable, or needs a higher score, when its entry
-// moves from one category to another.
-func isWeakerCategory(before, after Category) bool {
-	return before != after && (before == Sanctions || after == PEP)
-}
-
 // categorise returns the category of an entry with these programs, and whether the entry is politically exposed,
 // which a sanctioned one may be too.
 func categorise(programs []string, own bool) (c Category, exposed bool) {
@@ -85,7 +88,7 @@ func categorise(programs []string, own bool) (c Category, exposed bool) {
 	case own:
 		return categoriseText(strings.Join(programs, ";"))
 	}
-	return categoriseTopics(programs), slices.Contains(programs, "role.pep") || slices.Contains(programs, "role.rca")
+	return categoriseTopics(programs), slices.ContainsFunc(programs, list.IsPEPTopic)
 }
 
 // categoriseTopics reads the topics of OpenSanctions. Any other code means sanctions, so that a new programme

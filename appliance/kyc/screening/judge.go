@@ -169,7 +169,7 @@ func (s *Service) judgeResult(tenant, subject string, r *Result) error {
 		j := all.On(h.List, h.Entry)
 		h.Accepted, h.Beyond, h.ReversalBy = false, false, j.GetReversal().GetBy().GetId()
 		switch {
-		case j == nil || hex.EncodeToString(j.Sum) != h.Sum:
+		case !appliesTo(j, h):
 		case j.Same:
 			h.Judged, h.Accepted = Same, j.AcceptedIn != ""
 		default:

@@ -164,7 +164,7 @@ func (r *rescreenRun) withdrawHits(ctx context.Context, entries []list.Entry) er
 			if h.List != r.list.Name || r.skipped[h.Session] != nil {
 				continue
 			}
-			if e := findSuccessor(entries, h.Entry); e != nil && string(e.Sum[:]) == string(h.Sum) {
+			if staysRaised(h, findSuccessor(entries, h.Entry)) {
 				continue
 			}
 			e := proposal.Event(r.caller, audit.ScreeningRepeat, "session", h.Session)

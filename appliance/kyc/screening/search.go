@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -100,6 +101,8 @@ type EntrySummary struct {
 	Nationalities []string  `json:"nationalities,omitempty"`
 	Documents     []string  `json:"documents,omitempty"`
 	Programs      []string  `json:"programs,omitempty"`
+	Offices       []string  `json:"offices,omitempty"`   // each with its term
+	Sanctions     []string  `json:"sanctions,omitempty"` // each with its authority and term
 	Remarks       string    `json:"remarks,omitempty"`
 	Until         string    `json:"valid_until,omitempty"`
 	// Category is missing from hits that 0.3.0 stored, until Service.ApplyJudgements derives it.
@@ -133,6 +136,8 @@ const (
 	maxShown   = 20 // names, documents and the like
 	maxRemarks = 1000
 	maxValue   = 400 // characters of a name or another value: the longest published have some 300
+	maxTerms   = 8   // offices, and sanctions
+	maxTerm    = 200 // characters of each
 )
 
 // Search screens against a tenant's lists. It returns nil if no list is active or required. If subject is
@@ -270,6 +275,7 @@ func (r *Result) MergeLater(later ...Hit) *Result {
 		case i < 0:
 			r.Hits = append(r.Hits, h)
 		case r.Hits[i].Sum != h.Sum || !r.Hits[i].Alert:
+			h.MonitoredAt = cmp.Or(h.MonitoredAt, r.Hits[i].MonitoredAt) // see staysRaised
 			r.Hits[i] = h
 		default:
 			r.Hits[i] = merged(r.Hits[i], h)
@@ -349,6 +355,19 @@ func summariseEntry(e *list.Entry, name int) EntrySummary {
 		l.Programs = append(l.Programs, clip(p, maxValue))
 	}
 	l.Remarks, l.Until = clip(l.Remarks, maxRemarks), e.Until
-	l.Category, l.PEP = categorise(e.Programs, e.Own)
+	l.Category, l.PEP = categoriseEntry(e)
+	if e.Terms != nil {
+		l.Offices, l.Sanctions = clipTerms(e.Terms.Offices), clipTerms(e.Terms.Sanctions)
+	}
 	return l
+}
+
+func clipTerms(all []string) (shown []string) {
+	for _, text := range all[:min(len(all), maxTerms)] {
+		shown = append(shown, clip(text, maxTerm))
+	}
+	if len(all) > maxTerms {
+		shown = append(shown, fmt.Sprintf("and %d more", len(all)-maxTerms))
+	}
+	return shown
 }

@@ -229,6 +229,9 @@ func (u *Upload) fillStats(l *list.List, before *loadedVersion) error {
 		v.Names += uint64(len(e.Names))
 		io.WriteString(hash, e.ID+"\x00")
 		hash.Write(e.Sum[:])
+		if e.Terms != nil {
+			fmt.Fprintf(hash, "%q%q", e.Terms.Offices, e.Terms.Sanctions)
+		}
 	}
 	var err error
 	if v.Sum, err = u.tenant.BlindIndex("list", hash.Sum(nil)); err != nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
@@ -23,6 +24,8 @@ const (
 	sinceMappedLists = 6
 	// sinceListExtras is the command version from which all nodes know list.Mapping.Extras.
 	sinceListExtras = 7
+	// sinceListMeanings is the command version from which all nodes know list.Mapping.Day.
+	sinceListMeanings = 8
 	// maxMistakeBytes limits the mistakes in a problem as JSON, because clients read 64 KiB of a problem.
 	maxMistakeBytes = 40 << 10
 )
@@ -72,6 +75,9 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 		return nil, err
 	}
 	u.mapping.Extras = version >= sinceListExtras
+	if version >= sinceListMeanings {
+		u.mapping.Day = s.Now().UTC().Format(time.DateOnly)
+	}
 	earlier, files := s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, u.version, u.key)
 	if l, err = list.ReadMapped(ctx, earlier, &u.mapping, files...); err == nil {
 		err = l.Check(s.Now())

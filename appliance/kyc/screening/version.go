@@ -117,6 +117,12 @@ func entryValues(e *list.Entry) []string {
 	for _, d := range e.Documents {
 		all = append(all, d.String())
 	}
+	if !e.Own { // an own list's programs name it
+		all = append(all, "category "+string(CategoryOf(e)))
+	}
+	if e.Terms != nil {
+		all = slices.Concat(all, e.Terms.Offices, e.Terms.Sanctions)
+	}
 	if e.Until != "" {
 		all = append(all, "valid until "+e.Until)
 	}
@@ -146,7 +152,7 @@ func diff(before, after []list.Entry) iter.Seq[Change] {
 				c.After, after = &after[0], after[1:]
 			default:
 				c.Before, c.After, before, after = &before[0], &after[0], before[1:], after[1:]
-				if c.Before.Sum == c.After.Sum {
+				if c.Before.Sum == c.After.Sum && c.Before.Terms.Equal(c.After.Terms) {
 					continue
 				}
 			}

@@ -410,8 +410,9 @@ func (x *Session) screeningBlocks() (blocks []document.Block) {
 		if x.AlertsOf == "" {
 			status.Note = prefixed("Found by ongoing monitoring on ", formatDay(h.MonitoredAt))
 		}
-		t.Rows = append(t.Rows, []document.Text{document.Plain(entryText(h.Name, h.Category, h.List, h.Entry, h.Version)),
-			document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
+		entry := document.Plain(entryText(h.Name, h.Category, h.List, h.Entry, h.Version))
+		entry.Note = join(". ", prefixed("Offices: ", strings.Join(h.Offices, "; ")), prefixed("Sanctions: ", strings.Join(h.Sanctions, "; ")))
+		t.Rows = append(t.Rows, []document.Text{entry, document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
 	}
 	return append(blocks, t)
 }

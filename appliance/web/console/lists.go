@@ -274,6 +274,8 @@ func hitView(h *screening.Hit, who *screenedPerson) ui.Hit {
 		{Name: "Nationality", This: who.nationality, Other: strings.Join(h.Nationalities, ", ")},
 		{Name: "Documents", This: who.document, Other: strings.Join(h.Documents, "; ")},
 		{Name: "Listed for", Other: strings.Join(h.Programs, "; ")},
+		{Name: "Offices", Other: strings.Join(h.Offices, "; ")},
+		{Name: "Sanctions", Other: strings.Join(h.Sanctions, "; ")},
 	} {
 		if cmp.Or(side.This, side.Other) != "" {
 			out.Sides = append(out.Sides, side)

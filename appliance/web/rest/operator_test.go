@@ -24,7 +24,7 @@ func TestEveryMemberIsListedOrWithheld(t *testing.T) {
 		"CaseStep":         "note due_diligence earlier_holder withdrawn_at",
 		"Result":           "chip challenge earlier_session monitored_customer likeness screening",
 		"ScreeningHit":     "judgement new_facts accepted reversal_proposed_by monitored_at",
-		"ListEntry":        "remarks",
+		"ListEntry":        "remarks offices sanctions",
 		"Statistics":       "stored_bytes",
 		"StatisticsPeriod": "review_reasons rejection_reasons reviewer_reasons fraud_signals scores cost",
 		"StatisticsTotals": "suspected attacks deadlines_met deadline_rate overdue other_decisions other_in_time other_late " +

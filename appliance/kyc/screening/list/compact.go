@@ -34,6 +34,9 @@ func (c *compactor) compact(e *Entry) {
 		was = &c.earlier[i]
 		e.ID = was.ID
 	}
+	if e.Terms.Equal(was.Terms) {
+		e.Terms = was.Terms
+	}
 	e.FormerIDs = reuse(e.FormerIDs, was.FormerIDs)
 	e.Names, e.Documents = reuse(e.Names, was.Names), reuse(e.Documents, was.Documents)
 	e.Nationalities, e.Programs = c.internCodes(e.Nationalities, was.Nationalities), c.internCodes(e.Programs, was.Programs)

@@ -4,6 +4,7 @@ package list
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -35,8 +36,23 @@ type Entry struct {
 
 	// Untyped means that its list does not say what it is. Kind is then a guess, so it is compared with every kind of customer.
 	Untyped bool `json:",omitzero"`
+	// Adverse means that the publisher states another reason than a sanction that binds a bank, which Programs alone does not show.
+	Adverse bool `json:",omitzero"`
 	// FormerIDs holds the IDs that the publisher has merged into this entry, sorted. They are not part of Sum.
 	FormerIDs []string `json:",omitzero"`
+	// Terms is nil unless the publisher has records of the party's offices or sanctions. They are not part of Sum.
+	Terms *Terms `json:",omitzero"`
+}
+
+// Terms describes a party's offices and sanctions with their periods. Those in force come first.
+type Terms struct {
+	Offices   []string
+	Sanctions []string // each with its authority
+}
+
+// Equal reports whether t and o are the same. Either may be nil.
+func (t *Terms) Equal(o *Terms) bool {
+	return t == o || t != nil && o != nil && slices.Equal(t.Offices, o.Offices) && slices.Equal(t.Sanctions, o.Sanctions)
 }
 
 // Name is a name or alias of an entry, in any script and word order.

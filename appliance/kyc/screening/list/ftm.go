@@ -53,6 +53,7 @@ type ftmParser struct {
 	documents  map[string][]Document // keyed by the holder's ID
 	names      map[string][]string   // in documents, keyed likewise
 	sanctioned map[string]bool       // parties with a sanction that has no end
+	terms      ftmTerms
 }
 
 // withLine adds the file and line to an error.
@@ -70,6 +71,7 @@ func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
 	}
 	defer s.Close()
 	p := &ftmParser{builder: g, file: f.file.Name, documents: map[string][]Document{}, names: map[string][]string{}, sanctioned: map[string]bool{}}
+	p.terms = newFTMTerms()
 	for last := false; !last; {
 		p.line++
 		s.limiter.reset()
@@ -88,13 +90,16 @@ func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
 		}
 	}
 	p.link()
-	g.sumContents()
+	g.sumMeanings(p.linkTerms())
 	return nil
 }
 
 func (p *ftmParser) addLine(line []byte) error {
 	var e ftmEntity
 	if err := unmarshalJSON(line, &e); err != nil {
+		return err
+	}
+	if err := p.addTerm(&e, line); err != nil {
 		return err
 	}
 	v := &e.Properties
@@ -128,10 +133,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity, line []byte) error {
 	case len(v.Holder)*len(numbers) > maxParts:
 		return formatErrorf("the record %s gives its holders more than %d numbers", CleanID(e.ID), maxParts)
 	}
-	var country string
-	if len(v.Country) == 1 {
-		country = p.countries.Alpha2(v.Country[0])
-	}
+	country := p.onlyCountry(v.Country)
 	for _, id := range v.Holder {
 		id = CleanID(id)
 		for _, number := range numbers {
@@ -179,7 +181,7 @@ func (p *ftmParser) addParty(e *ftmEntity, line []byte) error {
 	r.births, r.countries = p.parseBirths(p, parseAnyDate, v.BirthDate...), slices.Concat(v.Nationality, v.Citizenship)
 	r.programs, r.remarks = slices.Concat(v.Topics, v.ProgramID), slices.Concat(v.Position, v.Notes)
 	if related {
-		r.remarks = slices.Insert(r.remarks, 0, "Not listed itself, but related to a listed party")
+		r.remarks = slices.Insert(r.remarks, 0, relatedRemark)
 	}
 	r.addNumbers("Passport", v.PassportNumber)
 	r.addNumbers("ID", v.IDNumber)
@@ -193,7 +195,8 @@ func (p *ftmParser) addParty(e *ftmEntity, line []byte) error {
 	return p.addCompacted(&r)
 }
 
-// link gives the parties their documents and their category, once all lines are known.
+// link gives the parties their documents, once all lines are known. It also marks the PEPs as release 0.6.0 did, which
+// sumMeanings corrects.
 func (p *ftmParser) link() {
 	for i := range p.list.Entries {
 		e := &p.list.Entries[i]
@@ -218,6 +221,9 @@ func (p *ftmParser) link() {
 		p.ignored.add(holderless, len(left))
 	}
 }
+
+// relatedRemark begins the remarks of a party that is no target.
+const relatedRemark = "Not listed itself, but related to a listed party"
 
 // pepProgram marks an entry as a mere PEP, as the category "pep" of a bank's own list does.
 const pepProgram = "pep"

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// targets.simple.csv has no topics, so a PEP is recognised by the titles of the sources that name it.
+// targets.simple.csv has no topics, so a PEP is recognised by the titles of the sources that name it. Stored versions depend on these
+// words, so classifySource has the further ones.
 var (
 	pepSource = regexp.MustCompile(`(?i)\bpeps?\b|politic|wikidata|leaders|parliament|legislat|congress|senat|assembly|deputies|representatives|` +
 		`bundestag|duma|knesset|cabinet|minister|governor|mayor|council|committee of the regions|judges|judicia|ambassador|officials|declaration`)
@@ -16,7 +17,10 @@ var (
 )
 
 // sourceClass says what the sources of an entry are.
-type sourceClass struct{ pep, adverse bool }
+type sourceClass struct {
+	pep, adverse bool
+	says         statement
+}
 
 // readSimpleTargets reads OpenSanctions' targets.simple.csv.
 func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
@@ -25,6 +29,7 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		return err
 	}
 	classes := map[string]sourceClass{} // a million rows share a few hundred sources
+	var meanings []meaning              // indexed like the entries
 	err := g.readRows(ctx, f, func(t *csvTable) error {
 		values := func(column string) []string { return slices.Sorted(slices.Values(splitValues(t.get(column)))) }
 		r := record{id: t.get("id"), kind: ftmKind(t.get("schema")), untyped: t.get("schema") == "LegalEntity"}
@@ -46,14 +51,24 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		r.remarks = slices.Concat(sources, []string{labelled("Countries", strings.ToUpper(strings.Join(values("countries"), ", ")))}, sanctions)
 		r.programs = slices.DeleteFunc(values("program_ids"), func(code string) bool { return code == pepProgram })
 		pep, adverse := false, len(sanctions)+len(r.programs) > 0
+		var says statements
 		for _, title := range sources {
 			c, known := classes[title]
 			if !known {
-				if c = (sourceClass{pepSource.MatchString(title), adverseSource.MatchString(title)}); len(classes) < maxParts {
+				if c = (sourceClass{pepSource.MatchString(title), adverseSource.MatchString(title), classifySource(title)}); len(classes) < maxParts {
 					classes[title] = c
 				}
 			}
 			pep, adverse = pep || c.pep, adverse || c.adverse
+			says[c.says] = true
+		}
+		// A sanction without a programme or a date is an empty value in quotes.
+		m, isSanctioned := asListed, t.get("sanctions") != "" || len(r.programs) > 0
+		if !isSanctioned && (pep && !adverse || says[holdsOffice] && !says[forbids]) {
+			m = exposed
+		}
+		if g.readsMeanings() {
+			meanings = append(meanings, m)
 		}
 		if pep && !adverse {
 			r.programs = []string{pepProgram}
@@ -63,7 +78,9 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		}
 		return g.addCompacted(&r)
 	}, "id", "schema", "name", "aliases", "birth_date", "sanctions", "dataset")
-	g.sumContents()
+	if err == nil {
+		g.sumMeanings(meanings)
+	}
 	return err
 }
 

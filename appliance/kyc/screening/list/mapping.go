@@ -23,6 +23,9 @@ type Mapping struct {
 	Salt []byte `json:"salt"`
 	// Extras reads the names and numbers of a published list that release 0.5.0 left out, and allows more entries.
 	Extras bool `json:"extras,omitempty"`
+	// Day is the day of the import, as 2027-12-31. With it, OpenSanctions' entries mean what the publisher states on that
+	// day; without it, what release 0.6.0 took them for.
+	Day string `json:"day,omitempty"`
 	// Strict refuses a column that is neither known nor in Columns, so that a person can say what it holds.
 	Strict bool `json:"-"`
 }

@@ -416,6 +416,8 @@ func writeListEntryFields(w *cli.Text, e *api.ListEntry) {
 			w.Field(one.name, strings.Join(*one.all, "; "))
 		}
 	}
+	w.Each("office", cli.ValueOr(e.Offices, nil))
+	w.Each("sanction", cli.ValueOr(e.Sanctions, nil))
 	w.Optional("valid until", e.ValidUntil)
 	w.Optional("remarks", e.Remarks)
 }
