@@ -62,7 +62,9 @@ func TestMilderCategoryReopensAndApprovesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := banktest.NewAt(t, c.version)
-			cleared, rejected, waiting := b.Onboard("K-1", emeka), b.Onboard("K-2", ingrid), b.Onboard("K-3", rafael)
+			cleared := b.Onboard("K-1", emeka)
+			rejected := b.Onboard("K-2", ingrid)
+			waiting := b.Onboard("K-3", rafael)
 			publish(b, c.before, emeka, ingrid, rafael)
 			b.Judge(b.Officer, cleared, emeka.Surname, "false_positive")
 			b.Approve(b.Officer, cleared, "not_listed")

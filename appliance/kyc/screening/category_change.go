@@ -53,5 +53,5 @@ func appliesTo(j *command.Judgement, h *Hit) bool {
 		return false
 	}
 	softened := list.SoftenedSum(j.Sum)
-	return hex.EncodeToString(j.Sum) == h.Sum || !j.Same && hex.EncodeToString(softened[:]) == h.Sum
+	return hex.EncodeToString(j.Sum) == h.Sum || (!j.Same && hex.EncodeToString(softened[:]) == h.Sum)
 }

@@ -44,9 +44,19 @@ func (v *requestContext) entriesPage() (*ui.Entries, error) {
 func entryView(e *list.Entry) ui.Entry {
 	s := screening.Summarise(e)
 	join := func(all []string) string { return strings.Join(all, "; ") }
-	return ui.Entry{ID: e.ID, Name: s.Name, Aliases: join(s.Names[1:]), Births: ui.Day(join(s.Births)), Nationalities: join(s.Nationalities),
-		Documents: join(s.Documents), Programs: join(s.Programs), Offices: join(s.Offices), Sanctions: join(s.Sanctions),
-		Remarks: s.Remarks, Until: ui.Day(s.Until)}
+	return ui.Entry{
+		ID:            e.ID,
+		Name:          s.Name,
+		Aliases:       join(s.Names[1:]),
+		Births:        ui.Day(join(s.Births)),
+		Nationalities: join(s.Nationalities),
+		Documents:     join(s.Documents),
+		Programs:      join(s.Programs),
+		Offices:       join(s.Offices),
+		Sanctions:     join(s.Sanctions),
+		Remarks:       s.Remarks,
+		Until:         ui.Day(s.Until),
+	}
 }
 
 // entryPage shows the form for a new entry or for one of the latest version, or else the entry of the active version.

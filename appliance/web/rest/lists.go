@@ -334,9 +334,20 @@ func (s *Server) removeListEntry(r *request, name, entry string) (*api.Screening
 }
 
 func listEntryResponse(id string, l screening.EntrySummary) api.ListEntry {
-	return api.ListEntry{Id: id, Kind: api.ListedKind(l.Kind), Names: l.Names, Remarks: opt.Of(l.Remarks), ValidUntil: opt.Of(l.Until),
-		Category: opt.Of(string(l.Category)), Births: opt.Slice(l.Births), Nationalities: opt.Slice(l.Nationalities),
-		Documents: opt.Slice(l.Documents), Programs: opt.Slice(l.Programs), Offices: opt.Slice(l.Offices), Sanctions: opt.Slice(l.Sanctions)}
+	return api.ListEntry{
+		Id:            id,
+		Kind:          api.ListedKind(l.Kind),
+		Names:         l.Names,
+		Remarks:       opt.Of(l.Remarks),
+		ValidUntil:    opt.Of(l.Until),
+		Category:      opt.Of(string(l.Category)),
+		Births:        opt.Slice(l.Births),
+		Nationalities: opt.Slice(l.Nationalities),
+		Documents:     opt.Slice(l.Documents),
+		Programs:      opt.Slice(l.Programs),
+		Offices:       opt.Slice(l.Offices),
+		Sanctions:     opt.Slice(l.Sanctions),
+	}
 }
 
 // screeningResponse converts a screening result to its API form. It returns nil for nil.

@@ -52,7 +52,10 @@ type Terms struct {
 
 // Equal reports whether t and o are the same. Either may be nil.
 func (t *Terms) Equal(o *Terms) bool {
-	return t == o || t != nil && o != nil && slices.Equal(t.Offices, o.Offices) && slices.Equal(t.Sanctions, o.Sanctions)
+	if t == nil || o == nil {
+		return t == o
+	}
+	return slices.Equal(t.Offices, o.Offices) && slices.Equal(t.Sanctions, o.Sanctions)
 }
 
 // Name is a name or alias of an entry, in any script and word order.

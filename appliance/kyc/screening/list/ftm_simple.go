@@ -55,7 +55,8 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		for _, title := range sources {
 			c, known := classes[title]
 			if !known {
-				if c = (sourceClass{pepSource.MatchString(title), adverseSource.MatchString(title), classifySource(title)}); len(classes) < maxParts {
+				c = sourceClass{pepSource.MatchString(title), adverseSource.MatchString(title), classifySource(title)}
+				if len(classes) < maxParts {
 					classes[title] = c
 				}
 			}
@@ -64,7 +65,7 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		}
 		// A sanction without a programme or a date is an empty value in quotes.
 		m, isSanctioned := asListed, t.get("sanctions") != "" || len(r.programs) > 0
-		if !isSanctioned && (pep && !adverse || says[holdsOffice] && !says[forbids]) {
+		if !isSanctioned && ((pep && !adverse) || (says[holdsOffice] && !says[forbids])) {
 			m = exposed
 		}
 		if g.readsMeanings() {

@@ -38,8 +38,8 @@ func (s measure) mayBeUnder(programme string) bool {
 
 // ftmTerms collects the records about offices and sanctions until all lines are known.
 type ftmTerms struct {
-	positions map[string]string     // titles, keyed by ID
-	offices   map[string][]term     // keyed by the holder's ID
+	positions map[string]string    // titles, keyed by ID
+	offices   map[string][]term    // keyed by the holder's ID
 	sanctions map[string][]measure // keyed likewise
 }
 
@@ -131,7 +131,8 @@ func (p *ftmParser) describeTerms(all []term) []string {
 	var inForce, ended []string
 	for _, t := range all {
 		text := joinTexts(", ", t.what, t.period)
-		if text = intern(p.texts, text, text); t.ended {
+		text = intern(p.texts, text, text)
+		if t.ended {
 			ended = append(ended, text)
 		} else {
 			inForce = append(inForce, text)
@@ -157,7 +158,7 @@ func hasEnded(end string, statuses []string, day string) bool {
 		return false
 	}
 	order := strings.Compare(end, day[:len(end)])
-	return order < 0 || order == 0 && len(statuses) > 0
+	return order < 0 || (order == 0 && len(statuses) > 0)
 }
 
 func describePeriod(start, end string, statuses []string) string {
@@ -178,9 +179,13 @@ func inCountry(name, country string) string {
 	return name + " (" + country + ")"
 }
 
-// joinTexts cleans and joins two texts, either of which may be empty.
+// maxTermPart limits the bytes of a title, an authority or a period, because one record may be about any number of parties.
+const maxTermPart = 500
+
+// joinTexts cleans, shortens and joins two texts, either of which may be empty.
 func joinTexts(separator, a, b string) string {
-	a, b = clean(a), clean(b)
+	shorten := func(s string) string { return clean(strings.ToValidUTF8(s[:min(len(s), maxTermPart)], "")) }
+	a, b = shorten(a), shorten(b)
 	if a == "" || b == "" {
 		return a + b
 	}

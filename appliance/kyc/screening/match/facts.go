@@ -61,7 +61,7 @@ func bestBirths(asked, listed []list.Date) (best factMatch, vague bool) {
 			if p.bits > best.bits {
 				best = p
 			}
-			vague = vague || p.bits == 0 && (a.Day == 0 || b.Day == 0 || isNewYear(a) || isNewYear(b))
+			vague = vague || (p.bits == 0 && (a.Day == 0 || b.Day == 0 || isNewYear(a) || isNewYear(b)))
 		}
 	}
 	return best, vague

@@ -109,8 +109,11 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 	ix.buildPostings()
 	ix.addTraits()
 	ix.scratches.New = func() any {
-		return &scratch{found: make([]aliasMatch, min(len(ix.aliases), blockSize)), rows: make([]row, ix.vocabulary.Len()),
-			groups: make([]groupScore, len(ix.groups))}
+		return &scratch{
+			found:  make([]aliasMatch, min(len(ix.aliases), blockSize)),
+			rows:   make([]row, ix.vocabulary.Len()),
+			groups: make([]groupScore, len(ix.groups)),
+		}
 	}
 	return ix, nil
 }

@@ -279,7 +279,7 @@ func TestWatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		want = slices.DeleteFunc(want, func(h match.Hit) bool {
-			return h.Score < q.Least && !h.Certain || !slices.ContainsFunc(all[:100], func(e list.Entry) bool { return e.ID == h.Entry })
+			return (h.Score < q.Least && !h.Certain) || !slices.ContainsFunc(all[:100], func(e list.Entry) bool { return e.ID == h.Entry })
 		})
 		got, err := watch.Search(t.Context(), q)
 		if err != nil || len(got) != len(want) || len(want) > 0 && !reflect.DeepEqual(got, want) {

@@ -58,8 +58,14 @@ func sample(t *testing.T, seed uint64, entries, queries int) (lists []List, aske
 
 	for i := range entries {
 		p := g.Person()
-		e := list.Entry{ID: fmt.Sprintf("%06d", i), Kind: kinds[g.IntN(5)], Untyped: g.Chance(0.05), Births: g.births(p.Birth),
-			Nationalities: g.nationalities(p.Nationality), Names: []list.Name{{Text: p.Name()}, {Text: g.name(p), Weak: g.Chance(0.2)}}}
+		e := list.Entry{
+			ID:            fmt.Sprintf("%06d", i),
+			Kind:          kinds[g.IntN(5)],
+			Untyped:       g.Chance(0.05),
+			Births:        g.births(p.Birth),
+			Nationalities: g.nationalities(p.Nationality),
+			Names:         []list.Name{{Text: p.Name()}, {Text: g.name(p), Weak: g.Chance(0.2)}},
+		}
 		l := &lists[i%20/19]
 		l.Entries = append(l.Entries, e)
 		if i >= queries {
@@ -69,8 +75,13 @@ func sample(t *testing.T, seed uint64, entries, queries int) (lists []List, aske
 		if g.Chance(0.5) {
 			p = g.Person()
 		}
-		asked = append(asked, Query{Names: []string{g.name(p), g.name(p)}, Kind: kinds[g.IntN(6)], Births: g.births(p.Birth),
-			Nationalities: g.nationalities(p.Nationality), Lists: [][]string{nil, nil, nil, {"peps"}}[g.IntN(4)]})
+		asked = append(asked, Query{
+			Names:         []string{g.name(p), g.name(p)},
+			Kind:          kinds[g.IntN(6)],
+			Births:        g.births(p.Birth),
+			Nationalities: g.nationalities(p.Nationality),
+			Lists:         [][]string{nil, nil, nil, {"peps"}}[g.IntN(4)],
+		})
 	}
 	return lists, asked
 }

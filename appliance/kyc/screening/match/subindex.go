@@ -79,7 +79,7 @@ func (w *Subindex) Search(ctx context.Context, q Query) ([]Hit, error) {
 	hits, err := w.all.Search(ctx, q)
 	return slices.DeleteFunc(hits, func(h Hit) bool {
 		i, _ := w.all.findEntry(h.List, h.Entry)
-		return !w.wanted[i] || h.Score < least && !h.Certain
+		return !w.wanted[i] || (h.Score < least && !h.Certain)
 	}), err
 }
 

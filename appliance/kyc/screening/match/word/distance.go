@@ -53,14 +53,16 @@ const (
 func distance(a, b string, most int) int {
 	var rows [3][maxWordLen + 1]int32
 	var added [maxWordLen]int32
-	row, up, upper := &rows[0], &rows[1], &rows[2]
+	row := &rows[0]
+	up, upper := &rows[1], &rows[2]
 	for j := range len(b) {
 		added[j] = int32(deletionCost(b, j))
 		row[j+1] = row[j] + added[j]
 	}
 	var before byte // the letter of a before x
 	for i := range len(a) {
-		row, up, upper = upper, row, up
+		up, upper = upper, up
+		row, up = up, row
 		x, gone := a[i], int32(deletionCost(a, i))
 		costs, asOne := &substitutionCosts[x&127], ocrLetter(before, x)
 		d := up[0] + gone
@@ -78,7 +80,8 @@ func distance(a, b string, most int) int {
 			if (x == 'm' || x == 'w') && ocrLetter(left, y) == x {
 				d = min(d, up[j-1]+twoForOne)
 			}
-			row[j+1], least, left = d, min(least, d), y
+			row[j+1] = d
+			least, left = min(least, d), y
 		}
 		if int(least) > most+otherLetter { // a transposition could still lower the cost
 			return int(least)
@@ -88,7 +91,7 @@ func distance(a, b string, most int) int {
 	return int(row[len(b)])
 }
 
-// substitutionCosts holds substitutionCost for all pairs of ASCII characters.
+// substitutionCosts holds substitutionCost for all pairs of ASCII characters. It never changes.
 var substitutionCosts = func() (costs [128][128]uint8) {
 	for a := range byte(len(costs)) {
 		for b := range byte(len(costs)) {

@@ -67,8 +67,14 @@ type Reader struct {
 
 // NewReader returns a Reader with the embedded tables.
 func NewReader() (*Reader, error) {
-	r := &Reader{letters: map[rune]string{}, kinds: map[string]Kind{}, families: map[string][]int16{},
-		phrases: parsePhrases(phrasesText), sounds: newSoundReplacer(), vowels: newVowelReplacer()}
+	r := &Reader{
+		letters:  map[rune]string{},
+		kinds:    map[string]Kind{},
+		families: map[string][]int16{},
+		phrases:  parsePhrases(phrasesText),
+		sounds:   newSoundReplacer(),
+		vowels:   newVowelReplacer(),
+	}
 	for _, f := range parseLines(lettersText) {
 		silent := false
 		for _, w := range f[1:] {
@@ -248,7 +254,8 @@ func (r *Reader) Word(t Text) Word {
 	} else if len(w.Text) == 1 {
 		w.Kind = Initial
 	}
-	if w.families = r.families[nicknameKey(w.Text, w.Sound)]; !t.Loose {
+	w.families = r.families[nicknameKey(w.Text, w.Sound)]
+	if !t.Loose {
 		w.readings = r.pinyinReadings(w.Text)
 	}
 	return w
