@@ -222,7 +222,7 @@ func (s *Service) wouldAlert(ctx context.Context, w *match.Subindex, entries []l
 	identities []match.Query) (bool, error) {
 	var r Result
 	for _, q := range identities {
-		q.Least = bar.minScore()
+		q.Least = bar.minAlert()
 		hits, err := w.Search(ctx, q)
 		if err != nil {
 			return false, err

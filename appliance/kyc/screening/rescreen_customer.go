@@ -149,7 +149,7 @@ func (s *Service) screenCustomer(ctx context.Context, c *comparison, f *customer
 
 	var hits []partyHit
 	for _, q := range identities {
-		q.Least = c.bar.minScore()
+		q.Least = c.bar.minAlert()
 		some, err := c.entries.Search(ctx, q)
 		if err != nil {
 			return nil, err

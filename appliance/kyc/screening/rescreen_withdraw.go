@@ -41,7 +41,7 @@ func (r *rescreenRun) withdrawHits(ctx context.Context) error {
 			if h.List != r.List {
 				continue
 			}
-			if e := findSuccessor(entries, h.Entry); e != nil && string(e.Sum[:]) == string(h.Sum) {
+			if staysRaised(h, findSuccessor(entries, h.Entry)) {
 				continue
 			}
 			if err := r.withdrawHit(ctx, l, h); err != nil {

@@ -44,7 +44,10 @@ func (s *Service) MonitoringTriage(tenant, reason string) (*command.Triage, erro
 type thresholds struct{ alert, pep float64 }
 
 // minScore returns the lowest score of interest.
-func (b thresholds) minScore() float64 { return min(b.alert, b.pep, match.Note) }
+func (b thresholds) minScore() float64 { return min(b.minAlert(), match.Note) }
+
+// minAlert returns the least score of an alert. A search that shows no other hits is faster with it.
+func (b thresholds) minAlert() float64 { return min(b.alert, b.pep) }
 
 // personCounts counts the people on each list. Longer lists produce more false matches.
 type personCounts struct{ pep, others []int }
