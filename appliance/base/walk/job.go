@@ -31,6 +31,8 @@ type Key struct {
 	Kind   string // one word, or several with underscores; it labels the metrics
 	Tenant string // empty if the job is the node's or the cluster's
 	Name   string // tells the jobs of one kind and tenant apart, in words for people
+	// Serial tells jobs of the same name apart.
+	Serial int64
 }
 
 // String returns the job's name in a message.
@@ -49,8 +51,9 @@ func (k Key) String() string {
 type Job struct {
 	Key
 	Priority Priority
-	// Since is when it became due, and Within how long it may take from then. It has no deadline if that is zero.
-	Since  time.Time
+	// Since is when it became due. If it is zero, that is when this node first saw it.
+	Since time.Time
+	// Within is how long it may take from then, or zero if it has no deadline.
 	Within time.Duration
 	// Done and Total count its rows or pictures. Total is zero while it is unknown.
 	Done, Total uint64
@@ -101,4 +104,14 @@ func Round(d time.Duration) string {
 		return fmt.Sprintf("%.0f h", d.Hours())
 	}
 	return fmt.Sprintf("%.0f days", d.Hours()/24)
+}
+
+// DescribeOverdue describes the first of some jobs that has passed its deadline, or returns "".
+func DescribeOverdue(jobs []Status, now time.Time) string {
+	for _, j := range jobs {
+		if j.IsOverdue(now) {
+			return fmt.Sprintf("%s has been due for %s: %s", j.Key, Round(now.Sub(j.Since)), j.Progress())
+		}
+	}
+	return ""
 }

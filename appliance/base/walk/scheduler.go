@@ -96,6 +96,7 @@ func (s *Scheduler) Worker(tenant string, p Priority) *Worker {
 
 // Do runs a job that has no source, because its caller waits for it. It is shown like the others, but is not repeated.
 func (s *Scheduler) Do(ctx context.Context, j Job) error {
+	j.Since = cmp.Or(j.Since, s.Now())
 	t := &tracked{job: j, worker: s.Worker(j.Tenant, j.Priority)}
 	s.mu.Lock()
 	s.waited[t] = true
@@ -107,6 +108,20 @@ func (s *Scheduler) Do(ctx context.Context, j Job) error {
 		delete(s.waited, t)
 	}()
 	return j.Run(ctx, t.worker)
+}
+
+// Finish runs the jobs of a source one by one until it has none left for this node, or until some have failed.
+func (s *Scheduler) Finish(ctx context.Context, source Source) error {
+	for {
+		jobs, err := source()
+		jobs = slices.DeleteFunc(jobs, func(j Job) bool { return j.Run == nil })
+		for _, j := range jobs {
+			err = errors.Join(err, s.Do(ctx, j))
+		}
+		if err != nil || len(jobs) == 0 {
+			return err
+		}
+	}
 }
 
 // Run starts and stops the jobs of the sources until ctx is done.
@@ -157,6 +172,7 @@ func (s *Scheduler) update(source int, jobs []Job) {
 			t = &tracked{source: source}
 			s.known[j.Key] = t
 		}
+		j.Since = cmp.Or(j.Since, t.job.Since, s.Now())
 		t.job, offered[j.Key] = j, true
 	}
 
@@ -164,7 +180,7 @@ func (s *Scheduler) update(source int, jobs []Job) {
 		if t.source != source || (offered[key] && t.job.Run != nil) {
 			continue
 		}
-		t.job.Run = nil
+		t.job.Run, t.worker = nil, nil
 		t.forgetFailure()
 		if t.cancel != nil {
 			t.cancel() // it stays known until it has returned, so that no second run starts beside it
