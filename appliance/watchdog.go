@@ -119,6 +119,9 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			if t, err := n.tier.Status(); err == nil { // the state reports its own errors
 				n.setAlarm(watch.TierFailing, t.Problem)
 			}
+			if s, err := n.webhooks.Status(""); err == nil { // the state reports its own errors
+				n.setAlarm(watch.WebhookFilling, s.Filling)
+			}
 			locked, unchecked := n.tenantKeys.Alarms()
 			n.setAlarm(watch.TenantLocked, locked)
 			n.setAlarm(watch.TenantKeyUnchecked, unchecked)

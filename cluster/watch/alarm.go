@@ -38,6 +38,7 @@ const (
 	TrustStale          Kind = "trust_stale"
 	TrustUnreadable     Kind = "trust_unreadable"
 	ErasureLate         Kind = "erasure_late"
+	WebhookFilling      Kind = "webhook_filling"
 
 	CommandFault       Kind = "command_fault"
 	TaskParked         Kind = "task_parked"
@@ -83,7 +84,7 @@ func Kinds() []Kind {
 		ZoneMajority, SlowLink, HSMFailing, KeyFileFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid, RolledBack,
-		TierFailing, QueueLong,
+		TierFailing, QueueLong, WebhookFilling,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
@@ -152,6 +153,8 @@ func (k Kind) Description() string {
 			"longer; no verification was lost."
 	case QueueLong:
 		return "More than 1,000 verifications wait for a worker on this node. None is lost, but their results are late."
+	case WebhookFilling:
+		return "A webhook's undelivered events have reached half of its limit. At the limit, the oldest are dropped."
 	case BackupNotDrilled:
 		return "No drill has shown within the last eight days that the backup can be restored."
 	case ListStale:
@@ -315,6 +318,8 @@ func (k Kind) Advice() string {
 	case ApproversRelated:
 		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such " +
 			"pairs in its settings. If one person holds both, run 'gatehouse client revoke'."
+	case WebhookFilling:
+		return "Have the tenant repair the receiver ('gatehouse webhook test WEBHOOK' prints the cause), and then run 'gatehouse webhook resend'."
 	case TierFailing:
 		return "'gatehouse tier status' says why. Check that the tier and the backup are mounted on every node, writable and not full."
 	case BackupKeepsKeys:

@@ -52,6 +52,8 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-node-cannot-load-a-model-pack"
 	case TenantLocked, TenantKeyUnchecked:
 		return "docs/runbook.md#a-tenant-is-locked"
+	case WebhookFilling:
+		return "docs/runbook.md#a-webhooks-queue-is-filling"
 	case QueueLong:
 		return "docs/runbook.md#verifications-are-slow-or-refused"
 	case ManyRejections:

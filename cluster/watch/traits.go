@@ -7,7 +7,7 @@ func (k Kind) IsClusterWide() bool {
 		BackupLate, BackupNotDrilled, BackupKeepsKeys, StandbyLate, FenceInvalid, RolledBack,
 		ListStale, ListOutdated, TrustStale, RescreeningStalled, RescreeningPaused,
 		CommandFault, TaskParked, ApproversRelated, EmergencyAccess,
-		CanaryRolledBack, RecomputationStalled:
+		CanaryRolledBack, RecomputationStalled, WebhookFilling:
 		return true
 	}
 	return false

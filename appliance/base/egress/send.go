@@ -13,12 +13,13 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strconv"
 	"time"
 
 	"gatehouse/store/textfile"
 )
 
-// maxHeaders limits a response's headers, which are discarded.
+// maxHeaders limits a response's headers.
 const maxHeaders = 16 << 10
 
 // ErrAuthority means that a file contains no CA certificate.
@@ -29,6 +30,8 @@ type Failure struct {
 	Code   string
 	Status int // HTTP status; 0 if there was no response
 	Err    error
+	// RetryAfter is how long the response asks the sender to wait, or 0.
+	RetryAfter time.Duration
 
 	timeout time.Duration
 	peer    string
@@ -158,12 +161,30 @@ func (s Sender) Post(ctx context.Context, m Message, read func(io.Reader) error)
 	case status >= 300 && status < 400:
 		return status, &Failure{Code: Redirected, Status: status}
 	case status < 200 || status >= 300:
-		return status, &Failure{Code: RefusedStatus, Status: status}
+		return status, &Failure{Code: RefusedStatus, Status: status, RetryAfter: retryAfter(answer.Header, m.At)}
 	}
 	if err := read(answer.Body); err != nil {
 		return status, classifyFailure(err, m.Timeout)
 	}
 	return status, nil
+}
+
+// retryAfter reads Retry-After, in seconds or as a date (RFC 9110, 10.2.3). A date counts from the response's own Date, if it has
+// one, because the other side's clock may be wrong.
+func retryAfter(h http.Header, now time.Time) time.Duration {
+	text := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(seconds) * time.Second
+	}
+
+	at, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	if theirs, err := http.ParseTime(h.Get("Date")); err == nil {
+		now = theirs
+	}
+	return max(at.Sub(now), 0)
 }
 
 // classifyFailure returns the Failure for a request that got no complete response.

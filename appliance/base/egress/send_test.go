@@ -3,8 +3,10 @@ package egress_test
 import (
 	"errors"
 	"io"
+	"math"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"testing"
@@ -98,5 +100,25 @@ func TestRedirectIsNeverDialled(t *testing.T) {
 	own := receiver.Listener.Addr().String()
 	if f := post(t, s, receiver.URL); f.Code != egress.Redirected || !slices.Equal(network.Attempts(), []string{own}) {
 		t.Errorf("%v; attempts: %q", f, network.Attempts())
+	}
+}
+
+func TestRetryAfterIsRead(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"600":                           10 * time.Minute,
+		"99999999999999999999":          math.MaxInt32 * time.Second,
+		"Fri, 20 Nov 2026 09:02:00 GMT": 2 * time.Minute,
+		"Fri, 20 Nov 2026 08:00:00 GMT": 0,
+		"-5":                            0,
+		"soon":                          0,
+		"":                              0,
+	} {
+		receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Date", "Fri, 20 Nov 2026 09:00:00 GMT")
+			w.Header().Set("Retry-After", text)
+			w.WriteHeader(http.StatusTooManyRequests)
+		}))
+		assert.Equal(t, want, post(t, egress.Sender{Allow: loopback()}, receiver.URL).RetryAfter, "the wait after %q", text)
+		receiver.Close()
 	}
 }

@@ -146,6 +146,9 @@ func (s Sources) addTrafficProblems(d *Diagnosis, c access.Caller) (err error) {
 		}
 	}
 	backlog, err := s.Webhooks.Status(tenant)
+	if backlog.Filling != "" && !d.Platform { // the platform sees the nodes' alarm
+		d.Problems = append(d.Problems, membership.AlarmProblem(watch.Alarm{Kind: watch.WebhookFilling, Detail: backlog.Filling}))
+	}
 	if backlog.Alarm {
 		d.Problems = append(d.Problems, membership.NewProblem("webhooks_late", "docs/runbook.md#webhooks",
 			fmt.Sprintf("An event has waited %v for a webhook's receiver.", backlog.Oldest.Round(time.Second)),

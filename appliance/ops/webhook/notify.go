@@ -43,7 +43,7 @@ type Config struct {
 
 	// RetryDelays are the delays after the first failed attempts (1 s, 5 s, 30 s, 5 min, 30 min). Later
 	// attempts are RetryInterval apart (1 h), until the event is older than GiveUp (a day plus the sum of
-	// RetryDelays).
+	// RetryDelays). RetryInterval is also the pause after status 410, and the longest that Retry-After can ask for.
 	RetryDelays           []time.Duration
 	RetryInterval, GiveUp time.Duration
 	// Timeout limits each attempt (10 s).

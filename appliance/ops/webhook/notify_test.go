@@ -247,3 +247,23 @@ func TestRemovedWebhook(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, webhook.Status{}, s, "Status")
 }
+
+func TestAlarmBeforeEventsAreDropped(t *testing.T) {
+	w := found(t)
+	n := w.notifier()
+	h := w.add(n, receive(t, ok).URL)
+	filling := func() string {
+		s, err := n.Status("")
+		must(t, err)
+		return s.Filling
+	}
+	for i := 0; w.backlog(h).Waiting < state.MaxWebhookEvents/2; i++ {
+		require.Empty(t, filling(), "the alarm after %d sessions", i)
+		w.session(fmt.Sprint("ses_", i))
+		if i%100 == 0 {
+			must(t, w.s.Commit())
+		}
+	}
+	assert.Contains(t, filling(), h.Id, "the alarm at half of the limit")
+	assert.Zero(t, w.backlog(h).Dropped, "dropped events")
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"time"
 
 	"gatehouse/appliance/base/egress"
@@ -44,20 +45,24 @@ type endpointQueue struct {
 	due      dueHeap // session queues without a request in flight
 	inFlight int
 	failing  time.Time // start of the current outage; zero if deliveries succeed
-	resends  uint64    // Backlog.Resends when it was last read
+	// pausedUntil is when a receiver that has said it is overloaded or away wants the next request.
+	pausedUntil time.Time
+	resends     uint64 // Backlog.Resends when it was last read
 }
 
 // sessionQueue holds a session's pending events, oldest first.
 type sessionQueue struct {
-	session string
-	notices []pendingEvent
-	at      time.Time // time of the next attempt
+	session   string
+	notices   []pendingEvent
+	at        time.Time // time of the next attempt
+	heldUntil time.Time // the earliest time that the receiver's last answer allows
 }
 
 type pendingEvent struct {
-	number uint64
-	since  time.Time
-	tries  int
+	number  uint64
+	since   time.Time
+	tries   int
+	wasGone bool // the receiver has answered 410
 }
 
 // attemptResult is the result of a delivery attempt.
@@ -81,11 +86,11 @@ func (l *endpointQueue) run(ctx context.Context) {
 			l.Log.Warn("the outbox of a webhook cannot be read", "webhook", l.webhook, "error", err)
 		}
 		now, idle := l.Now(), pollInterval
-		for l.inFlight < maxInFlight && len(l.due) > 0 && !l.due[0].at.After(now) {
+		for l.inFlight < maxInFlight && len(l.due) > 0 && !l.nextAttempt().After(now) {
 			l.startAttempt(ctx, heap.Pop(&l.due).(*sessionQueue))
 		}
 		if l.inFlight < maxInFlight && len(l.due) > 0 {
-			idle = min(idle, l.due[0].at.Sub(now))
+			idle = min(idle, l.nextAttempt().Sub(now))
 		}
 		timer.Reset(idle)
 		select {
@@ -99,6 +104,16 @@ func (l *endpointQueue) run(ctx context.Context) {
 	for l.inFlight > 0 {
 		l.finishAttempt(<-l.results)
 	}
+}
+
+// nextAttempt returns when the first of the due queues may be sent. There must be one.
+func (l *endpointQueue) nextAttempt() time.Time { return later(l.due[0].at, l.pausedUntil) }
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }
 
 // loadOutbox queues the events that are new in the outbox.
@@ -133,15 +148,25 @@ func (l *endpointQueue) noticeResend() error {
 		b, err := v.Backlog(l.tenant, l.webhook)
 		if err == nil && b.Resends != l.resends {
 			l.resends = b.Resends
-			l.makeAllDue(l.Now())
+			l.releaseAll(l.Now())
 		}
 		return err
 	})
 }
 
+// releaseAll is like makeAllDue, but also ends the pauses that the receiver has asked for.
+func (l *endpointQueue) releaseAll(now time.Time) {
+	l.pausedUntil = time.Time{}
+	for _, a := range l.due {
+		a.heldUntil = time.Time{}
+	}
+	l.makeAllDue(now)
+}
+
+// makeAllDue ends the pauses that this node has chosen.
 func (l *endpointQueue) makeAllDue(now time.Time) {
 	for _, a := range l.due {
-		a.at = now
+		a.at = later(now, a.heldUntil)
 	}
 	heap.Init(&l.due)
 }
@@ -226,7 +251,7 @@ func (l *endpointQueue) finishAttempt(o attemptResult) {
 	l.inFlight--
 	a, now := o.queue, l.Now()
 	w := &a.notices[0]
-	a.at = now
+	a.at, a.heldUntil = now, time.Time{}
 	var f *egress.Failure
 	switch {
 	case o.gone:
@@ -241,12 +266,22 @@ func (l *endpointQueue) finishAttempt(o attemptResult) {
 		if l.failing.IsZero() {
 			l.failing = now
 		}
+		asked := now.Add(min(f.RetryAfter, l.RetryInterval))
+		if f.Status == http.StatusTooManyRequests || f.Status == http.StatusServiceUnavailable { // these are not about the event
+			l.pausedUntil = later(l.pausedUntil, asked)
+		}
+
 		if w.tries++; w.tries > len(l.RetryDelays) && now.Sub(w.since) >= l.GiveUp {
 			l.settler.add(&command.Settled{Tenant: l.tenant, Webhook: l.webhook, Number: w.number, Failure: f.Code, Status: uint32(f.Status)})
 			l.pop(a)
 			break
 		}
-		a.at = now.Add(l.retryDelay(w.tries))
+
+		a.heldUntil = asked
+		if w.wasGone = w.wasGone || f.Status == http.StatusGone; w.wasGone {
+			a.heldUntil = now.Add(l.RetryInterval)
+		}
+		a.at = later(now.Add(l.retryDelay(w.tries)), a.heldUntil)
 	default:
 		l.settler.add(&command.Settled{Tenant: l.tenant, Webhook: l.webhook, Number: w.number})
 		l.pop(a)

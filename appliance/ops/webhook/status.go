@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"fmt"
 	"time"
 
 	"gatehouse/store/state"
@@ -14,12 +15,17 @@ type Status struct {
 	Undelivered uint64
 	Dropped     uint64 // counts only webhooks that still exist
 	Alarm       bool   // Oldest is more than five minutes
+	// Filling describes the fullest webhook that keeps at least fillingAt events, or is empty.
+	Filling string
 }
+
+// fillingAt leaves as much time to repair a receiver as its queue has taken to get there.
+const fillingAt = state.MaxWebhookEvents / 2
 
 // Status returns the status of a tenant's webhooks, or of all tenants' if tenant is empty. It is the same on
 // every node.
 func (n *Notifier) Status(tenant string) (s Status, err error) {
-	now := n.Now()
+	now, most := n.Now(), uint64(0)
 	err = n.State.View(func(v *state.View) error {
 		rows, err := v.Webhooks(tenant)
 		for _, w := range rows {
@@ -35,6 +41,10 @@ func (n *Notifier) Status(tenant string) (s Status, err error) {
 			s.Waiting += b.Waiting
 			s.Undelivered += b.GivenUp
 			s.Dropped += b.Dropped
+			if kept := b.Waiting + b.GivenUp; kept >= fillingAt && kept > most {
+				most = kept
+				s.Filling = fmt.Sprintf("%s of %s keeps %d of at most %d events", w.Id, w.Tenant, kept, state.MaxWebhookEvents)
+			}
 			if len(oldest) > 0 {
 				s.Oldest = max(s.Oldest, now.Sub(time.Unix(0, oldest[0].SinceNs)))
 			}

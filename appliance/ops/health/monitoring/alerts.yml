@@ -23,7 +23,7 @@ groups:
           runbook: docs/runbook.md#one-node-is-away
           runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#one-node-is-away
       - alert: GatehouseAlarm
-        expr: gatehouse_alarm{alarm!~"backup_late|tenant_locked|canary_rolled_back|recomputation_stalled|pack_not_loaded|list_outdated|trust_stale"} == 1
+        expr: gatehouse_alarm{alarm!~"backup_late|tenant_locked|canary_rolled_back|recomputation_stalled|pack_not_loaded|list_outdated|trust_stale|webhook_filling"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has raised the alarm {{ $labels.alarm }}."
@@ -180,6 +180,13 @@ groups:
           summary: A webhook has not been reached for more than five minutes.
           runbook: docs/runbook.md#webhooks
           runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#webhooks
+      - alert: GatehouseWebhookFilling
+        expr: max by (job) (gatehouse_alarm{alarm="webhook_filling"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: A webhook's queue is half full. When it is full, events are dropped.
+          runbook: docs/runbook.md#a-webhooks-queue-is-filling
+          runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#a-webhooks-queue-is-filling
       - alert: GatehouseConnectorFailing
         expr: max(gatehouse_connectors_failing) > 0
         for: 1m
