@@ -104,8 +104,10 @@ type Config struct {
 	Log          *slog.Logger
 	// Tail, if not nil, keeps the latest log lines for support bundles.
 	Tail *health.LogTail
-	Now  func() time.Time
-	Rand io.Reader
+	// StillStopping, if not nil, is called while a stopping node gets further with saving its galleries, which has no time limit.
+	StillStopping func()
+	Now           func() time.Time
+	Rand          io.Reader
 }
 
 // supportSettings returns the node's startup settings for the vendor's support: paths and addresses, but no

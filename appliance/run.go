@@ -22,7 +22,6 @@ const (
 	// design.
 	reviewEvery     = 2 * time.Second
 	shutdownTimeout = 10 * time.Second // wait for active requests
-	snapshotTimeout = 20 * time.Second // wait for gallery snapshots to be saved; otherwise the next start rebuilds them
 )
 
 // Run serves until ctx is done, then waits for active requests and jobs to finish. Any error is fatal: the
@@ -114,9 +113,11 @@ func (n *Node) Run(ctx context.Context) error {
 		n.port.Close()
 	}
 	parts.Wait()
-	saving, saved := context.WithTimeout(context.Background(), snapshotTimeout)
+	saving := context.Background()
+	if n.StillStopping != nil {
+		saving = task.WithProgress(saving, n.StillStopping)
+	}
 	n.faces.Close(saving)
-	saved()
 	select { // report a failure during shutdown
 	case err = <-failed:
 	case err = <-n.fatal:

@@ -93,7 +93,7 @@ tags:
 #              own-key (the handler checks the key), own-body (the body and the key), large-body (up to 512 KiB)
 #   x-client  the name of a method to generate for the Go client; without it, the method is written by hand. Its
 #             arguments are the key, the required parameters and the body. For others, write {name: N, args: [...]}
-#             with key, body, body.FIELD or the names of parameters. long: true lifts the response timeout, and
+#             with key, body, body.FIELD or the names of parameters.
 #             note adds a sentence to the method's comment
 paths:
   /livez:
@@ -1009,7 +1009,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: enableBackup
-      x-client: {name: EnableBackup, long: true}
+      x-client: {name: EnableBackup}
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
@@ -1082,7 +1082,7 @@ paths:
       x-while: {suspended: false, locked: true, rolled_back: true}
       x-audit: backup.continue
       x-handler: [own-body]
-      x-client: {name: ContinueAfterRollback, args: [accept_loss], long: true}
+      x-client: {name: ContinueAfterRollback, args: [accept_loss]}
       tags: [administration]
       summary: Serve again after a rollback, without a restore
       description: |
@@ -1165,7 +1165,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}]
     put:
       operationId: changeBackupSecret
-      x-client: {name: ChangeBackupSecret, args: [body.secret], long: true}
+      x-client: {name: ChangeBackupSecret, args: [body.secret]}
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
@@ -1211,7 +1211,7 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: tier.change
-      x-client: {name: EnableTier, long: true}
+      x-client: {name: EnableTier}
       tags: [administration]
       summary: Move old pictures to a folder or store that every node can write to
       description: |
@@ -1259,7 +1259,7 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: true, locked: true}
       x-traits: [local]
-      x-client: {name: BackupArchives, long: true}
+      x-client: {name: BackupArchives}
       tags: [administration]
       summary: Show the times to which each backup can be restored, and its size
       responses:
@@ -5331,7 +5331,7 @@ paths:
       operationId: getList
       x-roles: [reviewer, compliance, tenant_admin, auditor]
       x-while: {suspended: false, locked: false}
-      x-client: {name: List, long: true, note: "The node compares the customers with a pending version, which may take minutes."}
+      x-client: {name: List, note: "The node compares the customers with a pending version, which may take minutes."}
       tags: [screening]
       summary: A screening list, with what its waiting version would change
       responses:
@@ -5365,7 +5365,7 @@ paths:
       operationId: activateList
       x-roles: [compliance]
       x-while: {suspended: false, locked: false}
-      x-client: {name: ActivateList, args: [key, list, body.version], long: true}
+      x-client: {name: ActivateList, args: [key, list, body.version]}
       x-four-eyes: if the list would lose too many entries, or go back to older content
       x-audit: list.activate
       tags: [screening]
@@ -5399,7 +5399,7 @@ paths:
       operationId: undoList
       x-roles: [compliance]
       x-while: {suspended: false, locked: false}
-      x-client: {name: UndoList, args: [key, list, body.version], long: true, note: "It reactivates the version that was active before the given one."}
+      x-client: {name: UndoList, args: [key, list, body.version], note: "It reactivates the version that was active before the given one."}
       x-four-eyes: if the list would lose too many entries, or go back to older content and lose any
       x-audit: list.rollback
       tags: [screening]
@@ -5454,7 +5454,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
-      x-client: {name: AddListEntry, long: true}
+      x-client: {name: AddListEntry}
       tags: [screening]
       summary: Add an entry to a list of your own
       description: The change is added to the waiting version, or makes one, and takes effect when that is activated. Only `name` is required.
@@ -5500,7 +5500,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
-      x-client: {name: ChangeListEntry, long: true}
+      x-client: {name: ChangeListEntry}
       tags: [screening]
       summary: Change an entry of a list of your own
       description: Absent cells and the id stay as they are, and an empty text clears a cell. The change takes effect when the waiting version is activated.
@@ -5529,7 +5529,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
-      x-client: {name: RemoveListEntry, long: true}
+      x-client: {name: RemoveListEntry}
       tags: [screening]
       summary: Remove an entry from a list of your own
       description: The change takes effect when the waiting version is activated.
@@ -5648,7 +5648,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: gallery.verify
       x-handler: [own-body]
-      x-client: {name: VerifyGallery, long: true, note: "It waits for the answer until ctx ends."}
+      x-client: VerifyGallery
       tags: [galleries]
       summary: Compare the galleries with the stored templates
       description: |

@@ -63,7 +63,7 @@ func (c *Client) ImportModels(ctx context.Context, key, sum string, file *File) 
 
 func (c *Client) importModels(ctx context.Context, key string, parts ...formPart) (*api.Models, error) {
 	r := newPost("v1", "models", "import").withKey(key).withForm(parts...)
-	return doJSON[api.Models](ctx, c, r.withoutTimeout()) // the node tries out the models first
+	return doJSON[api.Models](ctx, c, r)
 }
 
 // ForgetTierTarget gives up deleting from a former target of the storage tier.

@@ -65,7 +65,6 @@ func (c *Client) ExportAudit(ctx context.Context, part api.AuditRange, why api.P
 	if why != "" {
 		r = r.withPurpose(why)
 	}
-	r.long = true // the node scans the range before it sends the first byte
 	resp, err := c.send(ctx, r)
 	if err != nil {
 		return err

@@ -50,7 +50,7 @@ func (c *Client) ScreenFile(ctx context.Context, file *File, o FileScreening, w 
 	}
 	parts := append([]formPart{{name: "monitor", text: strconv.FormatBool(o.Monitor)}, {name: "separator", text: separator}}, file.parts()...)
 	r := newPost("v1", "screenings", "file").withForm(parts...)
-	resp, err := c.send(ctx, r.withoutTimeout())
+	resp, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -172,7 +172,7 @@ func (c *Client) Backup(ctx context.Context) (*api.Backup, error) {
 
 // EnableBackup calls PUT /v1/backup: Back up the cluster into two folders or stores that every node can write to.
 func (c *Client) EnableBackup(ctx context.Context, body api.BackupRequest) (*api.Backup, error) {
-	return doJSON[api.Backup](ctx, c, request{method: http.MethodPut, path: []string{"v1", "backup"}, long: true}.withJSON(body))
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodPut, path: []string{"v1", "backup"}}.withJSON(body))
 }
 
 // DisableBackup calls DELETE /v1/backup: Stop writing the backups.
@@ -189,7 +189,7 @@ func (c *Client) RunBackup(ctx context.Context) (*api.Backup, error) {
 
 // ContinueAfterRollback calls POST /v1/backup/continue: Serve again after a rollback, without a restore.
 func (c *Client) ContinueAfterRollback(ctx context.Context, acceptLoss bool) (*api.Backup, error) {
-	return doJSON[api.Backup](ctx, c, request{method: http.MethodPost, path: []string{"v1", "backup", "continue"}, long: true}.withQuery("accept_loss", queryValue(acceptLoss)))
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodPost, path: []string{"v1", "backup", "continue"}}.withQuery("accept_loss", queryValue(acceptLoss)))
 }
 
 // RemoveStandby calls DELETE /v1/backup/standbys/{standby}: Stop waiting for a standby that was given up.
@@ -209,7 +209,7 @@ func (c *Client) RejectBackupChange(ctx context.Context, proposal string) (*api.
 
 // ChangeBackupSecret calls PUT /v1/backup/secret: Give the backups a new recovery secret.
 func (c *Client) ChangeBackupSecret(ctx context.Context, secret string) (*api.Backup, error) {
-	return doJSON[api.Backup](ctx, c, request{method: http.MethodPut, path: []string{"v1", "backup", "secret"}, long: true}.withJSON(api.BackupSecret{Secret: secret}))
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodPut, path: []string{"v1", "backup", "secret"}}.withJSON(api.BackupSecret{Secret: secret}))
 }
 
 // Tier calls GET /v1/tier: Show what the storage tier holds, and whether it works.
@@ -219,7 +219,7 @@ func (c *Client) Tier(ctx context.Context) (*api.Tier, error) {
 
 // EnableTier calls PUT /v1/tier: Move old pictures to a folder or store that every node can write to.
 func (c *Client) EnableTier(ctx context.Context, body api.TierRequest) (*api.Tier, error) {
-	return doJSON[api.Tier](ctx, c, request{method: http.MethodPut, path: []string{"v1", "tier"}, long: true}.withJSON(body))
+	return doJSON[api.Tier](ctx, c, request{method: http.MethodPut, path: []string{"v1", "tier"}}.withJSON(body))
 }
 
 // DisableTier calls DELETE /v1/tier: Bring the pictures back to the nodes, or give up a former target.
@@ -230,7 +230,7 @@ func (c *Client) DisableTier(ctx context.Context) (*api.Tier, error) {
 
 // BackupArchives calls GET /v1/backup/archives: Show the times to which each backup can be restored, and its size.
 func (c *Client) BackupArchives(ctx context.Context) (*api.BackupArchives, error) {
-	return doJSON[api.BackupArchives](ctx, c, request{method: http.MethodGet, path: []string{"v1", "backup", "archives"}, long: true})
+	return doJSON[api.BackupArchives](ctx, c, request{method: http.MethodGet, path: []string{"v1", "backup", "archives"}})
 }
 
 // ResizeMember calls PUT /v1/cluster/members/{member}/capacity: Change the workers or devices of a running node.
@@ -805,7 +805,7 @@ func (c *Client) Lists(ctx context.Context) (*api.ScreeningLists, error) {
 // List calls GET /v1/lists/{list}: A screening list, with what its waiting version would change.
 // The node compares the customers with a pending version, which may take minutes.
 func (c *Client) List(ctx context.Context, list string) (*api.ScreeningList, error) {
-	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodGet, path: []string{"v1", "lists", list}, long: true})
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodGet, path: []string{"v1", "lists", list}})
 }
 
 // RemoveList calls DELETE /v1/lists/{list}: Remove a list of which no version is in force.
@@ -815,13 +815,13 @@ func (c *Client) RemoveList(ctx context.Context, list string) (*api.ScreeningLis
 
 // ActivateList calls POST /v1/lists/{list}/activate: Put the imported version into force.
 func (c *Client) ActivateList(ctx context.Context, key string, list string, version string) (*api.ScreeningList, error) {
-	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "activate"}, long: true}.withKey(key).withJSON(api.ListChoice{Version: version}))
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "activate"}}.withKey(key).withJSON(api.ListChoice{Version: version}))
 }
 
 // UndoList calls POST /v1/lists/{list}/undo: Put the version before back into force.
 // It reactivates the version that was active before the given one.
 func (c *Client) UndoList(ctx context.Context, key string, list string, version string) (*api.ScreeningList, error) {
-	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "undo"}, long: true}.withKey(key).withJSON(api.ListChoice{Version: version}))
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "undo"}}.withKey(key).withJSON(api.ListChoice{Version: version}))
 }
 
 // ListEntries calls GET /v1/lists/{list}/entries: The entries of the version in force, in the order of their ids.
@@ -832,7 +832,7 @@ func (c *Client) ListEntries(ctx context.Context, list string, cursor string, li
 
 // AddListEntry calls POST /v1/lists/{list}/entries: Add an entry to a list of your own.
 func (c *Client) AddListEntry(ctx context.Context, key string, list string, body api.ListEntryCells) (*api.ScreeningList, error) {
-	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "entries"}, long: true}.withKey(key).withJSON(body))
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "entries"}}.withKey(key).withJSON(body))
 }
 
 // ListEntry calls GET /v1/lists/{list}/entries/{entry}: An entry of the version in force, by its publisher's id.
@@ -842,12 +842,12 @@ func (c *Client) ListEntry(ctx context.Context, list string, entry string) (*api
 
 // ChangeListEntry calls PUT /v1/lists/{list}/entries/{entry}: Change an entry of a list of your own.
 func (c *Client) ChangeListEntry(ctx context.Context, key string, list string, entry string, body api.ListEntryCells) (*api.ScreeningList, error) {
-	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPut, path: []string{"v1", "lists", list, "entries", entry}, long: true}.withKey(key).withJSON(body))
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPut, path: []string{"v1", "lists", list, "entries", entry}}.withKey(key).withJSON(body))
 }
 
 // RemoveListEntry calls DELETE /v1/lists/{list}/entries/{entry}: Remove an entry from a list of your own.
 func (c *Client) RemoveListEntry(ctx context.Context, key string, list string, entry string) (*api.ScreeningList, error) {
-	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "lists", list, "entries", entry}, long: true}.withKey(key))
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "lists", list, "entries", entry}}.withKey(key))
 }
 
 // Rescreening calls GET /v1/rescreening: The rescreening of all customers after an upgrade, with its preview.
@@ -866,9 +866,8 @@ func (c *Client) Gallery(ctx context.Context) (*api.Gallery, error) {
 }
 
 // VerifyGallery calls POST /v1/gallery/verify: Compare the galleries with the stored templates.
-// It waits for the answer until ctx ends.
 func (c *Client) VerifyGallery(ctx context.Context, key string) (*api.GalleryReport, error) {
-	return doJSON[api.GalleryReport](ctx, c, request{method: http.MethodPost, path: []string{"v1", "gallery", "verify"}, long: true}.withKey(key))
+	return doJSON[api.GalleryReport](ctx, c, request{method: http.MethodPost, path: []string{"v1", "gallery", "verify"}}.withKey(key))
 }
 
 // FaceChanges calls GET /v1/reports/face-changes: List the approvals that contradict what is on file.

@@ -70,15 +70,12 @@ type Client struct {
 	noRetry bool           // sends each request once
 	version api.ApiVersion // empty for version 1
 	http    *http.Client
-	long    *http.Client // has no response timeout
 }
 
 const (
 	dialTimeout = 10 * time.Second
-	// responseTimeout is the API's longest wait (30 s), plus as much again for the request's initial work.
-	responseTimeout = time.Minute
-	// pingAfter is the idle time before a connection is probed. An event stream is silent while nothing
-	// changes.
+	// pingAfter is the idle time before a connection is probed. Only that limits the wait for a response: a node ends
+	// a request that has stalled, and may take any time over one that has not.
 	pingAfter   = 15 * time.Second
 	pingTimeout = 15 * time.Second
 	// failoverTimeout replaces dialTimeout, pingAfter and pingTimeout if there is another server to try. A
@@ -114,22 +111,19 @@ func New(c Config) (*Client, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: connect}).DialContext
 	}
-	caller := func(answer time.Duration) *http.Client {
-		var protocols http.Protocols
-		protocols.SetHTTP2(true)
-		return &http.Client{
-			// No proxy: the node is on the bank's own network.
-			Transport: &http.Transport{
-				TLSClientConfig:       t.Clone(),
-				Protocols:             &protocols,
-				HTTP2:                 &http.HTTP2Config{SendPingTimeout: silence, PingTimeout: pong},
-				DialContext:           dial,
-				TLSHandshakeTimeout:   connect,
-				ResponseHeaderTimeout: answer,
-				MaxIdleConnsPerHost:   1,
-			},
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		}
+	var protocols http.Protocols
+	protocols.SetHTTP2(true)
+	caller := &http.Client{
+		// No proxy: the node is on the bank's own network.
+		Transport: &http.Transport{
+			TLSClientConfig:     t,
+			Protocols:           &protocols,
+			HTTP2:               &http.HTTP2Config{SendPingTimeout: silence, PingTimeout: pong},
+			DialContext:         dial,
+			TLSHandshakeTimeout: connect,
+			MaxIdleConnsPerHost: 1,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return &Client{
 		servers: servers,
@@ -137,16 +131,12 @@ func New(c Config) (*Client, error) {
 		token:   c.Token,
 		noRetry: c.Once,
 		version: c.apiVersion(),
-		http:    caller(responseTimeout),
-		long:    caller(0),
+		http:    caller,
 	}, nil
 }
 
 // CloseIdleConnections closes the connections that no call is using. The client remains usable.
-func (c *Client) CloseIdleConnections() {
-	c.http.CloseIdleConnections()
-	c.long.CloseIdleConnections()
-}
+func (c *Client) CloseIdleConnections() { c.http.CloseIdleConnections() }
 
 func parseServer(address string) (*url.URL, error) {
 	server, err := url.Parse(address)

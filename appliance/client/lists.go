@@ -33,7 +33,7 @@ func (c *Client) ImportList(ctx context.Context, key, name string, sums []string
 	for _, f := range files {
 		parts = append(parts, f.parts()...)
 	}
-	return doJSON[api.ScreeningList](ctx, c, newPost("v1", "lists").withKey(key).withForm(parts...).withoutTimeout())
+	return doJSON[api.ScreeningList](ctx, c, newPost("v1", "lists").withKey(key).withForm(parts...))
 }
 
 // TrustEdit says what to remove from the trust store, and then what to add.
@@ -56,5 +56,5 @@ func (c *Client) ChangeTrust(ctx context.Context, e TrustEdit) (*api.TrustStore,
 	for _, f := range e.Files {
 		parts = append(parts, formPart{name: "file", file: f})
 	}
-	return doJSON[api.TrustStore](ctx, c, newPost("v1", "trust").withForm(parts...).withoutTimeout())
+	return doJSON[api.TrustStore](ctx, c, newPost("v1", "trust").withForm(parts...))
 }

@@ -59,7 +59,7 @@ func (c *Client) PreviewRetention(ctx context.Context, p *api.RetentionPeriods, 
 
 // ExportSubject writes a person's data to w as a ZIP archive. An error from w is returned unchanged.
 func (c *Client) ExportSubject(ctx context.Context, subject string, p api.Purpose, w io.Writer) error {
-	r := newGet("v1", "subjects", subject, "export").withPurpose(p).withoutTimeout() // a person may have many pictures
+	r := newGet("v1", "subjects", subject, "export").withPurpose(p)
 	_, err := c.download(ctx, r, w)
 	return err
 }

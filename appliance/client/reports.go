@@ -30,7 +30,7 @@ func (c *Client) SecurityReport(ctx context.Context, f api.ReportFileFormat, w i
 }
 
 func (c *Client) downloadReport(ctx context.Context, r request, f api.ReportFileFormat, w io.Writer) (*ReportFile, error) {
-	header, err := c.download(ctx, r.withQuery("format", string(f)).withoutTimeout(), w) // a customer may have many sessions
+	header, err := c.download(ctx, r.withQuery("format", string(f)), w)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,6 @@ type request struct {
 	header       http.Header
 	key          string // Idempotency-Key
 	body         *body  // optional
-	long         bool   // the response may take longer than responseTimeout
 	acceptStatus int    // an error status whose JSON is a normal response
 	err          error  // why the body could not be written
 }
@@ -139,11 +138,7 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		req.Header.Set("Content-Type", r.body.contentType)
 		req.Body, req.ContentLength = io.NopCloser(chunkedReader{r.body.open()}), r.body.size
 	}
-	caller := c.http
-	if r.long {
-		caller = c.long
-	}
-	resp, err := caller.Do(req)
+	resp, err := c.http.Do(req)
 	if err != nil {
 		if err = c.explainTransportError(ctx, err); !sent.Load() {
 			err = notSentError{err}
@@ -263,12 +258,6 @@ func (r request) withJSON(v any) request {
 // already has one.
 func (r request) withForm(parts ...formPart) request {
 	r.body, r.err = multipartBody(cmp.Or(r.key, rand.Text()), parts...)
-	return r
-}
-
-// withoutTimeout lets the response take longer than responseTimeout.
-func (r request) withoutTimeout() request {
-	r.long = true
 	return r
 }
 

@@ -17,14 +17,14 @@ const maxErasureList = 1 << 30
 // call ConfirmTenantExport.
 func (c *Client) DownloadTenantExport(ctx context.Context, tenant, export string, skipLost bool, w io.Writer) error {
 	r := newGet("v1", "tenants", tenant, "exports", export).withQuery("skip_lost", queryValue(skipLost))
-	_, err := c.download(ctx, r.withoutTimeout(), w) // the node copies the tenant's records before it sends the first byte
+	_, err := c.download(ctx, r, w)
 	return err
 }
 
 // TenantErasures lists the people who were erased since an export, or since the first one if export is empty. With
 // expired, it includes those who were erased for the reason retention.
 func (c *Client) TenantErasures(ctx context.Context, tenant, export string, expired bool) (*api.TenantErasures, error) {
-	r := newGet("v1", "tenants", tenant, "erasures").withQuery("export", export).withQuery("expired", queryValue(expired)).withoutTimeout()
+	r := newGet("v1", "tenants", tenant, "erasures").withQuery("export", export).withQuery("expired", queryValue(expired))
 	b, err := c.fetchBody(ctx, r, maxErasureList)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (c *Client) TenantErasures(ctx context.Context, tenant, export string, expi
 // ImportTenant imports a tenant from the decrypted stream of its export. open is called for each attempt, and
 // must return the stream from its start. An empty name keeps the tenant's.
 func (c *Client) ImportTenant(ctx context.Context, tenant, name string, open func() io.Reader) (*api.TenantImported, error) {
-	r := request{method: http.MethodPut, path: []string{"v1", "tenant-imports", tenant}, long: true,
+	r := request{method: http.MethodPut, path: []string{"v1", "tenant-imports", tenant},
 		body: &body{contentType: "application/x-tar", size: -1, open: open}}
 	return doJSON[api.TenantImported](ctx, c, r.withQuery("name", name))
 }

@@ -25,13 +25,12 @@ type Server struct {
 	Test func(ctx context.Context, binary string) error
 	// Prepare gives a release what it needs besides its binary, before the node is touched. Error: ErrUnfit.
 	Prepare func(ctx context.Context, version string) error
-	Logf    func(format string, args ...any)
+	// Progress returns figures, by any names, that rise while the node stops or starts. It leaves out those that cannot be read.
+	Progress func(context.Context) map[string]int64
+	Logf     func(format string, args ...any)
 }
 
 const (
-	// healthTimeout is how long a restarted node has to become healthy. One with a million people enrolled
-	// takes 14 s (docs/reference/measurements.md), plus stableTime.
-	healthTimeout = 5 * time.Minute
 	// stableTime is how long a node must stay healthy, as before a promotion to voter.
 	stableTime = 10 * time.Second
 	// drainTimeout limits the wait for running verifications, which take seconds. Another node takes over any
@@ -283,18 +282,17 @@ func (s *Server) switchAndWait(ctx context.Context, to string, before *Member) e
 	if err := s.SwitchRelease(to); err != nil {
 		return err
 	}
-	end := time.Now().Add(healthTimeout)
+	advancing, stop := s.untilStalled(ctx)
+	defer stop()
 	if now, err := s.Nodes.Status(ctx); err != nil || !now.Self.Up || now.Self.Release != to {
 		s.Logf("restarting the node with release %s", to)
 		// A service manager may wait until the node is ready, however long that takes.
-		limited, cancel := context.WithDeadline(ctx, end)
-		err := s.Restart(limited)
-		cancel()
+		err := s.Restart(advancing)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrUnhealthy, err)
+			return fmt.Errorf("%w: %w", ErrUnhealthy, cmp.Or(context.Cause(advancing), err))
 		}
 	}
 	since, said := time.Time{}, ""
@@ -305,8 +303,8 @@ func (s *Server) switchAndWait(ctx context.Context, to string, before *Member) e
 			return ctx.Err()
 		case errors.Is(err, ErrSealed):
 			return err
-		case err != nil && time.Now().After(end):
-			return fmt.Errorf("%w within %v: %w", ErrUnhealthy, healthTimeout, err)
+		case err != nil && advancing.Err() != nil:
+			return fmt.Errorf("%w: %w: %w", ErrUnhealthy, context.Cause(advancing), err)
 		case err != nil:
 			since = time.Time{}
 			if err.Error() != said {

@@ -91,6 +91,7 @@ func (n *node) server() *upgrade.Server {
 		MaxVersion: func(_ context.Context, binary string) (int, error) { return commands[version(binary)], nil },
 		Test:       func(context.Context, string) error { return nil },
 		Prepare:    func(context.Context, string) error { return nil },
+		Progress:   func(context.Context) map[string]int64 { return nil },
 		Logf: func(format string, args ...any) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
@@ -320,6 +321,65 @@ func TestAReleaseThatDoesNotStart(t *testing.T) {
 		is(t, c.nodes[1].server().Apply(t.Context()), upgrade.ErrUnhealthy, "has not started")
 		c.runs(old)
 	})
+}
+
+func TestASlowStartIsAwaitedWhileItHasProgress(t *testing.T) {
+	const needs = time.Hour
+	for name, c := range map[string]struct {
+		loaded func(since time.Duration) time.Duration
+		want   error
+	}{
+		"steady":       {func(d time.Duration) time.Duration { return d }, nil},
+		"stalled":      {func(d time.Duration) time.Duration { return min(d, needs/2) }, upgrade.ErrUnhealthy},
+		"always again": {func(d time.Duration) time.Duration { return d % (needs / 2) }, upgrade.ErrUnhealthy},
+	} {
+		for _, inRestart := range []bool{true, false} {
+			t.Run(fmt.Sprint(name, " ", inRestart), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					all, began := newCluster(t, "one"), time.Now()
+					n := &slowNode{all.nodes[0], func() bool { return c.loaded(time.Since(began)) >= needs }}
+					s := n.server()
+					s.Nodes = n
+					s.Progress = func(context.Context) map[string]int64 {
+						return map[string]int64{"faces": int64(c.loaded(time.Since(began)))}
+					}
+					if inRestart {
+						s.Restart = n.restartUntilReady
+					}
+
+					if c.want == nil {
+						is(t, s.Apply(t.Context()), nil)
+						all.runs(newer)
+						return
+					}
+					is(t, s.Apply(t.Context()), c.want, "no progress")
+					all.runs(old)
+					assert.Greater(t, time.Since(began), needs/2, "the time until the rollback")
+				})
+			})
+		}
+	}
+}
+
+// slowNode is a node whose newer release is ready only once it has loaded.
+type slowNode struct {
+	*node
+	isLoaded func() bool
+}
+
+func (n *slowNode) Ready(context.Context) error {
+	if n.Release == newer && !n.isLoaded() {
+		return errors.New("loading")
+	}
+	return nil
+}
+
+func (n *slowNode) restartUntilReady(ctx context.Context) error {
+	err := n.restart(ctx)
+	for ; err == nil && n.Ready(ctx) != nil; err = ctx.Err() {
+		time.Sleep(time.Second)
+	}
+	return err
 }
 
 // On a single server, no node responds while its release fails to start.

@@ -42,3 +42,19 @@ func TestLimitOnTheAddressSpace(t *testing.T) {
 		t.Errorf("a file beyond the limit: %v", err)
 	}
 }
+
+func TestMappingGrowsWithTheFile(t *testing.T) {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_AS, &limit) != nil || limit.Cur != unix.RLIM_INFINITY {
+		t.Skip("the address space is limited")
+	}
+	path := filepath.Join(t.TempDir(), "state.db")
+	for size, want := range map[int64]int{0: 1 << 40, 512 << 30: 4 << 40} {
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, size)); err != nil {
+			t.Fatal(err)
+		}
+		if got := mappingSize(path); got != want {
+			t.Errorf("a file of %d bytes gets a mapping of %d, want %d", size, got, want)
+		}
+	}
+}

@@ -32,18 +32,28 @@ import (
 // Format is the version of the file format.
 const Format = 1
 
-// mmapSize is the address space to map, more than any file needs. bbolt cannot grow the mapping while a
-// snapshot is being read, so every write would wait for that reader. The mapping uses no memory.
-const mmapSize = 64 << 30
+const (
+	// minMapping and mappingFactor give the address space to map, which uses no memory. It must hold whatever the file grows to
+	// before it is next opened: bbolt cannot grow the mapping while a snapshot is being read, so every write would wait for
+	// that reader. A terabyte holds over a hundred million sessions.
+	minMapping    = 1 << 40
+	mappingFactor = 8
+	// leastMapping is tried last. bbolt grows a mapping in steps of this size.
+	leastMapping = 1 << 30
+)
 
-// mappingSize returns how much to map at first. Under a limit on the address space it leaves most of that to the rest of
+// mappingSize returns how much to map of a file at first. Under a limit on the address space it leaves most of that to the rest of
 // the program; a larger file is mapped all the same.
-func mappingSize() int {
-	var limit unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_AS, &limit) != nil {
-		return mmapSize
+func mappingSize(path string) int {
+	size := uint64(minMapping)
+	if info, err := os.Stat(path); err == nil {
+		size = max(size, mappingFactor*uint64(info.Size()))
 	}
-	return int(min(limit.Cur/8, mmapSize))
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_AS, &limit) == nil {
+		size = min(size, limit.Cur/8)
+	}
+	return int(size)
 }
 
 // maxPending is the maximum number of entries per commit. The value is based on etcd's and on our
@@ -185,7 +195,12 @@ func openFile(path string) (db *bolt.DB, err error) {
 	defer recoverAsDamage(&err)() // catches damage that Inspect missed
 	// Use a map for the freelist, because an array costs seconds in a large file. commit decides whether it
 	// is written. Only this process should hold the file lock, so there is no point in waiting for it.
-	db, err = bolt.Open(path, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, NoFreelistSync: true, Timeout: 1e9, InitialMmapSize: mappingSize()})
+	options := &bolt.Options{FreelistType: bolt.FreelistMapType, NoFreelistSync: true, Timeout: 1e9, InitialMmapSize: mappingSize(path)}
+	db, err = bolt.Open(path, 0o600, options)
+	for errors.Is(err, unix.ENOMEM) && options.InitialMmapSize > leastMapping { // the process has no gap of that size
+		options.InitialMmapSize /= 4
+		db, err = bolt.Open(path, 0o600, options)
+	}
 	if err != nil {
 		return nil, err
 	}

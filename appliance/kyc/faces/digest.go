@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/state"
 )
 
@@ -67,6 +68,7 @@ func (m *Manager) hashEnrolments(ctx context.Context, t *modelGalleries, index u
 		if len(page) == 0 {
 			break
 		}
+		task.NoteProgress(ctx)
 		after = page[len(page)-1].Index
 		for _, e := range page {
 			if e.Index > index {

@@ -68,6 +68,7 @@ type Manager struct {
 // progress counts the templates loaded so far.
 type progress struct{ done, total atomic.Int64 }
 
+// String begins with the count, from which 'upgrade apply' learns that the node is getting further.
 func (p *progress) String() string {
 	return fmt.Sprintf("%d of %d templates are loaded", p.done.Load(), p.total.Load())
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/engine/gallery"
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
@@ -183,7 +184,7 @@ func (m *Manager) writeSnapshotFile(ctx context.Context, g *gallery.Gallery, h *
 	if _, err := f.Write(front); err != nil {
 		return err
 	}
-	w := &encryptWriter{chunkCipher: p, to: f, buffer: make([]byte, 0, chunkSize+tagSize)}
+	w := &encryptWriter{chunkCipher: p, to: progressWriter{ctx, f}, buffer: make([]byte, 0, chunkSize+tagSize)}
 	defer func() { clear(w.buffer[:cap(w.buffer)]) }()
 	if err := errors.Join(g.WriteSnapshot(ctx, w, h.Index), w.Close()); err != nil {
 		return err
@@ -192,6 +193,17 @@ func (m *Manager) writeSnapshotFile(ctx context.Context, g *gallery.Gallery, h *
 		return m.checkFsync(fmt.Errorf("%w: fsync of %s: %w", disk.ErrSync, path, err))
 	}
 	return nil
+}
+
+// progressWriter notes each write as progress.
+type progressWriter struct {
+	ctx context.Context
+	to  io.Writer
+}
+
+func (w progressWriter) Write(b []byte) (int, error) {
+	defer task.NoteProgress(w.ctx)
+	return w.to.Write(b)
 }
 
 // tenantKey unwraps a tenant's key.

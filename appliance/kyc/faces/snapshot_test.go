@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -162,6 +163,14 @@ func TestPartOfASnapshot(t *testing.T) {
 	left, err := os.ReadDir(w.dir)
 	require.NoError(t, err)
 	assert.Empty(t, left, "left")
+}
+
+func TestSavingShowsProgress(t *testing.T) {
+	w := founded(t)
+	w.many(home, 0, 300)
+	isNoted := false
+	w.loaded().Close(task.WithProgress(t.Context(), func() { isNoted = true }))
+	assert.True(t, isNoted, "whether saving has noted progress")
 }
 
 // A full disk leaves no snapshot, not even a partial one.

@@ -40,6 +40,8 @@ const (
 	// Mbit/s, a slow uplink.
 	bodyTimeout = 60 * time.Second
 	bodyRate    = 350 << 10
+	// stallTimeout ends a request that has neither a response nor progress. Clients need no limit of their own.
+	stallTimeout = bodyTimeout + rest.MaxWait
 )
 
 // gate is the middleware in front of all routes. It assigns the request ID, finds the route, authenticates
@@ -140,7 +142,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if console.OwnsPath(r.URL.Path) { // a page is larger than the response's buffer, so it would be sent before the drain
 		out.beforeError = drain
 	}
-	err := errors.Join(control.SetReadDeadline(start.Add(anonymousTimeout)), control.SetWriteDeadline(start.Add(bodyTimeout+rest.MaxWait)))
+	err := errors.Join(control.SetReadDeadline(start.Add(anonymousTimeout)), control.SetWriteDeadline(start.Add(stallTimeout)))
 	if err == nil {
 		err = g.dispatch(out, r, &c, &route)
 	}
@@ -259,6 +261,8 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		}
 	}
 	ctx := onnx.Claim{Owner: c.Tenant, Background: c.Test == state.LoadTestTenant}.Context(r.Context())
+	ctx, answered := postponeOnProgress(ctx, w)
+	defer answered()
 	r = r.WithContext(rest.WithCaller(ctx, *c))
 	body := &requestBody{ReadCloser: r.Body, control: http.NewResponseController(w)}
 	if err := body.setDeadline(r); err != nil {

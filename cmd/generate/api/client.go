@@ -23,7 +23,6 @@ import (
 type clientMethod struct {
 	Name, Note string
 	Args       *[]string
-	Long       bool
 }
 
 // UnmarshalYAML accepts a name as short for a method without options.
@@ -96,9 +95,6 @@ func (e *endpoint) clientMethod() (string, error) {
 		}
 	}
 	fields := fmt.Sprintf("method: http.Method%s, path: []string{%s}", identifier(strings.ToLower(e.verb)), strings.Join(segments, ", "))
-	if e.Client.Long {
-		fields += ", long: true"
-	}
 	doc := fmt.Sprintf("// %s calls %s %s: %s.\n", e.Client.Name, e.verb, e.path, e.Summary)
 	if e.Client.Note != "" {
 		doc += "// " + e.Client.Note + "\n"

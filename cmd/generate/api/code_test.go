@@ -32,7 +32,7 @@ func TestGenerate(t *testing.T) {
 		{answers + "x-client: {name: A, args: [limit]}, parameters: [{name: limit, in: query, schema: {type: integer}}]",
 			`.withQuery("limit", queryValue(limit))`},
 		{answers + "x-client: A, parameters: [" + purpose + ", " + key + "]", "A(ctx context.Context, key string, why api.Purpose)"},
-		{answers + "x-client: {name: A, args: [body.text], long: true}, requestBody: " + json, "long: true}.withJSON(api.B{Text: text})"},
+		{answers + "x-client: {name: A, args: [body.text]}, requestBody: " + json, "}.withJSON(api.B{Text: text})"},
 
 		{answers + "parameters: [" + key + ", " + purpose + "], requestBody: " + json, "checkPurpose(&params.Purpose)" + checked +
 			"var in api.B\nif err := r.readJSON(&in, maxJSON)" + checked + "if err := r.checkKey()" + checked + "out, err := o.s.a(r, in)"},

@@ -291,6 +291,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if node, err := r.runStandby(ctx, c); !node {
 		return c.FailWithNodeCode(err)
 	}
+	r.config.StillStopping = postponeKill
 	n, err := appliance.New(r.config)
 	if err != nil {
 		return err
@@ -345,6 +346,14 @@ func notifyReady(ctx context.Context, n *appliance.Node) error {
 	context.AfterFunc(ctx, func() { _, _ = daemon.SdNotify(false, daemon.SdNotifyStopping) }) // the manager notices the exit anyway
 	_, err := daemon.SdNotify(false, daemon.SdNotifyReady+"\nSTATUS=serves https://"+n.Address())
 	return err
+}
+
+// stopStall is how long the service manager waits for a stopping node that makes no progress, as TimeoutStopSec in the unit.
+const stopStall = 5 * time.Minute
+
+// postponeKill tells the service manager, if there is one, that the node needs more time to stop.
+func postponeKill() {
+	_, _ = daemon.SdNotify(false, fmt.Sprint("EXTEND_TIMEOUT_USEC=", stopStall.Microseconds())) // a killed node rebuilds its galleries
 }
 
 func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {

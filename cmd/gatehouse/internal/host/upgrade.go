@@ -51,8 +51,9 @@ Changes the release of this server's node, while the other nodes keep serving:
   1. The new program loads its models and runs them here, beside the node.
   2. The node gets no new work, completes what it has, and hands over leadership.
   3. It is restarted with the new release.
-  4. Once it has been healthy for ten seconds, it gets work again. If it does not become
-     healthy within five minutes, it is rolled back to the earlier release.
+  4. Once it has been healthy for ten seconds, it gets work again. The command waits
+     while the node saves or loads its galleries, or catches up. After five minutes
+     without such progress, the node is rolled back to the earlier release.
 
 Upgrade one server at a time, the leader last. The command fails if another node is down
 or being upgraded. On the leader, it also fails until all other nodes are upgraded, and
@@ -232,6 +233,7 @@ func (u *upgradeOptions) newServer(c *cli.Call, nodes *upgradeCluster) *upgrade.
 	return &upgrade.Server{
 		Layout:     installer.Layout{Root: u.root},
 		Nodes:      nodes,
+		Progress:   nodes.progress,
 		Restart:    func(ctx context.Context) error { return runProgram(ctx, "sh", "-c", u.restart) },
 		MaxVersion: readCommandVersion,
 		Test:       func(ctx context.Context, binary string) error { return runProgram(ctx, binary, "models", "verify") },

@@ -22,6 +22,7 @@ import (
 // upgradeCluster gives package upgrade access to the cluster through the API.
 type upgradeCluster struct {
 	self string // id of this server's node
+	data string // its data directory
 	any  *client.Client
 	each []cli.Server
 }
@@ -37,7 +38,7 @@ func newUpgradeCluster(c *cli.Call, data string) (*upgradeCluster, error) {
 	if err := json.Unmarshal(b, &of); err != nil || of.Node == "" {
 		return nil, cli.Refusef(file, "the file names no node")
 	}
-	n := &upgradeCluster{self: of.Node}
+	n := &upgradeCluster{self: of.Node, data: data}
 	if n.each, err = c.Node.AllServers(); err != nil {
 		return nil, err
 	}
@@ -76,6 +77,18 @@ func (n *upgradeCluster) checkReachable(ctx context.Context) error {
 
 // Ready asks this server's node whether it is ready.
 func (n *upgradeCluster) Ready(ctx context.Context) error {
+	local, err := n.findLocal(ctx)
+	if err != nil {
+		return err
+	}
+	if r, err := local.Ready(ctx); err != nil || !r.Ready {
+		return errors.New("the node is not ready: it is still loading or has a fault; see its log")
+	}
+	return nil
+}
+
+// findLocal returns the profile's server that is this server's node.
+func (n *upgradeCluster) findLocal(ctx context.Context) (*cli.Server, error) {
 	err := errNoLocalAddress
 	for _, s := range n.each {
 		at, failed := s.Status(ctx)
@@ -83,13 +96,10 @@ func (n *upgradeCluster) Ready(ctx context.Context) error {
 		case failed != nil:
 			err = failed
 		case at.Node == n.self:
-			if r, err := s.Ready(ctx); err != nil || !r.Ready {
-				return errors.New("the node is not ready: it is still loading or has a fault; see its log")
-			}
-			return nil
+			return &s, nil
 		}
 	}
-	return err
+	return nil, err
 }
 
 func (n *upgradeCluster) convertStatus(c *api.Cluster, err error) (*upgrade.ClusterStatus, error) {
