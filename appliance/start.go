@@ -288,6 +288,7 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	}
 	n.goLive.LocateKeyFiles(ctx)
 	n.open.Store(true)
+	n.walks.Add(n.kyc.Subjects.IndexJobs, n.kyc.Standing.Migrations(n.raft.IsLeader), n.kyc.Recompute.Jobs(n.raft.IsLeader))
 	n.replica.Wake() // fetch what the node missed while it was down
 	return nil
 }
@@ -323,7 +324,7 @@ func (n *Node) openKYC() error {
 		Spaces: faces.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
 		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock, IsBusy: n.isHalfBusy})
 	evidenceBytes, _ := records.MemoryLimits(packs.TotalMemory())
-	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(evidenceBytes)}
+	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(evidenceBytes), Walks: n.walks}
 	n.screening = screening.New(screening.Config{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Policies: n.policies, Results: n.records,
 		Leading: n.raft.IsLeader})
 	n.connectors = connector.New(connector.Config{Store: n.records,

@@ -103,7 +103,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 	worker := verification.NewPipeline(verification.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
 		Connectors: c.Connectors, Trust: anchors, Standing: people, MemoBytes: c.MemoBytes})
-	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
+	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier})
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
 		Peers: c.Peers, PrecheckTimeout: c.PrecheckTimeout})
@@ -117,7 +117,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 		Challenges:      liveness.New(c.Store, c.Models, c.Policies),
 		Approvals:       approval.New(c.Store),
 		Batch:           files,
-		CustomerImports: imports.New(imports.Config{Standing: people, Batch: files, Verifier: c.Verifier, Jobs: c.Jobs.Stats, CheckQuota: sessions.CheckQuota}),
+		CustomerImports: imports.New(imports.Config{Standing: people, Batch: files, Verifier: c.Verifier, CheckQuota: sessions.CheckQuota}),
 		Reviews:         review.New(people),
 		Standing:        people,
 		Retention:       customers.NewRetention(c.Store),

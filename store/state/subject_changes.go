@@ -74,6 +74,11 @@ func (v *View) ChangedSubjects(tenant string, since uint64) (changed []string, n
 	return changed, j.next, true, nil
 }
 
+// SubjectIDs is like Subjects, but decodes nothing.
+func (v *View) SubjectIDs(tenant, after string, limit int) []string {
+	return v.pageOfIDs(subjects, tenant, after, limit)
+}
+
 // Subjects returns up to limit subjects of a tenant, starting after the given ID.
 func (v *View) Subjects(tenant, after string, limit int) ([]*command.Subject, error) {
 	return loadPage[command.Subject](v, subjects, tenant, after, limit)

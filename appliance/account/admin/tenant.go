@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -202,6 +203,7 @@ func (s *Service) explainBlockers(ctx context.Context, tenant string, refusal er
 	var b state.DeletionBlockers
 	for after, more := "", true; more && err == nil; more = after != "" {
 		err = errors.Join(ctx.Err(), s.State.View(func(v *state.View) (err error) { after, err = v.CountDeletionBlockers(t, after, &b); return err }))
+		task.NoteProgress(ctx)
 	}
 	if err != nil || b.Holds+b.People == 0 {
 		return refusal

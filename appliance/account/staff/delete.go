@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -66,6 +67,7 @@ func (s *Service) checkDeletable(ctx context.Context, u *User) error {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
+		task.NoteProgress(ctx)
 	}
 	if customers > 0 {
 		return problem.New(problem.Exists, "the user's decisions are still kept, about %d of your customers", customers).

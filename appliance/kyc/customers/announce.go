@@ -28,8 +28,8 @@ const (
 	announceBacklog = state.MaxWebhookEvents / 10
 )
 
-// Announcer returns the job that tells webhooks of the reviews that are due and the documents that expire. It looks only
-// at the tenants that have asked for that, because it needs their directory.
+// Announcer returns the job that tells webhooks of the reviews that are due and the documents that expire. It reads
+// only those customers, from the directory.
 func (s *Service) Announcer(leading func() bool) task.Job {
 	return task.Job{When: task.UnsealedLeader(leading, s.store.Keys), Step: s.Announce, Every: announceEvery, Log: s.store.Log,
 		Trouble: "webhooks cannot be told of the reviews that are due"}
@@ -124,9 +124,4 @@ func (s *Service) sealDue(tenant, subject string, periods []policy.RiskPeriod, u
 		return nil, err
 	}
 	return records.SealJSON(u, records.DuePlace(subject), due)
-}
-
-// lastAnnounced returns the dates that the webhooks were last told of.
-func (s *Service) lastAnnounced(r *Record) (records.Due, error) {
-	return s.store.OpenDue(r.first.Tenant, r.Subject, r.first.Due)
 }

@@ -11,12 +11,12 @@ import (
 )
 
 // readImports adds what imports have said. A document that was checked here prevails.
-func (s *Service) readImports(r *Record) error {
+func (r *Record) readImports(store *records.Store) error {
 	for _, x := range r.Standing.Sessions {
 		if !state.IsImported(x) {
 			continue
 		}
-		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
+		u, err := store.SubjectKey(x.Tenant, x.Subject)
 		if err != nil {
 			return err
 		}

@@ -13,7 +13,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
@@ -146,21 +148,50 @@ func (s *Service) ExportList(ctx context.Context, c access.Caller, q Query, sepa
 		out := usertext.NewCSVWriter(w, separator)
 		err = cmp.Or(err, out.Write([]string{"customer", "reference", "name", "birth_date", "country", "document_type", "document_number",
 			"document_expiry", "branch", "status", "risk", "risk_reason", "pep", "true_match", "next_review", "since", "imported"}))
-		for _, subject := range found.Subjects {
-			if err = cmp.Or(err, ctx.Err()); err != nil {
+		if err != nil {
+			return err
+		}
+		return s.store.Report(ctx, c.Tenant, "list of customers", func(ctx context.Context, worker *walk.Worker) error {
+			return cmp.Or(s.writeRows(ctx, worker, c.Tenant, found.Subjects, periods, out.Write), out.Flush())
+		})
+	}, nil
+}
+
+// exportPage is the number of customers who are read before their rows are written, so that a slow download holds no core.
+const exportPage = 256
+
+// writeRows writes the CSV rows of some customers, and leaves out those who cannot be read.
+func (s *Service) writeRows(ctx context.Context, w *walk.Worker, tenant string, subjects []string, periods []policy.RiskPeriod,
+	write func([]string) error) error {
+	for done := 0; done < len(subjects); done += exportPage {
+		w.Report(uint64(done), uint64(len(subjects)))
+		rows := make([][]string, min(exportPage, len(subjects)-done))
+		if err := w.Each(ctx, len(rows), func(i int) error {
+			r, err := s.readRecord(tenant, subjects[done+i], periods)
+			if err == nil {
+				rows[i] = r.row()
+			} else if !records.IsUnreadable(err) {
 				return err
 			}
-			var r *Record
-			if r, err = s.readRecord(c.Tenant, subject, periods); err == nil {
-				err = out.Write([]string{r.Subject, r.Reference, r.Name, r.Birth, r.Country, r.Document, r.Number, Date(r.Expiry), r.Branch, r.Status,
-					r.Risk, r.RiskReason(), strconv.FormatBool(r.PEP), strconv.FormatBool(r.TrueMatch), Date(r.NextReview), Date(r.Since),
-					Date(r.firstImport())})
-			} else if records.IsUnreadable(err) {
-				err = nil
+			return nil
+		}); err != nil {
+			return err
+		}
+
+		task.NoteProgress(ctx)
+		for _, row := range slices.DeleteFunc(rows, func(row []string) bool { return row == nil }) {
+			if err := write(row); err != nil {
+				return err
 			}
 		}
-		return cmp.Or(err, out.Flush())
-	}, nil
+	}
+	return nil
+}
+
+func (r *Record) row() []string {
+	return []string{r.Subject, r.Reference, r.Name, r.Birth, r.Country, r.Document, r.Number, Date(r.Expiry), r.Branch, r.Status,
+		r.Risk, r.RiskReason(), strconv.FormatBool(r.PEP), strconv.FormatBool(r.TrueMatch), Date(r.NextReview), Date(r.Since),
+		Date(r.firstImport())}
 }
 
 // RiskReason says why the customer has their rating, or returns "" if no rule applies.
@@ -179,15 +210,23 @@ func Date(t time.Time) string {
 	return t.Format(time.DateOnly)
 }
 
+// IndexJobs is the walk.Source of the directory. Its builds wait for the galleries, without which the node verifies nobody.
+func (s *Service) IndexJobs() ([]walk.Job, error) {
+	if ready, _ := s.galleries.Ready(); !ready {
+		return nil, nil
+	}
+	return s.Directory.Jobs()
+}
+
 // describer implements directory.Describer.
-func (s *Service) describer(tenant string) (func(string) (*directory.Row, error), error) {
+func (s *Service) describer(tenant string) (directory.Describe, error) {
 	periods, err := s.policies.RiskPeriods(tenant)
-	return func(subject string) (*directory.Row, error) {
-		r, err := s.readRecord(tenant, subject, periods)
+	return func(store *records.Store, subject string) (*directory.Row, error) {
+		r, err := readRecordFrom(store, tenant, subject, periods)
 		if err != nil || len(r.Standing.Sessions) == 0 { // all were detached
 			return nil, err
 		}
-		told, err := s.lastAnnounced(r)
+		told, err := store.OpenDue(tenant, r.Subject, r.first.Due)
 		row := &directory.Row{Traits: r.Traits, Review: directory.DayOf(r.NextReview), Expiry: directory.Never, ReviewTold: told.Review == Date(r.NextReview),
 			ExpiryTold: told.Expiry == Date(r.Expiry) || r.Expiry.Before(periods[0].Since)} // documents that expired long ago would be a flood
 		if !r.NextReview.IsZero() { // nobody needs a new document from somebody who is no customer

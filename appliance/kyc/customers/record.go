@@ -72,9 +72,14 @@ func timeOf(ns int64) time.Time { return time.Unix(0, ns).UTC() }
 
 // readRecord builds the record of the person to whom a subject belongs. It records no access.
 func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod) (*Record, error) {
+	return readRecordFrom(s.store.ForOnePerson(), tenant, subject, periods)
+}
+
+// readRecordFrom is readRecord for a caller that has already decrypted the person's keys in store.
+func readRecordFrom(store *records.Store, tenant, subject string, periods []policy.RiskPeriod) (*Record, error) {
 	r := &Record{asked: subject}
 	var subjects []*command.Subject
-	err := s.store.State.View(func(v *state.View) error {
+	err := store.State.View(func(v *state.View) error {
 		for _, one := range append([]string{subject}, v.LinkedSubjects(tenant, subject)...) {
 			row, err := v.Subject(tenant, one)
 			if errors.Is(err, state.ErrNotFound) || err == nil && !state.IsPerson(row) {
@@ -95,12 +100,12 @@ func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod
 	r.Subject, r.Since = r.first.Id, timeOf(r.first.CreatedNs)
 	slices.SortFunc(subjects, func(a, b *command.Subject) int { return strings.Compare(a.Id, b.Id) })
 	for _, row := range subjects {
-		if err := s.readSubject(r, row); err != nil {
+		if err := r.readSubject(store, row); err != nil {
 			return nil, err
 		}
 	}
 	slices.SortStableFunc(r.Notes, func(a, b Note) int { return a.At.Compare(b.At) })
-	if err := cmp.Or(s.readIdentityOnFile(r), s.readMetadata(r), s.readImports(r)); err != nil {
+	if err := cmp.Or(r.readIdentityOnFile(store), r.readMetadata(store), r.readImports(store)); err != nil {
 		return nil, err
 	}
 	r.schedule(periods)
@@ -151,8 +156,8 @@ func later(a, b time.Time) time.Time {
 }
 
 // readSubject adds the reference and the notes of one of the person's subjects.
-func (s *Service) readSubject(r *Record, row *command.Subject) error {
-	u, err := s.store.SubjectKey(row.Tenant, row.Id)
+func (r *Record) readSubject(store *records.Store, row *command.Subject) error {
+	u, err := store.SubjectKey(row.Tenant, row.Id)
 	if err != nil {
 		return err
 	}
@@ -179,13 +184,13 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 }
 
 // readIdentityOnFile adds the identity and the document from the person's record.
-func (s *Service) readIdentityOnFile(r *Record) error {
-	record, err := s.store.OpenRecord(r.first.Tenant, r.Standing.Record.Entries)
+func (r *Record) readIdentityOnFile(store *records.Store) error {
+	record, err := store.OpenRecord(r.first.Tenant, r.Standing.Record.Entries)
 	if err != nil {
 		return err
 	}
 	if record.Current() == nil {
-		if record, err = s.newestAttempt(r); err != nil {
+		if record, err = r.newestAttempt(store); err != nil {
 			return err
 		}
 	}
@@ -195,7 +200,7 @@ func (s *Service) readIdentityOnFile(r *Record) error {
 		r.Number = named.Document.Number
 		r.readDocument(record, named)
 		if named.Subject != r.Subject { // the reference must go with the name
-			if r.Reference, err = s.store.Reference(r.first.Tenant, named.Subject); err != nil {
+			if r.Reference, err = store.Reference(r.first.Tenant, named.Subject); err != nil {
 				return err
 			}
 		}
@@ -214,17 +219,17 @@ func (s *Service) readIdentityOnFile(r *Record) error {
 
 // newestAttempt returns a record with what an applicant has last shown, so that staff can find them. Nobody has accepted it.
 // A customer whose approval has no legible name is not named after somebody else's attempt.
-func (s *Service) newestAttempt(r *Record) (person.Record, error) {
+func (r *Record) newestAttempt(store *records.Store) (person.Record, error) {
 	isCustomer := slices.ContainsFunc(r.Standing.Record.Entries, state.IsLive)
 	for _, x := range r.Standing.Sessions {
 		if state.IsReauthentication(x) || (isCustomer && r.Standing.Record.Entry(x.Id) == nil) {
 			continue
 		}
-		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
+		u, err := store.SubjectKey(x.Tenant, x.Subject)
 		if err != nil {
 			return nil, err
 		}
-		h, err := s.store.History(u, x.Tenant, x.Id)
+		h, err := store.History(u, x.Tenant, x.Id)
 		if err != nil {
 			return nil, err
 		}
@@ -264,7 +269,7 @@ func (r *Record) readDocument(record person.Record, named *person.Entry) {
 }
 
 // readMetadata adds the bank's metadata of the sessions on file or, for an applicant, of all. The better source prevails.
-func (s *Service) readMetadata(r *Record) error {
+func (r *Record) readMetadata(store *records.Store) error {
 	sources := slices.DeleteFunc(slices.Concat(r.Standing.OnFile, r.Standing.Sessions), func(x *command.Session) bool { return !state.IsOnFile(x) })
 	if len(sources) == 0 {
 		sources = r.Standing.Sessions
@@ -275,7 +280,7 @@ func (s *Service) readMetadata(r *Record) error {
 		if len(x.Metadata) == 0 || state.IsReauthentication(x) || slices.Contains(sources[:i], x) {
 			continue
 		}
-		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
+		u, err := store.SubjectKey(x.Tenant, x.Subject)
 		if err != nil {
 			return err
 		}

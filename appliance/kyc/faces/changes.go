@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -32,9 +33,6 @@ type Change struct {
 	Reviewed       bool // a person has approved the later session
 }
 
-// subjectBatch is the number of subjects read per view. An open view blocks writes to the state.
-const subjectBatch = 512
-
 // FindChanges compares each approved face of every customer with the one before it. It changes nothing, and records the
 // access before it returns. Its time grows with the number of customers.
 func (s *Service) FindChanges(ctx context.Context, c access.Caller) (*Changes, error) {
@@ -46,30 +44,36 @@ func (s *Service) FindChanges(ctx context.Context, c access.Caller) (*Changes, e
 		return nil, err
 	}
 	found := &Changes{Threshold: set.Active.Calibration().Match.Match}
-	for after, more := "", c.Test == ""; more; { // the faces of a test tenant are invented anew for each session
-		var returning []string
-		if err := s.store.State.View(func(v *state.View) error {
-			rows, err := v.Subjects(c.Tenant, after, subjectBatch)
-			for _, u := range rows {
-				if after = u.Id; u.Person == "" && u.ErasedNs == 0 && len(v.SubjectSessionIDs(c.Tenant, u.Id, 2))+len(v.LinkedSubjects(c.Tenant, u.Id)) > 1 {
-					returning = append(returning, u.Id)
-				}
-			}
-			more = len(rows) == subjectBatch
-			return cmp.Or(err, ctx.Err())
-		}); err != nil {
-			return nil, err
-		}
-		for _, subject := range returning {
-			if err := s.addChange(ctx, found, set.Active, c.Tenant, subject); err != nil {
+	if c.Test == "" { // the faces of a test tenant are invented anew for each session
+		each, err := records.ReportOnPeople(ctx, s.store, c.Tenant, "changed faces", func(u *command.Subject) ([]Changes, error) {
+			if isReturning, err := s.isReturning(u); !isReturning {
 				return nil, err
 			}
+			one := Changes{Threshold: found.Threshold}
+			err := s.addChange(ctx, &one, set.Active, c.Tenant, u.Id)
+			return []Changes{one}, err
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, one := range each {
+			found.All = append(found.All, one.All...)
+			found.Compared += one.Compared
+			found.NotCompared += one.NotCompared
 		}
 	}
+
 	slices.SortStableFunc(found.All, func(a, b Change) int { return cmp.Compare(a.Similarity, b.Similarity) })
 	e := proposal.Event(c, audit.AccessReport, "report", "face_changes")
 	e.Facts = map[string]string{"compared": strconv.Itoa(found.Compared), "found": strconv.Itoa(len(found.All))}
 	return found, s.store.Record(ctx, c, e)
+}
+
+// isReturning reports whether a person may have several sessions.
+func (s *Service) isReturning(u *command.Subject) (bool, error) {
+	return state.Read(s.store.State, func(v *state.View) (bool, error) {
+		return len(v.SubjectSessionIDs(u.Tenant, u.Id, 2))+len(v.LinkedSubjects(u.Tenant, u.Id)) > 1, nil
+	})
 }
 
 func (s *Service) addChange(ctx context.Context, to *Changes, by *packs.Pack, tenant, subject string) error {

@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
@@ -71,8 +71,11 @@ func (s *Service) VerifyGallery(ctx context.Context, c access.Caller, idem *prop
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	r, err := s.galleries.Verify(ctx, c.Tenant)
-	if err != nil {
+	var r *Report
+	if err := s.store.Report(ctx, c.Tenant, "check of the gallery", func(ctx context.Context, w *walk.Worker) (err error) {
+		r, err = s.galleries.Verify(ctx, w, c.Tenant)
+		return err
+	}); err != nil {
 		return nil, err
 	}
 	e := proposal.Event(c, audit.GalleryVerify, "gallery", c.Tenant)

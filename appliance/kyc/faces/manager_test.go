@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/engine/face"
 	"gatehouse/store/state"
@@ -117,6 +118,11 @@ func (w *world) saved() {
 var lists = []string{state.FaceListSubjects, state.FaceListBlocklist}
 
 func (w *world) file(tenant, list string) string { return filepath.Join(w.dir, tenant+"."+list) }
+
+// Verify verifies a gallery on an idle node.
+func (k *testManager) Verify(ctx context.Context, tenant string) (*faces.Report, error) {
+	return k.Manager.Verify(ctx, walk.New(walk.Config{}).Worker(tenant, walk.Normal), tenant)
+}
 
 // whole checks that a tenant's gallery matches its state.
 func (k *testManager) whole(t testing.TB, tenant string, subjects, blocklist int) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 	"gatehouse/store/keys"
@@ -243,7 +245,7 @@ func (r *Report) OK() bool { return r.Damaged+r.Missing+r.Different+r.Extra == 0
 
 // Verify decrypts every template in the state and compares its codes with the gallery's. Errors: as
 // Search.
-func (m *Manager) Verify(ctx context.Context, id string) (*Report, error) {
+func (m *Manager) Verify(ctx context.Context, w *walk.Worker, id string) (*Report, error) {
 	_, all, err := m.getGalleries(id)
 	if err != nil {
 		return nil, err
@@ -251,7 +253,7 @@ func (m *Manager) Verify(ctx context.Context, id string) (*Report, error) {
 	r := &Report{}
 	for _, g := range slices.Backward(all) { // the active model comes last, so that its counts of faces remain
 		r.Templates, r.Others = 0, 0
-		if err := m.verifyModel(ctx, g.modelGalleries, r); err != nil {
+		if err := m.verifyModel(ctx, w, g.modelGalleries, r); err != nil {
 			return nil, err
 		}
 		if g.model != all[0].model {
@@ -261,17 +263,18 @@ func (m *Manager) Verify(ctx context.Context, id string) (*Report, error) {
 	return r, nil
 }
 
-func (m *Manager) verifyModel(ctx context.Context, t *modelGalleries, r *Report) (err error) {
+func (m *Manager) verifyModel(ctx context.Context, w *walk.Worker, t *modelGalleries, r *Report) error {
 	for after, more := uint64(0), true; more; {
-		if err := ctx.Err(); err != nil {
+		if err := w.Step(ctx, func() (err error) {
+			t.mu.Lock() // keeps the galleries unchanged while a page is compared
+			defer t.mu.Unlock()
+			after, more, err = m.verifyPage(t, after, r)
+			w.Report(uint64(r.Templates-r.Others), uint64(t.lists[subjects].len()+t.lists[blocklist].len()+t.lists[applicants].len()))
+			return err
+		}); err != nil {
 			return err
 		}
-		t.mu.Lock() // keeps the galleries unchanged while a page is compared
-		after, more, err = m.verifyPage(t, after, r)
-		t.mu.Unlock()
-		if err != nil {
-			return err
-		}
+		task.NoteProgress(ctx)
 	}
 	return m.countExtra(ctx, t, r)
 }
@@ -343,6 +346,7 @@ func (m *Manager) countExtra(ctx context.Context, t *modelGalleries, r *Report) 
 			if err := ctx.Err(); err != nil {
 				return err
 			}
+			task.NoteProgress(ctx)
 			if err := m.State.View(func(v *state.View) error {
 				for _, n := range part {
 					if e, err := v.Enrolment(t.id, n); err != nil || listIndex(e.List) != list || !state.HasModel(e, t.model) {

@@ -250,7 +250,7 @@ func (w *world) requireNoFault(err error) {
 
 // settle does the leader's background work, and observes the result.
 func (w *world) settle() {
-	require.NoError(w.t, w.bank.Standing.Work(w.ctx), "following up on findings")
+	require.NoError(w.t, w.bank.CatchUp(w.ctx), "following up on findings")
 	require.NoError(w.t, errorOf(w.bank.Cluster.ProcessDue(w.ctx)), "processing what is due")
 	require.Empty(w.t, w.t.log.String(), "the log")
 	w.observe()

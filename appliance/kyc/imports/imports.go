@@ -26,7 +26,6 @@ import (
 	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -35,11 +34,9 @@ import (
 
 // Config holds the parts of a Service.
 type Config struct {
-	Standing *standing.Service
-	Batch    *batch.Service
-	Verifier *measurement.Verifier
-	// Jobs returns the state of the node's verifications, to which an import gives way.
-	Jobs       func() jobs.Stats
+	Standing   *standing.Service
+	Batch      *batch.Service
+	Verifier   *measurement.Verifier
 	CheckQuota func(tenant string) error
 }
 
@@ -52,7 +49,7 @@ type Service struct {
 
 // New returns a service.
 func New(c Config) *Service {
-	return &Service{Config: c, store: c.Standing.Store, pacer: pacer{jobs: c.Jobs, turn: make(chan struct{}, 1)}}
+	return &Service{Config: c, store: c.Standing.Store, pacer: pacer{turn: make(chan struct{}, 1)}}
 }
 
 // LegalBases returns the grounds on which a bank may process its customers' pictures, after Article 6 of the GDPR.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
@@ -38,18 +39,22 @@ func faceSource(hasPhotograph bool) string {
 	return records.FromDocument
 }
 
-// measure finds the face in a row's pictures. A photograph is preferred to a portrait. Pictures that contradict each other, or the
+// measure is examine in a turn of the background work, so that an import yields to verifications and to new sanctions.
+func (s *Service) measure(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (p *pictures, err error) {
+	err = s.store.Walks.Worker(tenant, walk.Normal).Step(ctx, func() (err error) {
+		p, err = s.examine(ctx, tenant, files, identity)
+		return err
+	})
+	return p, err
+}
+
+// examine finds the face in a row's pictures. A photograph is preferred to a portrait. Pictures that contradict each other, or the
 // row's identity, have probably been mixed up.
-func (s *Service) measure(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (*pictures, error) {
+func (s *Service) examine(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (*pictures, error) {
 	set, err := s.Standing.Models.Current()
 	if err != nil {
 		return nil, err
 	}
-	end, err := s.pacer.beginMeasuring(ctx, set.Active.Workers())
-	if err != nil {
-		return nil, err
-	}
-	defer end()
 	ctx = onnx.Claim{Owner: tenant, Background: true}.Context(ctx)
 	p := &pictures{files: maps.Clone(files)}
 	photograph, err1 := s.findFace(ctx, tenant, set.Active, p, state.SlotSelfie)

@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/audit"
@@ -57,6 +58,7 @@ func NewAt(t testing.TB, version uint32) *Cluster {
 	s := &records.Store{Backend: proposal.Backend{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: c, Now: c.Now, Rand: rand.Reader}, Cluster: c,
 		Log: slog.New(slog.DiscardHandler)},
 		Memory: semaphore.NewWeighted(records.MaxEvidence())}
+	s.Walks = walk.New(walk.Config{Now: c.Now, Log: s.Log})
 	c.Store = s
 	var err error
 	s.Keys, err = keys.Create(c.Dir, "clu_a", rand.Reader, func(k *keys.Store) error {

@@ -42,7 +42,7 @@ func (w *Watcher) Check(s *Service) (a Alarms, err error) {
 	}
 	if at.Sub(w.progressedAt) > stallAfter {
 		a.Stalled = fmt.Sprintf("%d faces have been waiting since %s", w.waiting, w.progressedAt.UTC().Format(time.RFC3339))
-		if e, err := s.Estimate(); err == nil && e.Problem != "" {
+		if e := s.Estimate(); e.Problem != "" {
 			a.Stalled += ": " + e.Problem
 		}
 	}

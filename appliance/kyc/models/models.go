@@ -44,7 +44,7 @@ type Config struct {
 	// Nodes returns what each member has last reported about its packs.
 	Nodes func() []packs.NodeStatus
 	// Estimate returns the speed of the recomputation.
-	Estimate func() (Estimate, error)
+	Estimate func() Estimate
 }
 
 // Service offers the steps of a model migration. It is safe for concurrent use.

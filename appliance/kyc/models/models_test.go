@@ -38,7 +38,7 @@ type world struct {
 func newWorld(t *testing.T, version uint32) *world {
 	w := &world{Cluster: kyctest.NewAt(t, version), t: t}
 	w.Service = models.New(models.Config{Store: w.Cluster.Store, Packs: loadedPacks{w}, Rollout: noTrial{},
-		Estimate: func() (models.Estimate, error) { return models.Estimate{}, nil },
+		Estimate: func() models.Estimate { return models.Estimate{} },
 		Nodes: func() []packs.NodeStatus {
 			if w.earlier {
 				return []packs.NodeStatus{{Node: "nod_a", Reachable: true, Status: w.loaded("")}, {Node: "nod_b", Reachable: true}}

@@ -11,23 +11,23 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
 const (
-	// pollInterval is the time between two looks at the state while there is no work.
-	pollInterval = 500 * time.Millisecond
-	// retryDelay is the pause after a round in which every tenant failed, such as while a node with a picture is down.
-	retryDelay = 2 * time.Second
+	// recomputationKind is the kind of the jobs.
+	recomputationKind = "recomputation"
+	// recomputeWithin is their deadline. Nothing depends on it, and a recomputation that stops has an earlier alarm.
+	recomputeWithin = 30 * 24 * time.Hour
+	// runTime ends a job's run, which starts again at once. Only then does the scheduler forget an earlier failure.
+	runTime = time.Minute
 	// batchTime ends a batch early, so that a slow recomputation shows progress and loses little in a crash.
 	batchTime = 10 * time.Second
 )
@@ -37,74 +37,62 @@ type RecomputerConfig struct {
 	Store    *records.Store
 	Models   packs.Source
 	Verifier *measurement.Verifier
-	// Jobs returns the state of the node's verifications, to which the recomputation gives way.
-	Jobs func() jobs.Stats
 }
 
-// Recomputer gives the stored faces the template that they lack during a model migration, from their selfies. Estimate
-// may be called concurrently with Run.
+// Recomputer gives the stored faces the template that they lack during a model migration, from their selfies. It is
+// safe for concurrent use.
 //
 // The leader does the work, a batch at a time. Its position is in the replicated state, so it keeps nothing that a
 // crash or a change of leader could lose except the current batch. See faces/DESIGN.md.
-type Recomputer struct {
-	RecomputerConfig
-	pacer pacer
-	meter meter
-}
+type Recomputer struct{ RecomputerConfig }
 
-// NewRecomputer returns a Recomputer. Run starts it.
-func NewRecomputer(c RecomputerConfig) *Recomputer {
-	return &Recomputer{RecomputerConfig: c, pacer: pacer{jobs: c.Jobs}}
-}
+// NewRecomputer returns a Recomputer.
+func NewRecomputer(c RecomputerConfig) *Recomputer { return &Recomputer{c} }
 
-// Run recomputes templates whenever this node leads and is unsealed, until ctx is done. On every node it measures the
-// rate.
-func (r *Recomputer) Run(ctx context.Context, isLeader func() bool) {
-	sample := func(err error) {
-		r.meter.setProblem(err)
-		_, _ = r.Estimate()
-	}
-	task.Job{When: task.UnsealedLeader(isLeader, r.Store.Keys), Every: pollInterval,
-		Trouble: "the recomputation of face templates waits", Log: r.Store.Log,
-		Rest: func(context.Context) { sample(nil) },
-		Step: func(ctx context.Context) (moved bool, err error) {
-			if moved, err = r.Step(ctx); ctx.Err() != nil || errors.Is(err, keys.ErrSealed) {
-				return false, err
+// Jobs returns the source of one job for each tenant whose faces wait.
+func (r *Recomputer) Jobs(leading func() bool) walk.Source {
+	return func() (all []walk.Job, err error) {
+		runsHere := leading() && !r.Store.Keys.Sealed()
+		err = r.Store.State.View(func(v *state.View) error {
+			m, err1 := v.Migration()
+			_, byTenant, err2 := v.TemplateProgress()
+			if err := errors.Join(err1, err2); err != nil {
+				return err
 			}
-			if sample(err); err != nil && !moved {
-				_ = task.Sleep(ctx, retryDelay)
+
+			for _, p := range byTenant {
+				t, err := v.Tenant(p.Tenant)
+				if err != nil {
+					return err
+				}
+				if _, next, err := v.WaitingFaces(t.Id); (next == nil && err == nil) || r.Store.Keys.TenantLocked(t.Id, t.Key) {
+					continue // the job reports an error, and a lock has its own alarm
+				}
+
+				j := walk.Job{Key: walk.Key{Kind: recomputationKind, Tenant: t.Id}, Priority: walk.Low, Within: recomputeWithin}
+				j.Since, j.Done, j.Total = time.Unix(0, m.BegunNs), p.Faces-p.Waiting, p.Faces
+				if runsHere {
+					j.Run = func(ctx context.Context, w *walk.Worker) error { return r.recompute(ctx, w, t) }
+				}
+				all = append(all, j)
 			}
-			return moved, err
-		}}.Run(ctx)
+			return nil
+		})
+		return all, err
+	}
 }
 
-// Step recomputes one batch of each tenant, and reports whether any got further. A tenant's error does not hold up the
-// others.
-func (r *Recomputer) Step(ctx context.Context) (moved bool, err error) {
-	var tenants []*command.Tenant
-	if err := r.Store.State.View(func(v *state.View) error {
-		m, err := v.Migration()
-		if err == nil && m.Next != "" {
-			tenants, err = v.Tenants()
-		}
-		return err
-	}); err != nil {
-		return false, err
-	}
-	for _, t := range tenants {
-		if r.Store.Keys.TenantLocked(t.Id, t.Key) {
-			continue
-		}
-		committed, failure := r.recomputeBatch(ctx, t)
-		if moved = moved || committed; err == nil && failure != nil {
-			err = fmt.Errorf("tenant %s: %w", t.Id, failure)
+func (r *Recomputer) recompute(ctx context.Context, w *walk.Worker, tenant *command.Tenant) error {
+	for start := time.Now(); time.Since(start) < runTime; {
+		if committed, err := r.recomputeBatch(ctx, w, tenant); !committed || err != nil {
+			return err
 		}
 	}
-	return moved, err
+	return nil
 }
 
 // recomputeBatch recomputes a tenant's next faces. If one of them has to wait, it commits those before it.
-func (r *Recomputer) recomputeBatch(ctx context.Context, tenant *command.Tenant) (committed bool, err error) {
+func (r *Recomputer) recomputeBatch(ctx context.Context, w *walk.Worker, tenant *command.Tenant) (committed bool, err error) {
 	var faces []state.WaitingFace
 	var cmd *command.RecomputeTemplates
 	if err := r.Store.State.View(func(v *state.View) (err error) {
@@ -113,7 +101,7 @@ func (r *Recomputer) recomputeBatch(ctx context.Context, tenant *command.Tenant)
 	}); err != nil || cmd == nil {
 		return false, err
 	}
-	cmd.Faces, err = r.recomputeFaces(onnx.Claim{Owner: tenant.Id, Background: true}.Context(ctx), tenant, faces)
+	cmd.Faces, err = r.recomputeFaces(onnx.Claim{Owner: tenant.Id, Background: true}.Context(ctx), w, tenant, faces)
 	done := len(cmd.Faces)
 	if done < len(faces) {
 		if done == 0 {
@@ -134,7 +122,8 @@ func (r *Recomputer) recomputeBatch(ctx context.Context, tenant *command.Tenant)
 }
 
 // recomputeFaces returns the outcomes of the first faces, up to an error or the end of the batch's time.
-func (r *Recomputer) recomputeFaces(ctx context.Context, tenant *command.Tenant, faces []state.WaitingFace) (done []*command.Recomputed, _ error) {
+func (r *Recomputer) recomputeFaces(ctx context.Context, w *walk.Worker, tenant *command.Tenant,
+	faces []state.WaitingFace) (done []*command.Recomputed, _ error) {
 	for start := time.Now(); len(done) < len(faces) && time.Since(start) < batchTime; {
 		set, err := r.Models.Current()
 		if err != nil {
@@ -143,23 +132,18 @@ func (r *Recomputer) recomputeFaces(ctx context.Context, tenant *command.Tenant,
 		if set.Other == nil {
 			return done, errors.New("the leader has not loaded both model packs")
 		}
-		atOnce, err := r.pacer.wait(ctx, set.Active.Workers())
-		if err != nil {
-			return done, err
-		}
+		atOnce := max(1, set.Active.Workers()/2) // a face keeps its worker, so a verification that arrives must find another
 		some := make([]*command.Recomputed, min(atOnce, len(faces)-len(done)))
 		var group errgroup.Group
 		for i, f := range faces[len(done):][:len(some)] {
 			group.Go(func() (err error) {
-				if some[i], err = r.recomputeFace(ctx, set, tenant, f); err != nil {
+				if some[i], err = r.recomputeFace(ctx, w, set, tenant, f); err != nil {
 					return fmt.Errorf("%s: %w", f.Id, err)
 				}
 				return nil
 			})
 		}
-		err = group.Wait()
-		r.pacer.worked(set.Active.Workers())
-		if err != nil {
+		if err := group.Wait(); err != nil {
 			return append(done, some[:slices.Index(some, nil)]...), err
 		}
 		done = append(done, some...)

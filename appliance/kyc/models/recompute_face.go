@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
@@ -23,15 +24,16 @@ import (
 const sameFace = 0.9
 
 // recomputeFace returns the templates that a face lacks, or none if it has no picture. An error means that it must be
-// tried again.
-func (r *Recomputer) recomputeFace(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (out *command.Recomputed, err error) {
+// tried again. Only the inferences take turns, because a picture may have to come from another node or the tier.
+func (r *Recomputer) recomputeFace(ctx context.Context, w *walk.Worker, set *packs.Set, tenant *command.Tenant,
+	f state.WaitingFace) (out *command.Recomputed, err error) {
 	defer func() {
 		if p := recover(); p != nil { // a pack on trial must not stop the leader
 			out, err = nil, fmt.Errorf("the models panicked: %T", p)
 		}
 	}()
 	out = &command.Recomputed{Enrolled: f.Index}
-	if out.Templates, err = r.missingTemplates(ctx, set, tenant, f); err != nil && !isGone(err) {
+	if out.Templates, err = r.missingTemplates(ctx, w, set, tenant, f); err != nil && !isGone(err) {
 		return nil, err
 	}
 	return out, nil
@@ -44,7 +46,8 @@ func isGone(err error) bool {
 		errors.As(err, &p) && (p.Kind == problem.NotFound || p.Kind == problem.SubjectErased || p.Kind == problem.Damaged)
 }
 
-func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (all []*command.Embedding, err error) {
+func (r *Recomputer) missingTemplates(ctx context.Context, w *walk.Worker, set *packs.Set, tenant *command.Tenant,
+	f state.WaitingFace) (all []*command.Embedding, err error) {
 	u, err := r.Store.SubjectKey(tenant.Id, f.Subject)
 	if err != nil {
 		return nil, err
@@ -61,7 +64,7 @@ func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenan
 			return nil, err
 		}
 	} else if tenant.Test != state.SpecimenTenant {
-		selfie, found, err := r.findFace(ctx, set, u, f, from)
+		selfie, found, err := r.findFace(ctx, w, set, u, f, from)
 		if found == nil || err != nil {
 			return nil, err
 		}
@@ -71,7 +74,11 @@ func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenan
 		if state.HasModel(f.Enrolment, p.Model()) {
 			continue
 		}
-		t, err := embed(p)
+		var t face.Template
+		err := w.Step(ctx, func() (err error) {
+			t, err = embed(p)
+			return err
+		})
 		if err != nil { // the pack's fault, so nothing in it may count as a missing picture
 			return nil, fmt.Errorf("model pack %s: %v", p.Ref.Name, err)
 		}
@@ -148,7 +155,8 @@ func (r *Recomputer) findSource(tenant string, f state.WaitingFace) (from source
 
 // findFace returns the selfie and the face that the stored template was computed from, or nil. That is the only face of the
 // only selfie, almost always. Otherwise it is the one that gives the same template again.
-func (r *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subject, f state.WaitingFace, from source) (*picture.Picture, *face.Face, error) {
+func (r *Recomputer) findFace(ctx context.Context, w *walk.Worker, set *packs.Set, u *keys.Subject, f state.WaitingFace,
+	from source) (*picture.Picture, *face.Face, error) {
 	original := set.Active
 	if !state.HasModel(f.Enrolment, original.Model()) && state.HasModel(f.Enrolment, set.Other.Model()) {
 		original = set.Other
@@ -157,7 +165,7 @@ func (r *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subje
 	stored, _ := faces.OpenTemplate(u, f.Template, original.Model(), int(original.Ref.Dimension))
 	defer clear(stored.Vector)
 	for _, e := range from.selfies {
-		p, found, err := r.detectFaces(ctx, original, from.session, e)
+		p, found, err := r.detectFaces(ctx, w, original, from.session, e)
 		if err != nil && !isGone(err) {
 			return nil, nil, err
 		}
@@ -165,8 +173,11 @@ func (r *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subje
 			return p, &found[0], nil
 		}
 		for i := range found {
-			t, err := original.Faces.Embed(ctx, p, &found[i])
-			if err != nil {
+			var t face.Template
+			if err := w.Step(ctx, func() (err error) {
+				t, err = original.Faces.Embed(ctx, p, &found[i])
+				return err
+			}); err != nil {
 				return nil, nil, err
 			}
 			if c, err := original.Faces.Compare(stored, t); err != nil || c.Similarity >= sameFace {
@@ -178,7 +189,8 @@ func (r *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subje
 }
 
 // detectFaces returns a stored selfie and its faces that can be aligned, the largest first.
-func (r *Recomputer) detectFaces(ctx context.Context, by *packs.Pack, row *command.Session, e *command.Evidence) (*picture.Picture, []face.Face, error) {
+func (r *Recomputer) detectFaces(ctx context.Context, w *walk.Worker, by *packs.Pack, row *command.Session,
+	e *command.Evidence) (p *picture.Picture, found []face.Face, err error) {
 	size := min(e.Size, records.MaxEvidence())
 	if err := r.Store.Memory.Acquire(ctx, size); err != nil {
 		return nil, nil, err
@@ -188,11 +200,12 @@ func (r *Recomputer) detectFaces(ctx context.Context, by *packs.Pack, row *comma
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := by.Decode(ctx, data)
-	if err != nil {
-		return nil, nil, err
-	}
-	found, err := by.Faces.Detect(ctx, p)
+	err = w.Step(ctx, func() (err error) {
+		if p, err = by.Decode(ctx, data); err == nil {
+			found, err = by.Faces.Detect(ctx, p)
+		}
+		return err
+	})
 	return p, slices.DeleteFunc(found, func(f face.Face) bool {
 		_, err := f.Align(p)
 		return err != nil

@@ -3,7 +3,7 @@ package models_test
 import (
 	"bytes"
 	"context"
-	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"syscall"
@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/measurement"
@@ -20,7 +21,6 @@ import (
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
@@ -32,6 +32,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/testwait"
 )
 
 // bank is a tenant with stored selfies, and two packs.
@@ -57,8 +58,22 @@ func newBank(t testing.TB) *bank {
 	return &bank{kyctest.New(t), t, set, measurement.New(e, must(ruleset.Default()), time.Now)}
 }
 
-func (b *bank) service(stats func() jobs.Stats) *models.Recomputer {
-	return models.NewRecomputer(models.RecomputerConfig{Store: b.Store, Models: b.set, Verifier: b.verifier, Jobs: stats})
+func (b *bank) service() *models.Recomputer {
+	return models.NewRecomputer(models.RecomputerConfig{Store: b.Store, Models: b.set, Verifier: b.verifier})
+}
+
+func leads() bool { return true }
+
+// recompute does the jobs as a new leader, until they end or fail.
+func (b *bank) recompute() error { return b.Store.Walks.Finish(b.t.Context(), b.service().Jobs(leads)) }
+
+// schedule runs a scheduler with the jobs until the test ends.
+func (b *bank) schedule(leading func() bool) {
+	b.Store.Walks.Add(b.service().Jobs(leading))
+	ctx, stop := context.WithCancel(b.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { b.Store.Walks.Run(ctx) })
+	b.t.Cleanup(func() { stop(); running.Wait() })
 }
 
 func (b *bank) importPack() {
@@ -198,22 +213,22 @@ func TestRecompute(t *testing.T) {
 
 	copies := &unreachable{b.Store.Copies, selfieBlob(away)}
 	b.Store.Copies = copies
-	s := b.service(func() jobs.Stats { return jobs.Stats{} })
+	b.schedule(func() bool { return false })
+	testwait.For(t, "a follower to see the job", func() bool { return len(b.Store.Walks.Jobs()) == 1 })
 	start := b.Now()
-	must(s.Estimate())
-	for _, wantMoved := range []bool{true, false} {
-		if moved, err := s.Step(t.Context()); moved != wantMoved || !errors.Is(err, replica.ErrUnreached) || b.progress().Waiting != 7 {
-			t.Fatalf("with a picture out of reach: %v, %v, %+v", moved, err, b.progress())
-		}
+	for range 2 {
+		require.ErrorIs(t, b.recompute(), replica.ErrUnreached, "with a picture out of reach")
+		require.EqualValues(t, 7, b.progress().Waiting, "waiting faces")
 	}
 	b.Advance(2 * time.Second)
-	if e := must(s.Estimate()); e.PerSecond != 0.5 || e.End.Sub(start) != 17*time.Second {
+	b.Store.Walks.Wake()
+	testwait.For(t, "a follower's estimate", func() bool { return b.service().Estimate().PerSecond > 0 })
+	if e := b.service().Estimate(); e.PerSecond != 0.5 || e.End.Sub(start) != 17*time.Second {
 		t.Errorf("after one face of eight in two seconds: %+v", e)
 	}
 
 	copies.name = ""
-	for s = b.service(func() jobs.Stats { return jobs.Stats{} }); must(s.Step(t.Context())); { // as another leader
-	}
+	require.NoError(t, b.recompute(), "recomputing")
 	p := b.progress()
 	assert.Equal(t, state.TemplateProgress{Faces: 8, Done: 5, WithoutPicture: 3, BlockedWithoutPicture: 1}, *p, "progress")
 	want := b.embed(next, selfie, 0)
@@ -230,8 +245,7 @@ func TestRecomputeABlockedPicture(t *testing.T) {
 	pair := sideBySide(t, "samples/obama.jpg", "samples/biden.jpg")
 	entry, subject := b.block("", b.embed(b.set.Active, pair, 0), pair)
 	b.importPack()
-	for s := b.service(func() jobs.Stats { return jobs.Stats{} }); must(s.Step(t.Context())); {
-	}
+	require.NoError(t, b.recompute(), "recomputing")
 	b.wantTemplate(entry, subject, b.set.Other, b.embed(b.set.Other, pair, 0))
 }
 
@@ -257,16 +271,14 @@ func BenchmarkSlowdown(b *testing.B) {
 		must(bank.verifier.Verify(b.Context(), in))
 	}
 	verify()
-	// The service sees a busy node throughout. Between its turns it is held where it asks for the jobs.
+	// The scheduler sees a busy node throughout. Between the job's turns it is held where it asks for the cores.
 	var held sync.RWMutex
-	s := bank.service(func() jobs.Stats {
+	bank.Store.Walks = walk.New(walk.Config{Now: time.Now, Log: bank.Store.Log, BusyCores: func() int {
 		held.RLock()
 		defer held.RUnlock()
-		return jobs.Stats{Running: 1}
-	})
-	ctx, stop := context.WithCancel(b.Context())
-	var running sync.WaitGroup
-	running.Go(func() { s.Run(ctx, func() bool { return true }) })
+		return runtime.NumCPU()
+	}})
+	bank.schedule(leads)
 	var wall, cpu [2]time.Duration
 	for b.Loop() {
 		held.Lock()
@@ -281,8 +293,6 @@ func BenchmarkSlowdown(b *testing.B) {
 			}
 		}
 	}
-	stop()
-	running.Wait()
 	b.ReportMetric(100*(float64(wall[1])/float64(wall[0])-1), "%time")
 	b.ReportMetric(100*(float64(cpu[1])/float64(cpu[0])-1), "%cpu")
 	b.ReportMetric(float64(bank.progress().Done)/wall[1].Seconds(), "faces/s")
@@ -296,9 +306,8 @@ func BenchmarkIdle(b *testing.B) {
 		bank.enrol(selfie, template)
 	}
 	bank.importPack()
-	s, used := bank.service(func() jobs.Stats { return jobs.Stats{} }), processCPU(b)
+	used := processCPU(b)
 	b.ResetTimer()
-	for must(s.Step(b.Context())) {
-	}
+	require.NoError(b, bank.recompute(), "recomputing")
 	b.ReportMetric(float64((processCPU(b)-used).Milliseconds())/float64(b.N), "cpu-ms/face")
 }

@@ -81,9 +81,7 @@ func (s *Service) Status(ctx context.Context) (*Status, error) {
 	if now.Other == nil {
 		return out, nil
 	}
-	if out.Estimate, err = s.Estimate(); err != nil {
-		return nil, err
-	}
+	out.Estimate = s.Estimate()
 	figures, err := s.Rollout.Statistics()
 	if err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -36,6 +37,23 @@ type Store struct {
 	Copies ReplicatedBlobs
 	// Memory limits the bytes of evidence that are in memory at one time. Its size is at least MaxEvidence.
 	Memory *semaphore.Weighted
+	// Walks runs the long walks over customers.
+	Walks *walk.Scheduler
+
+	opened map[[2]string]openedSubject // by tenant and subject; nil except after ForOnePerson
+}
+
+type openedSubject struct {
+	key *keys.Subject
+	row *command.Subject
+}
+
+// ForOnePerson returns a store that decrypts each subject's key only once. It is not safe for concurrent use, and must be dropped
+// after one reading of a person, because it does not notice an erasure.
+func (s *Store) ForOnePerson() *Store {
+	one := *s
+	one.opened = map[[2]string]openedSubject{}
+	return &one
 }
 
 // ReplicatedBlobs stores and reads blobs that are replicated across the cluster's nodes.
@@ -72,6 +90,10 @@ func (s *Store) IsLocked(tenant string) bool {
 // Subject opens a subject's key and returns it with the subject's row. For an erased subject it
 // returns the row and an error.
 func (s *Store) Subject(tenant, subject string) (*keys.Subject, *command.Subject, error) {
+	if o, ok := s.opened[[2]string{tenant, subject}]; ok {
+		return o.key, o.row, nil
+	}
+
 	row, err := state.Read(s.State, func(v *state.View) (*command.Subject, error) { return v.Subject(tenant, subject) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, nil, problem.New(problem.NotFound, "the subject does not exist")
@@ -87,6 +109,9 @@ func (s *Store) Subject(tenant, subject string) (*keys.Subject, *command.Subject
 		return nil, nil, err
 	}
 	u, err := t.Subject(subject, row.Key)
+	if err == nil && s.opened != nil {
+		s.opened[[2]string{tenant, subject}] = openedSubject{u, row}
+	}
 	return u, row, err
 }
 

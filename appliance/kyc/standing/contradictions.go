@@ -17,36 +17,27 @@ type Contradiction struct {
 	Objection
 }
 
-// subjectBatch is the number of subjects read per view. An open view blocks writes to the state.
-const subjectBatch = 512
-
 // Contradictions returns the approvals that a confirmed finding or a conflict stands against, which earlier versions have allowed.
 // The most serious come first, and then the oldest. It changes nothing. Its time grows with the number of customers.
-func (s *Service) Contradictions(ctx context.Context, tenant string) (all []Contradiction, err error) {
+func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradiction, error) {
 	if _, isFiled, err := s.filing(tenant); err != nil || !isFiled {
 		return nil, cmp.Or(err, ErrNotFiled)
 	}
-	add := func(some []Contradiction) error {
-		all = append(all, slices.DeleteFunc(some, func(c Contradiction) bool { return !state.IsCleared(c.Approval) })...)
-		return nil
-	}
-	for after := ""; ; {
-		page, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Subject, error) { return v.Subjects(tenant, after, subjectBatch) })
-		if err = cmp.Or(err, ctx.Err()); err != nil || len(page) == 0 {
-			slices.SortStableFunc(all, func(a, b Contradiction) int {
-				return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Approval.Id, b.Approval.Id))
-			})
-			return all, err
+
+	all, err := records.ReportOnPeople(ctx, s.Store, tenant, "contradictions", func(u *command.Subject) (found []Contradiction, err error) {
+		err = s.contradictionsOf(ctx, u, func(some []Contradiction) error {
+			found = append(found, slices.DeleteFunc(some, func(c Contradiction) bool { return !state.IsCleared(c.Approval) })...)
+			return nil
+		})
+		if records.IsUnreadable(err) {
+			err = nil
 		}
-		for _, u := range page {
-			if after = u.Id; u.Person != "" || u.ErasedNs != 0 {
-				continue
-			}
-			if err := s.contradictionsOf(ctx, u, add); err != nil && !records.IsUnreadable(err) {
-				return nil, err
-			}
-		}
-	}
+		return found, err
+	})
+	slices.SortStableFunc(all, func(a, b Contradiction) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Approval.Id, b.Approval.Id))
+	})
+	return all, err
 }
 
 // ErrNotFiled means that the upgrade is not finalised, or that the leader is still turning earlier decisions into findings.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
@@ -32,8 +33,18 @@ func isUnfiled(x *command.Session) bool {
 
 // fileAll gives all sessions that an earlier version has decided their marks and findings. It continues where it, or another
 // node, has stopped.
-func (s *Service) fileAll(ctx context.Context, tenant string) error {
+func (s *Service) fileAll(ctx context.Context, w *walk.Worker, tenant string) error {
+	after, _, err := s.filing(tenant)
+	if err != nil {
+		return err
+	}
+	done, total, err := s.Store.Count(ctx, w, (*state.View).SessionIDs, tenant, after)
+	if err != nil {
+		return err
+	}
+
 	for {
+		w.Report(done, total)
 		after, finished, err := s.filing(tenant)
 		if finished || err != nil {
 			return err
@@ -42,27 +53,52 @@ func (s *Service) fileAll(ctx context.Context, tenant string) error {
 		if err != nil {
 			return err
 		}
-		p := &command.FileSessions{Finished: len(page) < state.MaxFilings}
-		if !p.Finished {
-			p.After = page[len(page)-1].Id
-		}
-		if err := s.file(ctx, tenant, page, p); err != nil && !IsStale(err) {
+		if err := s.filePage(ctx, w, tenant, page); err == nil {
+			done += uint64(len(page))
+		} else if !IsStale(err) {
 			return err
 		}
 	}
 }
 
-// file proposes p with the filings of some sessions. If they do not fit, other commands go before it.
-func (s *Service) file(ctx context.Context, tenant string, sessions []*command.Session, p *command.FileSessions) error {
-	size := 0
-	for _, x := range sessions {
-		if !isUnfiled(x) {
-			continue
-		}
-		f := &command.Filing{Session: x.Id, Revision: x.Revision, Marks: &command.Marks{}}
-		if err := s.fill(ctx, f, x); err != nil {
+// filePage files the next sessions of the walk, and moves its cursor past them.
+func (s *Service) filePage(ctx context.Context, w *walk.Worker, tenant string, page []*command.Session) error {
+	p := &command.FileSessions{Finished: len(page) < state.MaxFilings}
+	if !p.Finished {
+		p.After = page[len(page)-1].Id
+	}
+
+	unfiled := slices.DeleteFunc(slices.Clone(page), func(x *command.Session) bool { return !isUnfiled(x) })
+	filings := make([]*command.Filing, len(unfiled))
+	if err := w.Each(ctx, len(unfiled), func(i int) (err error) {
+		filings[i], err = s.filingOf(ctx, unfiled[i])
+		return err
+	}); err != nil {
+		return err
+	}
+	return s.proposeFilings(ctx, tenant, filings, p)
+}
+
+// file files some unfiled sessions outside the walk.
+func (s *Service) file(ctx context.Context, tenant string, unfiled []*command.Session) (err error) {
+	filings := make([]*command.Filing, len(unfiled))
+	for i, x := range unfiled {
+		if filings[i], err = s.filingOf(ctx, x); err != nil {
 			return err
 		}
+	}
+	return s.proposeFilings(ctx, tenant, filings, &command.FileSessions{})
+}
+
+func (s *Service) filingOf(ctx context.Context, x *command.Session) (*command.Filing, error) {
+	f := &command.Filing{Session: x.Id, Revision: x.Revision, Marks: &command.Marks{}}
+	return f, s.fill(ctx, f, x)
+}
+
+// proposeFilings proposes p with some filings. If they do not fit, other commands go before it.
+func (s *Service) proposeFilings(ctx context.Context, tenant string, filings []*command.Filing, p *command.FileSessions) error {
+	size := 0
+	for _, f := range filings {
 		if size += proto.Size(f); size > command.MaxSize/2 || len(p.Filings) == state.MaxFilings {
 			if err := s.propose(ctx, tenant, command.Type_FILE_SESSIONS, &command.FileSessions{Filings: p.Filings}); err != nil {
 				return err

@@ -28,8 +28,7 @@ func (s *Service) Run(ctx context.Context, leading func() bool) {
 		Step: func(ctx context.Context) (bool, error) { return false, s.Work(ctx) }}.Run(ctx)
 }
 
-// Work files the sessions of earlier versions, does all follow-ups, and stores the records. A follow-up that fails stays due, and
-// delays no other.
+// Work does all follow-ups. One that fails stays due, and delays no other.
 func (s *Service) Work(ctx context.Context) error {
 	tenants, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Tenant, error) {
 		if !v.SupportsFindings() {
@@ -46,13 +45,12 @@ func (s *Service) Work(ctx context.Context) error {
 }
 
 func (s *Service) workOn(ctx context.Context, tenant string) (failed error) {
-	if err := s.fileAll(ctx, tenant); err != nil {
-		return err
-	}
+	s.following.Lock()
+	defer s.following.Unlock()
 	for from := ""; ctx.Err() == nil; {
 		due, err := s.nextFollowUp(tenant, from)
 		if due.Subject == "" {
-			return cmp.Or(failed, err, s.storeRecords(ctx, tenant))
+			return cmp.Or(failed, err)
 		}
 		failed, from = cmp.Or(failed, s.followUp(ctx, tenant, due)), due.Subject+"\x00"
 	}
@@ -92,7 +90,7 @@ func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowU
 	}
 	unfiled := slices.DeleteFunc(slices.Clone(p.Sessions), func(x *command.Session) bool { return !isUnfiled(x) || state.IsMonitoring(x) })
 	if len(unfiled) > 0 {
-		if err := s.file(ctx, tenant, unfiled, &command.FileSessions{}); err != nil {
+		if err := s.file(ctx, tenant, unfiled); err != nil {
 			return err
 		}
 		if p, err = s.Of(tenant, due.Subject); err != nil {

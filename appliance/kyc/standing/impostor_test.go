@@ -216,7 +216,7 @@ func TestRestoreKeepsTheImpostor(t *testing.T) {
 	restore := func(t *testing.T, a *abuse, to kyctest.Backup) {
 		a.Cluster.Restore(to)
 		a.Restart()
-		require.NoError(t, a.Standing.Work(t.Context()))
+		require.NoError(t, a.CatchUp(t.Context()))
 		assert.Equal(t, 1, a.returns(t), "findings that hold the impostor")
 	}
 
@@ -244,7 +244,7 @@ func TestUpgradeGivesImpostorsTheirRecords(t *testing.T) {
 
 	a.Cluster.Finalise()
 	for range 2 { // the walk asks for a follow-up
-		require.NoError(t, a.Standing.Work(t.Context()))
+		require.NoError(t, a.CatchUp(t.Context()))
 	}
 	a.findRecord(t)
 }

@@ -40,7 +40,7 @@ func displace(t *testing.T, b *banktest.Bank, s *session.Session, first, second 
 	require.NoError(t, err, "the second vote")
 
 	require.Equal(t, state.Approved, b.State(s), "state after two approvals")
-	require.NoError(t, b.Standing.Work(t.Context()))
+	require.NoError(t, b.CatchUp(t.Context()))
 }
 
 func TestReplacedFaceNeverReturns(t *testing.T) {
@@ -171,7 +171,7 @@ func TestMigrationKeepsWhatTwoPeopleHaveDecided(t *testing.T) {
 	forged, holder := b.Onboard("K-2", ingrid.WithFaceOf(banktest.Yuki)), b.Onboard("K-3", ingrid)
 	approveByTwo(t, b, holder, "confirmed")
 	b.Cluster.Finalise()
-	require.NoError(t, b.Standing.Work(t.Context()))
+	require.NoError(t, b.CatchUp(t.Context()))
 
 	assert.False(t, passes(b, "K-1", impostor), "the impostor passes after the migration")
 	b.Approve(b.Officer, genuine, "confirmed")

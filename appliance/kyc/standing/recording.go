@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
@@ -15,12 +16,23 @@ import (
 
 // This file is the leader's part of the migration to records. appliance/kyc/person/DESIGN.md describes it.
 
-// pagesPerRound limits one round of the migration, so that the follow-ups of all tenants get their turn.
-const pagesPerRound = 64
+// storeRecords gives a tenant's people their records. It continues where it, or another node, has stopped.
+func (s *Service) storeRecords(ctx context.Context, w *walk.Worker, tenant string) error {
+	_ = s.workOn(ctx, tenant) // the findings' cases come first; Run reports and repeats a follow-up that fails
+	after, err := state.Read(s.Store.State, func(v *state.View) (string, error) {
+		after, _ := v.Recording(tenant)
+		return after, nil
+	})
+	if err != nil {
+		return err
+	}
+	done, total, err := s.Store.Count(ctx, w, (*state.View).SubjectIDs, tenant, after)
+	if err != nil {
+		return err
+	}
 
-// storeRecords continues the walk that gives a tenant's people their records.
-func (s *Service) storeRecords(ctx context.Context, tenant string) error {
-	for range pagesPerRound {
+	for {
+		w.Report(done, total)
 		var isDue bool
 		page, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Subject, error) {
 			after, finished := v.Recording(tenant)
@@ -33,38 +45,47 @@ func (s *Service) storeRecords(ctx context.Context, tenant string) error {
 		if !isDue || err != nil {
 			return err
 		}
-		if err := s.storePage(ctx, tenant, page); err != nil && !IsStale(err) {
+		if passed, err := s.storePage(ctx, w, tenant, page); err == nil {
+			done += passed
+		} else if !IsStale(err) {
 			return err
 		}
 	}
-	return nil
 }
 
-// storePage stores the records of as many of some subjects as fit into one command.
-func (s *Service) storePage(ctx context.Context, tenant string, page []*command.Subject) error {
+// storePage stores the records of as many of some subjects as fit into one command, and returns how many it has passed.
+func (s *Service) storePage(ctx context.Context, w *walk.Worker, tenant string, page []*command.Subject) (passed uint64, err error) {
+	completed := make([]*command.StoredRecord, len(page))
+	if err := w.Each(ctx, len(page), func(i int) (err error) {
+		u := page[i]
+		if u.Person != "" || u.ErasedNs != 0 || !state.IsPerson(u) {
+			return nil
+		}
+		completed[i], err = s.completeRecord(ctx, tenant, u.Id, func(e *command.PersonEntry) bool { return len(e.Sealed)+len(e.Numbers) == 0 })
+		if records.IsUnreadable(err) {
+			s.Store.Log.Error("a customer's record stays derived from their sessions", "subject", u.Id, "error", err)
+			return nil
+		}
+		return err
+	}); err != nil {
+		return 0, err
+	}
+
 	p := &command.StoreRecords{Finished: len(page) < state.MaxStoredRecords}
 	size := 0
-	for _, u := range page {
+	for i, stored := range completed {
 		if size > command.MaxSize/2 {
 			p.Finished = false
 			break
 		}
-		p.After = u.Id
-		if u.Person != "" || u.ErasedNs != 0 || !state.IsPerson(u) {
-			continue
-		}
-
-		stored, err := s.completeRecord(ctx, tenant, u.Id, func(e *command.PersonEntry) bool { return len(e.Sealed)+len(e.Numbers) == 0 })
-		if records.IsUnreadable(err) {
-			s.Store.Log.Error("a customer's record stays derived from their sessions", "subject", u.Id, "error", err)
-		} else if err != nil {
-			return err
-		} else if stored != nil {
+		p.After = page[i].Id
+		passed++
+		if stored != nil {
 			p.Records = append(p.Records, stored)
 			size += proto.Size(stored)
 		}
 	}
-	return s.propose(ctx, tenant, command.Type_STORE_RECORDS, p)
+	return passed, s.propose(ctx, tenant, command.Type_STORE_RECORDS, p)
 }
 
 // storeRecordOf stores one person's record ahead of the walk. A vote needs that, because the session that it approves again would

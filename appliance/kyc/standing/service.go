@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
@@ -27,6 +28,8 @@ type Service struct {
 	Faces     Selfies
 	// LoadFace, if not nil, replaces faces.FromPictures, which runs models.
 	LoadFace func(context.Context, *command.Session) (*faces.OnFile, error)
+
+	following sync.Mutex // held during a round of follow-ups
 }
 
 // Selfies returns the face of whoever came in a session, or nil if it is not kept.

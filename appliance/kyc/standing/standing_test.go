@@ -328,7 +328,7 @@ func TestReopeningJoinsCustomersWhomTheLastReleaseLeftApart(t *testing.T) {
 	b.Approve(b.Officer, second, state.ReasonSameOnFile)
 	require.Empty(t, linksOf(t, b, second), "links at version 6")
 	b.Cluster.Finalise()
-	require.NoError(t, b.Standing.Work(t.Context()))
+	require.NoError(t, b.CatchUp(t.Context()))
 	b.Reopen(second)
 	approveByTwo(t, b, second, state.ReasonSameOnFile)
 	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")

@@ -32,7 +32,7 @@ func TestTrueMatchFollowsASelfieOfUnprovenLiveness(t *testing.T) {
 			b.Reject(b.Officer, listed, state.ReasonListed)
 			if version < command.Version {
 				b.Cluster.Finalise()
-				require.NoError(t, b.Standing.Work(t.Context()))
+				require.NoError(t, b.CatchUp(t.Context()))
 			}
 			assert.Contains(t, b.Onboard("K-2", ingrid.WithFaceOf(emeka)).Reasons, state.ReasonSameFace,
 				"reasons under a new name, after %s at version %d", fault, version)

@@ -6,7 +6,6 @@ import (
 
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
-	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
@@ -32,11 +31,9 @@ func TestModelMigrationReadsTheTier(t *testing.T) {
 	w.pass(31 * day)
 	w.wantOnNode(s, false)
 	w.Do(command.Type_IMPORT_PACK, "", &command.ImportPack{Pack: set.Other.Ref, Active: set.Active.Ref})
-	service := models.NewRecomputer(models.RecomputerConfig{Store: w.Store, Models: set, Jobs: func() jobs.Stats { return jobs.Stats{} }})
+	service := models.NewRecomputer(models.RecomputerConfig{Store: w.Store, Models: set})
 	migrate := func() (p *state.TemplateProgress, failure error) {
-		for moved := true; moved; {
-			moved, failure = service.Step(t.Context())
-		}
+		failure = w.Store.Walks.Finish(t.Context(), service.Jobs(func() bool { return true }))
 		w.must(w.Store.State.View(func(v *state.View) (err error) { p, _, err = v.TemplateProgress(); return err }))
 		return p, failure
 	}

@@ -3,8 +3,6 @@ package console
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/faces"
@@ -56,15 +54,9 @@ func (v *requestContext) rebuildGalleries() error {
 	return v.redirect("/console/galleries", "done", "rebuild")
 }
 
-// verifyTimeout limits a gallery verification, as in the API.
-const verifyTimeout = 10 * time.Minute
-
 func (v *requestContext) verifyGalleries() error {
 	return v.Alone(v.who, v.r, func() error {
-		if err := http.NewResponseController(v.w).SetWriteDeadline(time.Now().Add(verifyTimeout)); err != nil {
-			return err
-		}
-		ctx, cancel := context.WithTimeout(v.ctx(), verifyTimeout)
+		ctx, cancel := context.WithCancel(v.ctx())
 		defer cancel()
 		defer context.AfterFunc(v.Stopping, cancel)()
 		found, err := v.Faces.VerifyGallery(ctx, v.who, v.idem)

@@ -62,9 +62,7 @@ func (v *requestContext) showSessions() error {
 	if v.mayOpen("openExport") {
 		p.Export = exportPath + "?" + in.Encode()
 	}
-	if p.Names = session.IsStaff(v.who); p.Names {
-		v.Subjects.Directory.Prepare(v.who.Tenant) // a search is likely to follow
-	}
+	p.Names = session.IsStaff(v.who)
 	if err := v.listSessions(p, in); err != nil {
 		return &formError{"Customers", p, err}
 	}

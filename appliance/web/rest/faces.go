@@ -1,9 +1,7 @@
 package rest
 
 import (
-	"net/http"
 	"strconv"
-	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
@@ -143,9 +141,6 @@ func (s *Server) getFaceChanges(r *request) (*api.FaceChanges, error) {
 	for _, one := range found.All {
 		out.Customers = append(out.Customers, api.FaceChange{Subject: one.Subject, EarlierSession: one.Earlier, Session: one.Later,
 			Similarity: one.Similarity, ApprovedAt: one.At, Reviewed: one.Reviewed})
-	}
-	if err := http.NewResponseController(r.w).SetWriteDeadline(time.Now().Add(MaxWait)); err != nil { // the scan may have used up the gate's
-		return nil, err
 	}
 	return &out, nil
 }

@@ -2,8 +2,6 @@ package rest
 
 import (
 	"context"
-	"net/http"
-	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
@@ -26,8 +24,7 @@ func (s *Server) rebuildGallery(r *request, in api.RebuildRequest) (*api.Gallery
 	return s.galleryFor(r, stats)
 }
 
-// verifyGallery checks the caller's gallery. It may run as long as an event stream, and stops if the caller
-// disconnects or the node stops.
+// verifyGallery checks the caller's gallery. It stops if the caller disconnects or the node stops.
 func (s *Server) verifyGallery(r *request) (*api.GalleryReport, error) {
 	release, err := s.acquireSlot(r.who, r.Request)
 	if err != nil {
@@ -40,10 +37,7 @@ func (s *Server) verifyGallery(r *request) (*api.GalleryReport, error) {
 	if err := r.checkKey(); err != nil {
 		return nil, err
 	}
-	if err := http.NewResponseController(r.w).SetWriteDeadline(time.Now().Add(streamTimeout + MaxWait)); err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(r.ctx, streamTimeout)
+	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	defer context.AfterFunc(s.Stopping, cancel)()
 	report, err := s.Faces.VerifyGallery(ctx, r.who, r.idem)

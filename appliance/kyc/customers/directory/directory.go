@@ -7,18 +7,17 @@
 package directory
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -30,13 +29,15 @@ const (
 	stepSize = 64
 	// searchSteps limits the indexing that a search does itself. Run does the rest.
 	searchSteps = 32
+	// smallTenant is the number of customers up to which steps build an index, in under a second. A job reads the others.
+	smallTenant = (searchSteps - 1) * stepSize
 	// followEvery is how soon an erased person leaves an index that nobody searches.
 	followEvery = 500 * time.Millisecond
 	// retryEvery is how often unreadable customers are read again, for example after a new key-ring has arrived.
 	retryEvery = time.Minute
 )
 
-// Directory holds the index of each tenant that has searched since the node started. It is safe for concurrent use.
+// Directory holds the index of each tenant. It is safe for concurrent use.
 type Directory struct {
 	store     *records.Store
 	describer Describer
@@ -45,21 +46,26 @@ type Directory struct {
 	tenants map[string]*tenantIndex
 }
 
-// Describer returns the function that describes a tenant's customers under its present rules. That function takes a
-// person's first subject, and returns nil for one who is not listed.
-type Describer func(tenant string) (func(subject string) (*Row, error), error)
+// Describer returns the function that describes a tenant's customers under its present rules.
+type Describer func(tenant string) (Describe, error)
+
+// Describe reads the row of a person's first subject from store, and returns nil for one who is not listed. It is called concurrently.
+type Describe func(store *records.Store, subject string) (*Row, error)
 
 // tenantIndex is an index with the work that is left to make it current.
 type tenantIndex struct {
-	tenant string
+	tenant   string
+	needsJob atomic.Bool // the build is unfinished, and beyond smallTenant
 
 	mu         sync.Mutex
 	index      index
 	register   register
-	describe   func(subject string) (*Row, error) // nil after the rules on risk have changed
-	periods    []*command.RiskPeriod              // that describe goes by
-	position   uint64                             // in the state's changes; 0 starts a build
-	cursor     string                             // the last subject that the build has queued
+	describe   Describe              // nil after the rules on risk have changed
+	periods    []*command.RiskPeriod // that describe goes by
+	position   uint64                // in the state's changes; 0 starts a build
+	cursor     string                // the last subject that the build has queued
+	passed     int                   // the subjects that steps have queued for the build
+	build      int                   // counts the builds, so that a job notices that its own was abandoned
 	built      bool
 	queued     map[string]bool
 	unreadable map[string]bool
@@ -79,9 +85,6 @@ type Result struct {
 	Indexed    int // customers that were searched
 	Unreadable int // customers whose data cannot be decrypted, and who may be missing
 }
-
-// Prepare makes Run build a tenant's index, unless it exists.
-func (d *Directory) Prepare(tenant string) { d.indexOf(tenant) }
 
 func (d *Directory) indexOf(tenant string) *tenantIndex {
 	d.mu.Lock()
@@ -147,18 +150,17 @@ func (d *Directory) consult(ctx context.Context, tenant string, find func(*tenan
 	t := d.indexOf(tenant)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	current := false
-	for i := 0; i < searchSteps && !current; i++ {
-		if current, err = d.step(t); err != nil {
+	for i, more := 0, true; i < searchSteps && more; i++ {
+		if more, err = d.step(t); err != nil {
 			return Result{}, err
 		}
 	}
-	r := Result{Building: !current, Indexed: t.index.size, Unreadable: len(t.unreadable)}
+	r := Result{Building: !t.built || len(t.queued) > 0, Indexed: t.index.size, Unreadable: len(t.unreadable)}
 	find(t, &r)
 	return r, nil
 }
 
-// Run builds the indexes and keeps them current until ctx is done.
+// Run begins each tenant's index, and keeps them current until ctx is done. Jobs completes the large ones.
 func (d *Directory) Run(ctx context.Context) {
 	defer d.Drop()
 	follow, retry := time.NewTicker(followEvery), time.NewTicker(retryEvery)
@@ -169,6 +171,7 @@ func (d *Directory) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-follow.C:
+			d.followTenants()
 			for ctx.Err() == nil && !d.advance() {
 			}
 		case <-retry.C:
@@ -181,18 +184,38 @@ func (d *Directory) Run(ctx context.Context) {
 	}
 }
 
+// followTenants gives each tenant an index, and forgets those of the tenants that are gone.
+func (d *Directory) followTenants() {
+	known := d.all() // first, so that a tenant who is created meanwhile is not taken for a deleted one
+	tenants, err := state.Read(d.store.State, (*state.View).Tenants)
+	if err != nil { // the state reports its own errors
+		return
+	}
+
+	exists := map[string]bool{}
+	for _, t := range tenants {
+		exists[t.Id] = true
+		d.indexOf(t.Id)
+	}
+	for _, t := range known {
+		if !exists[t.tenant] {
+			d.ForgetTenant(t.tenant)
+		}
+	}
+}
+
 // advance takes one step for each tenant, so that a long build delays no other tenant's erasures. It reports whether
 // there is nothing more to do for now.
 func (d *Directory) advance() (idle bool) {
 	idle = true
 	for _, t := range d.all() {
 		t.mu.Lock()
-		current, err := d.step(t)
+		more, err := d.step(t)
 		t.mu.Unlock()
 		if err != nil && !errors.Is(err, keys.ErrSealed) {
 			d.store.Log.Warn("the customer index cannot be updated", "tenant", t.tenant, "error", err)
 		}
-		idle = idle && (current || err != nil)
+		idle = idle && !more
 	}
 	return idle
 }
@@ -226,13 +249,21 @@ func (d *Directory) DropTenant(tenant string) {
 func (t *tenantIndex) restart() {
 	t.index.wipe()
 	t.register.wipe()
-	t.describe = nil
-	t.position, t.cursor, t.built = 0, "", false
+	t.position = 0
 	t.queued, t.unreadable = map[string]bool{}, map[string]bool{}
+	t.beginBuild()
 }
 
-// step indexes up to stepSize customers, and reports whether the index is then current. The caller holds t.mu.
-func (d *Directory) step(t *tenantIndex) (current bool, err error) {
+// beginBuild has all customers read again. What is indexed keeps serving.
+func (t *tenantIndex) beginBuild() {
+	t.describe = nil
+	t.cursor, t.passed, t.built = "", 0, false
+	t.build++
+	t.needsJob.Store(false)
+}
+
+// step indexes up to stepSize customers, and reports whether another step has work. The caller holds t.mu.
+func (d *Directory) step(t *tenantIndex) (more bool, err error) {
 	if d.store.Keys.Sealed() {
 		return false, keys.ErrSealed
 	}
@@ -242,39 +273,37 @@ func (d *Directory) step(t *tenantIndex) (current bool, err error) {
 	if err := d.store.State.View(t.enqueue); err != nil {
 		return false, err
 	}
-	if t.describe == nil {
+	if t.describe == nil && len(t.queued) > 0 {
 		if t.describe, err = d.describer(t.tenant); err != nil {
 			return false, err
 		}
 	}
+
 	done := 0
 	for subject := range t.queued {
 		if done++; done > stepSize {
-			return false, nil
+			break
 		}
-		words, person, err := d.read(t.tenant, subject)
-		var row *Row
-		if person == subject {
-			var failed error
-			row, failed = t.describe(subject)
-			err = errors.Join(err, failed)
-		} else if person != "" { // the row of the person's first subject covers this one
-			t.queued[person] = true
-		}
-		if errors.Is(err, keys.ErrSealed) {
+		c, err := d.read(t.tenant, subject, t.describe)
+		if err != nil {
 			return false, err
 		}
 		delete(t.queued, subject)
-		delete(t.unreadable, subject)
-		if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.NotFound, "")) {
-			words, row = nil, nil
-		} else if err != nil {
-			t.unreadable[subject] = true
+		if t.put(c); c.person != "" && c.person != subject { // the row of the person's first subject covers this one
+			t.queued[c.person] = true
 		}
-		t.index.put(subject, words)
-		t.register.put(subject, row)
 	}
-	return t.built && len(t.queued) == 0, nil
+	t.needsJob.Store(!t.built && t.passed >= smallTenant)
+	return len(t.queued) > 0 || (!t.built && t.passed < smallTenant), nil
+}
+
+func (t *tenantIndex) put(c customer) {
+	delete(t.unreadable, c.subject)
+	if c.isUnreadable {
+		t.unreadable[c.subject] = true
+	}
+	t.index.put(c.subject, c.words)
+	t.register.put(c.subject, c.row)
 }
 
 // enqueue queues the customers who have changed or, if there are none, the next ones of the build.
@@ -291,83 +320,24 @@ func (t *tenantIndex) enqueue(v *state.View) error {
 		return err
 	}
 	if !slices.EqualFunc(periods, t.periods, func(a, b *command.RiskPeriod) bool { return proto.Equal(a, b) }) { // everybody is rated again
-		t.periods, t.describe, t.cursor, t.built = periods, nil, "", false
+		t.periods = periods
+		t.beginBuild()
 	}
 	t.position = next
 	for _, subject := range changed {
 		t.queued[subject] = true
 	}
-	if t.built || len(t.queued) > 0 {
+	if t.built || len(t.queued) > 0 || t.passed >= smallTenant {
 		return nil
 	}
-	rows, err := v.Subjects(t.tenant, t.cursor, stepSize)
-	if err != nil {
-		return err
+
+	page := v.SubjectIDs(t.tenant, t.cursor, stepSize)
+	for _, subject := range page {
+		t.cursor, t.queued[subject] = subject, true
 	}
-	for _, row := range rows {
-		t.cursor, t.queued[row.Id] = row.Id, true
-	}
-	t.built = len(rows) < stepSize
+	t.passed += len(page)
+	t.built = len(page) < stepSize
 	return nil
-}
-
-// read returns the words by which a customer is found, and the first subject of that person. After an error, the words
-// are those that could be read.
-func (d *Directory) read(tenant, subject string) (w words, person string, err error) {
-	u, row, err := d.store.Subject(tenant, subject)
-	if err != nil || !state.IsPerson(row) {
-		return nil, "", err
-	}
-	w.addID(subject)
-	reference, err := records.OpenReference(u, row)
-	w.addCode(reference)
-	var sessions []string
-	err = errors.Join(err, d.store.State.View(func(v *state.View) error {
-		sessions = v.SubjectSessionIDs(tenant, subject, records.MaxSessionsRead)
-		return nil
-	}))
-	for _, session := range sessions {
-		w.addID(session)
-		err = errors.Join(err, d.readIdentities(&w, u, tenant, session), d.readMetadata(&w, u, tenant, session))
-	}
-	return w, cmp.Or(row.Person, row.Id), err
-}
-
-func (d *Directory) readIdentities(w *words, u *keys.Subject, tenant, session string) error {
-	h, err := d.store.History(u, tenant, session)
-	if err != nil {
-		return err
-	}
-	for _, q := range h.Queries {
-		for _, name := range q.Names {
-			w.addName(name)
-		}
-		for _, birth := range q.Births {
-			w.addBirth(birth.String())
-		}
-		for _, number := range q.Documents {
-			w.addCode(number)
-		}
-	}
-	return nil
-}
-
-// maxMetadataValue is the longest metadata value that is indexed, in bytes. It admits account numbers, UUIDs and
-// e-mail addresses, but no prose.
-const maxMetadataValue = 64
-
-func (d *Directory) readMetadata(w *words, u *keys.Subject, tenant, session string) error {
-	row, err := d.store.Session(tenant, session)
-	if err != nil || len(row.Metadata) == 0 {
-		return err
-	}
-	metadata, err := records.OpenMetadata(u, row)
-	for _, value := range metadata {
-		if len(value) <= maxMetadataValue {
-			w.addCode(value)
-		}
-	}
-	return err
 }
 
 // ForgetTenant overwrites the index of a deleted tenant, and stops following it.

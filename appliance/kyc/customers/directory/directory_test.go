@@ -120,18 +120,53 @@ func TestIndexFollowsTheState(t *testing.T) {
 	}
 }
 
-func TestSearchSaysThatTheIndexIsIncomplete(t *testing.T) {
-	c := kyctest.New(t)
-	for range stepSize * searchSteps {
+// largeBank returns a bank whose index needs a job of two pages, and its last customer.
+func largeBank(t *testing.T) (c *kyctest.Cluster, last string) {
+	t.Helper()
+	c = kyctest.New(t)
+	for range smallTenant + buildPage {
 		c.CreateSession(c.Store.NewID(id.Subject), c.Store.NewID(id.Session))
 	}
 	c.Advance(1e9)
-	last, _ := verify(t, c, "ANNA", "SPECIMEN", "X1")
-	d := New(c.Store, describeNobody)
-	if r, err := d.Search(t.Context(), kyctest.Bank, "specimen", 1); err != nil || !r.Building || r.Total != 0 {
-		t.Errorf("during the build: %+v, %v", r, err)
+	last, _ = verify(t, c, "ANNA", "SPECIMEN", "X1")
+	return c, last
+}
+
+func TestAJobBuildsALargeIndex(t *testing.T) {
+	c, last := largeBank(t)
+	begin := func(meanwhile func(*Directory)) (d *Directory) {
+		d = New(c.Store, func(string) (Describe, error) {
+			return func(_ *records.Store, subject string) (*Row, error) {
+				if subject == last {
+					meanwhile(d)
+				}
+				return nil, nil
+			}, nil
+		})
+		d.followTenants()
+		for !d.advance() {
+		}
+		return d
 	}
+
+	d := begin(func(*Directory) {})
+	if r, err := d.Search(t.Context(), kyctest.Bank, "specimen", 1); err != nil || !r.Building || r.Total != 0 {
+		t.Errorf("during the build: got %+v, %v; want an incomplete result", r, err)
+	}
+	require.NoError(t, c.Store.Walks.Finish(t.Context(), d.Jobs), "building")
 	want(t, d, kyctest.Bank, "specimen", last)
+
+	d = begin((*Directory).Drop)
+	require.NoError(t, c.Store.Walks.Finish(t.Context(), d.Jobs), "building beside a seal")
+	require.False(t, holds(d, "specimen"), "whether a dropped index has got a name that was being read")
+
+	d = begin(func(d *Directory) {
+		c.Do(command.Type_ERASE_SUBJECT, kyctest.Bank, &command.EraseSubject{Subject: last, Reason: "error"})
+		d.advance()
+	})
+	require.NoError(t, c.Store.Walks.Finish(t.Context(), d.Jobs), "building beside an erasure")
+	require.False(t, holds(d, "specimen"), "whether the index has got a person who was erased while being read")
+	want(t, d, kyctest.Bank, "specimen")
 }
 
 // A follower that receives a snapshot sees none of the writes in it.
@@ -191,9 +226,10 @@ func BenchmarkBuild(b *testing.B) {
 	}
 	for b.Loop() {
 		d := New(c.Store, describeNobody)
-		d.Prepare(kyctest.Bank)
+		d.followTenants()
 		for !d.advance() {
 		}
+		require.NoError(b, c.Store.Walks.Finish(b.Context(), d.Jobs), "building")
 	}
 	b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*customers), "µs/customer")
 }
@@ -222,6 +258,6 @@ func BenchmarkSearch(b *testing.B) {
 	b.ReportMetric(float64(size)/customers, "B/customer")
 }
 
-func describeNobody(string) (func(string) (*Row, error), error) {
-	return func(string) (*Row, error) { return nil, nil }, nil
+func describeNobody(string) (Describe, error) {
+	return func(*records.Store, string) (*Row, error) { return nil, nil }, nil
 }

@@ -6,6 +6,7 @@
 package banktest
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"sync/atomic"
@@ -74,6 +75,14 @@ func NewAt(t testing.TB, version uint32) *Bank {
 func (b *Bank) Restart() {
 	b.stop()
 	b.start()
+}
+
+// CatchUp does what the leader does about findings and records in the background: the migrations, and the follow-ups.
+func (b *Bank) CatchUp(ctx context.Context) error {
+	if err := b.Cluster.Store.Walks.Finish(ctx, b.Standing.Migrations(func() bool { return true })); err != nil {
+		return err
+	}
+	return b.Standing.Work(ctx)
 }
 
 func (b *Bank) stop() {

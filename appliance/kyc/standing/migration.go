@@ -1,0 +1,50 @@
+package standing
+
+import (
+	"context"
+	"time"
+
+	"gatehouse/appliance/base/walk"
+	"gatehouse/store/state"
+)
+
+// migrateWithin is the deadline of a migration. It includes a night, when a node has its cores to itself.
+const migrateWithin = 24 * time.Hour
+
+// Migrations returns the source of the jobs that turn what earlier versions have stored into findings, and then into records.
+// They run on the leader, and keep their progress in the state.
+func (s *Service) Migrations(leading func() bool) walk.Source {
+	return func() (all []walk.Job, err error) {
+		runsHere := leading() && !s.Store.Keys.Sealed()
+		err = s.Store.State.View(func(v *state.View) error {
+			if !v.SupportsFindings() {
+				return nil
+			}
+			tenants, err := v.Tenants()
+			for _, t := range tenants {
+				name, run := s.dueMigration(v, t.Id)
+				if run == nil || s.Store.Keys.TenantLocked(t.Id, t.Key) { // a lock has its own alarm
+					continue
+				}
+
+				j := walk.Job{Key: walk.Key{Kind: "migration", Tenant: t.Id, Name: name}, Priority: walk.Normal, Within: migrateWithin}
+				if runsHere {
+					j.Run = func(ctx context.Context, w *walk.Worker) error { return run(ctx, w, t.Id) }
+				}
+				all = append(all, j)
+			}
+			return err
+		})
+		return all, err
+	}
+}
+
+func (s *Service) dueMigration(v *state.View, tenant string) (name string, run func(context.Context, *walk.Worker, string) error) {
+	if _, isFiled := v.Filing(tenant); !isFiled {
+		return "findings", s.fileAll
+	}
+	if _, isRecorded := v.Recording(tenant); !isRecorded && v.KeepsRecords(tenant) {
+		return "records", s.storeRecords
+	}
+	return "", nil
+}
