@@ -1009,7 +1009,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: enableBackup
-      x-client: {name: EnableBackup}
+      x-client: EnableBackup
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
@@ -1211,7 +1211,7 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: tier.change
-      x-client: {name: EnableTier}
+      x-client: EnableTier
       tags: [administration]
       summary: Move old pictures to a folder or store that every node can write to
       description: |
@@ -1259,7 +1259,7 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: true, locked: true}
       x-traits: [local]
-      x-client: {name: BackupArchives}
+      x-client: BackupArchives
       tags: [administration]
       summary: Show the times to which each backup can be restored, and its size
       responses:
@@ -5454,7 +5454,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
-      x-client: {name: AddListEntry}
+      x-client: AddListEntry
       tags: [screening]
       summary: Add an entry to a list of your own
       description: The change is added to the waiting version, or makes one, and takes effect when that is activated. Only `name` is required.
@@ -5500,7 +5500,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
-      x-client: {name: ChangeListEntry}
+      x-client: ChangeListEntry
       tags: [screening]
       summary: Change an entry of a list of your own
       description: Absent cells and the id stay as they are, and an empty text clears a cell. The change takes effect when the waiting version is activated.
@@ -5529,7 +5529,7 @@ paths:
       x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
-      x-client: {name: RemoveListEntry}
+      x-client: RemoveListEntry
       tags: [screening]
       summary: Remove an entry from a list of your own
       description: The change takes effect when the waiting version is activated.

@@ -39,8 +39,8 @@ func (c *Client) TenantErasures(ctx context.Context, tenant, export string, expi
 // ImportTenant imports a tenant from the decrypted stream of its export. open is called for each attempt, and
 // must return the stream from its start. An empty name keeps the tenant's.
 func (c *Client) ImportTenant(ctx context.Context, tenant, name string, open func() io.Reader) (*api.TenantImported, error) {
-	r := request{method: http.MethodPut, path: []string{"v1", "tenant-imports", tenant},
-		body: &body{contentType: "application/x-tar", size: -1, open: open}}
+	r := request{method: http.MethodPut, path: []string{"v1", "tenant-imports", tenant}}
+	r.body = &body{contentType: "application/x-tar", size: -1, open: open}
 	return doJSON[api.TenantImported](ctx, c, r.withQuery("name", name))
 }
 

@@ -70,7 +70,8 @@ func (r *Recomputer) Jobs(leading func() bool) walk.Source {
 				}
 
 				j := walk.Job{Key: walk.Key{Kind: recomputationKind, Tenant: t.Id}, Priority: walk.Low, Within: recomputeWithin}
-				j.Since, j.Done, j.Total = time.Unix(0, m.BegunNs), p.Faces-p.Waiting, p.Faces
+				j.Since = time.Unix(0, m.BegunNs)
+				j.Done, j.Total = p.Faces-p.Waiting, p.Faces
 				if runsHere {
 					j.Run = func(ctx context.Context, w *walk.Worker) error { return r.recompute(ctx, w, t) }
 				}

@@ -20,7 +20,8 @@ func (r *Recomputer) Estimate() (e Estimate) {
 			e.Problem = "tenant " + j.Tenant + ": " + j.Failure.Error()
 		}
 		waiting := float64(j.Total - j.Done)
-		if left += waiting; j.Remaining > 0 {
+		left += waiting
+		if j.Remaining > 0 {
 			e.PerSecond += waiting / j.Remaining.Seconds()
 		}
 	}

@@ -12,8 +12,8 @@ import (
 const (
 	// buildPage is the number of customers that a job reads between two locks of the index.
 	buildPage = 1024
-	// buildWithin is the deadline of a build: a night, which is several times what ten million customers need on two idle cores.
-	buildWithin = 12 * time.Hour
+	// buildWithin is the deadline of a build: it includes a night, when a node has its cores to itself.
+	buildWithin = 24 * time.Hour
 )
 
 // Jobs is a walk.Source. Its jobs complete this node's large indexes.
@@ -35,7 +35,8 @@ func (d *Directory) Jobs() (all []walk.Job, _ error) {
 // and erasures do not wait for it.
 func (d *Directory) complete(ctx context.Context, w *walk.Worker, t *tenantIndex) error {
 	t.mu.Lock()
-	build, cursor, describe, isDue := t.build, t.cursor, t.describe, t.needsJob.Load()
+	build, isDue := t.build, t.needsJob.Load()
+	cursor, describe := t.cursor, t.describe
 	t.mu.Unlock()
 	if !isDue {
 		return nil
@@ -91,7 +92,8 @@ func (d *Directory) addPage(t *tenantIndex, build int, since uint64, page []cust
 	}
 
 	for _, c := range page {
-		if t.cursor = c.subject; isOutdated[c.subject] {
+		t.cursor = c.subject
+		if isOutdated[c.subject] {
 			t.queued[c.subject] = true
 		} else {
 			t.put(c)

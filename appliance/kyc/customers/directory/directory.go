@@ -257,7 +257,8 @@ func (t *tenantIndex) restart() {
 // beginBuild has all customers read again. What is indexed keeps serving.
 func (t *tenantIndex) beginBuild() {
 	t.describe = nil
-	t.cursor, t.passed, t.built = "", 0, false
+	t.cursor, t.passed = "", 0
+	t.built = false
 	t.build++
 	t.needsJob.Store(false)
 }
@@ -289,7 +290,8 @@ func (d *Directory) step(t *tenantIndex) (more bool, err error) {
 			return false, err
 		}
 		delete(t.queued, subject)
-		if t.put(c); c.person != "" && c.person != subject { // the row of the person's first subject covers this one
+		t.put(c)
+		if c.person != "" && c.person != subject { // the row of the person's first subject covers this one
 			t.queued[c.person] = true
 		}
 	}
