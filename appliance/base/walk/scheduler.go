@@ -57,6 +57,7 @@ type tracked struct {
 	failingSince, failedAt time.Time
 	// earlier and later are the samples of its progress from which the speed is measured.
 	earlier, later sample
+	furthest       uint64 // a job that gets further is not failing
 }
 
 type sample struct {
@@ -229,6 +230,11 @@ func (t *tracked) progress() (done, total uint64) {
 
 func (t *tracked) measure(now time.Time) {
 	done, _ := t.progress()
+	if done > t.furthest {
+		t.furthest = done
+		t.forgetFailure()
+	}
+
 	switch current := (sample{now, done}); {
 	case t.earlier.at.IsZero() || done < t.later.done:
 		t.earlier, t.later = current, current
