@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,6 +75,10 @@ func (t *testCluster) inject(ctx context.Context, f Fault, nodes []*node) error 
 		return t.whileInstalling(ctx, f, nodes[0])
 	case f.During == Transfer:
 		return t.transferTo(ctx, f, nodes[0])
+	case f.During == Copying:
+		return t.whileCopying(ctx, f, nodes[0])
+	case f.During == Replacement:
+		return t.whileReplacing(ctx, f)
 	case f.Kind == Flip:
 		return t.flipBit(ctx, f, nodes[0])
 	case f.Kind == LoseKey:
@@ -113,7 +118,8 @@ func (t *testCluster) injectNow(ctx context.Context, f Fault, nodes []*node) err
 		})
 	}
 	var faults []*testbed.Fault
-	var err error
+	var err, missed error
+	began := time.Now()
 	for _, n := range nodes {
 		var more []*testbed.Fault
 		more, err = t.begin(ctx, f, n)
@@ -125,9 +131,11 @@ func (t *testCluster) injectNow(ctx context.Context, f Fault, nodes []*node) err
 			err = fmt.Errorf("%s %s: %w", f.Kind, n.Name, err)
 			break
 		}
+		began = time.Now()
+		missed = errors.Join(missed, t.checkEffect(ctx, f, n))
 	}
 	if err == nil {
-		process.Sleep(ctx, f.For)
+		process.Sleep(ctx, f.For-time.Since(began))
 	}
 	if err == nil && f.Kind == ClockStep && t.result.HitsOneNode() {
 		t.expectProblem(ctx, nodes[0], "clock_skewed")
@@ -135,7 +143,7 @@ func (t *testCluster) injectNow(ctx context.Context, f Fault, nodes []*node) err
 	for _, one := range faults {
 		err = errors.Join(err, one.End())
 	}
-	return err
+	return cmp.Or(err, missed)
 }
 
 // during calls do while a fault of the test bed lasts on the nodes.
@@ -150,12 +158,20 @@ func (t *testCluster) during(ctx context.Context, kind Kind, nodes []*node, do f
 		}
 		return t.during(ctx, kind, nodes[1:], do)
 	}
-	faults, err := t.begin(ctx, Fault{Kind: kind}, nodes[0])
+	return t.duringFault(ctx, Fault{Kind: kind}, nodes[0], func() error { return t.during(ctx, kind, nodes[1:], do) })
+}
+
+// duringFault calls do while a fault of the test bed has its effect on a node.
+func (t *testCluster) duringFault(ctx context.Context, f Fault, n *node, do func() error) error {
+	faults, err := t.begin(ctx, f, n)
 	if err == nil {
-		err = t.during(ctx, kind, nodes[1:], do)
+		err = t.checkEffect(ctx, f, n)
 	}
-	for _, f := range faults {
-		err = errors.Join(err, f.End())
+	if err == nil {
+		err = do()
+	}
+	for _, one := range faults {
+		err = errors.Join(err, one.End())
 	}
 	return err
 }

@@ -34,7 +34,7 @@ const (
 	changeTime = 90 * time.Second
 )
 
-// errMissed means that a fault came too late for the operation that it was to interrupt.
+// errMissed means that a fault had no effect, or came too late for the operation that it was to interrupt.
 var errMissed = errors.New("missed")
 
 // killAtPoint makes a node exit at a kill point, and restarts it later. armed is called once the point is
@@ -125,12 +125,17 @@ func (t *testCluster) whileInstalling(ctx context.Context, f Fault, n *node) (er
 		return err
 	}
 	if f.At == "" {
-		link, err := t.lab.Slow(ctx, behind.host, t.slowRate(n))
+		rate := t.slowRate(n)
+		link, err := t.lab.Slow(ctx, behind.host, rate)
 		if err != nil {
 			behind.up()
 			return err
 		}
 		defer func() { err = errors.Join(err, link.End()) }()
+		if err := t.checkEffect(ctx, Fault{Kind: SlowLink, Rate: rate}, behind); err != nil {
+			behind.up()
+			return err
+		}
 	}
 	behind.up()
 	for behind.Node() == old {

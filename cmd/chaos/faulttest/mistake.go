@@ -43,6 +43,8 @@ func (t *testCluster) moveNode(ctx context.Context, f Fault, n *node) error {
 	err = process.Await(ctx, "a majority", recoveryTime, func(ctx context.Context) error {
 		if v := t.views(ctx)[slices.Index(t.nodes, n)]; v == nil || !v.Quorum {
 			return fmt.Errorf("%s at %s does not reach a majority while %s is off", n.Name, n.flags[1], off.Name)
+		} else if !slices.ContainsFunc(v.Members, func(m api.Member) bool { return m.Address == n.flags[1] }) {
+			return fmt.Errorf("no member has the address %s: %w", n.flags[1], errMissed)
 		}
 		return nil
 	})

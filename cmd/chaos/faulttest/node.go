@@ -109,15 +109,18 @@ func (n *node) begin(ctx context.Context) *process.Node {
 	}
 }
 
-// down stops the node and keeps it down until up is called.
+// down stops the node and keeps it down until up is called. It returns errMissed if the node was not running, or still is.
 func (n *node) down(how func(*process.Process) error) error {
 	n.mu.Lock()
 	p := n.Node()
 	n.held, n.asked = true, p
 	n.mu.Unlock()
+	if !p.Runs() {
+		return fmt.Errorf("its process had ended already: %w", errMissed)
+	}
 	err := how(p.Process)
-	if errors.Is(err, process.ErrRunning) { // it dies as soon as its disk responds
-		err = nil
+	if errors.Is(err, process.ErrRunning) || (err == nil && p.Runs()) { // it dies as soon as its disk responds
+		return fmt.Errorf("its process has not ended: %w", errMissed)
 	}
 	return err
 }

@@ -53,9 +53,11 @@ const (
 type Operation string
 
 const (
-	KeyChange Operation = "change of keys" // a new audit log key is added, or the older one is retired
-	Install   Operation = "install"        // a follower that was down is sent a snapshot
-	Transfer  Operation = "transfer"       // of leadership, to the node that has the fault
+	KeyChange   Operation = "change of keys" // a new audit log key is added, or the older one is retired
+	Install     Operation = "install"        // a follower that was down is sent a snapshot
+	Transfer    Operation = "transfer"       // of leadership, to the node that has the fault
+	Copying     Operation = "copying"        // a follower fetches pictures for a minute
+	Replacement Operation = "replacement"    // a new node votes, and still lacks pictures
 )
 
 // Fault describes one fault of a round.
@@ -92,7 +94,7 @@ func (f Fault) String() string {
 		s += fmt.Sprintf(", %s", f.At)
 	}
 	switch {
-	case f.During != "" && f.At != "", f.During == Transfer:
+	case f.During != "" && f.At != "", f.During == Transfer, f.During == Copying, f.During == Replacement:
 		s += fmt.Sprintf(", in the %s", f.During)
 	case f.During != "":
 		s += fmt.Sprintf(", %.2f s into the %s", f.Into.Seconds(), f.During)
@@ -114,7 +116,8 @@ type Round struct {
 // leader is hit while another node lags, no majority is left.
 func (r Round) HitsOneNode() bool {
 	f := r.Faults[0]
-	return len(r.Faults) == 1 && f.On != All && f.Kind != Move && (f.During != Install || f.On != Leader)
+	hitsTwo := f.Kind == Move || f.During == Copying || f.During == Replacement
+	return len(r.Faults) == 1 && f.On != All && !hitsTwo && (f.During != Install || f.On != Leader)
 }
 
 // clusterRollback names the nemesis that needs a backup.
@@ -243,6 +246,8 @@ func operationNemeses() []nemesis {
 			kind := []Kind{Kill, Pause, Cut}[r.IntN(3)]
 			return one(Fault{Kind: kind, On: either(r), During: Install, Into: randomDuration(r, 0, sendTime.Seconds()/2)}, 1, 15)(r)
 		}},
+		{"slow-job", testbed.SlowLink, one(Fault{Kind: Kill, On: Leader, During: Copying}, 1, 8)},
+		{"second-loss", testbed.SlowLink, one(Fault{Kind: Kill, On: Leader, During: Replacement}, 3, 10)},
 	}
 }
 

@@ -33,7 +33,13 @@ func (t *testCluster) rollBack(ctx context.Context, nodes []*node, meanwhile fun
 	if err := meanwhile(); err != nil {
 		return err
 	}
-	return onDisks(Kill, func(path, snapshot string) error { return errors.Join(os.RemoveAll(path), os.Rename(snapshot, path)) })
+	return onDisks(Kill, func(path, snapshot string) (err error) {
+		if log := filepath.Join("raft", "log"); filepath.Ext(path) != ".seal" &&
+			process.Run(ctx, nil, "diff", "-rq", filepath.Join(path, log), filepath.Join(snapshot, log)) == nil {
+			err = fmt.Errorf("the log in %s has not changed since the snapshot: %w", path, errMissed)
+		}
+		return errors.Join(err, os.RemoveAll(path), os.Rename(snapshot, path))
+	})
 }
 
 // enableBackup starts a backup outside the machines' disks. No other fault may then be mistaken for a rollback.

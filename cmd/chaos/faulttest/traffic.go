@@ -67,7 +67,11 @@ func (t *traffic) load() pace {
 	if slices.ContainsFunc(t.result.Faults, func(f Fault) bool { return f.At != "" || f.During == Install }) {
 		return Config{}.pace()
 	}
-	return t.pace()
+	p := t.pace()
+	if during := t.result.Faults[0].During; during == Copying || during == Replacement {
+		p.writeEvery = time.Second / 2 // the round takes minutes, and every session is read back
+	}
+	return p
 }
 
 // finish ends the traffic. It waits up to finishTime for running verifications.

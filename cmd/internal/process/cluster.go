@@ -163,18 +163,24 @@ func (c *Cluster) found(ctx context.Context, first *Member) (err error) {
 	return first.Start(ctx, asMember...)
 }
 
-// join invites a member and joins it, by running the command line where the member runs.
-func (c *Cluster) join(ctx context.Context, m *Member) error {
+// Admit gives a member without data its identity, by running the command line where the member runs. invite is the subcommand of
+// 'cluster' that prints the token, with its arguments.
+func (c *Cluster) Admit(ctx context.Context, m *Member, invite ...string) error {
 	command := func(args ...string) *exec.Cmd {
 		cmd := exec.Command(c.Binary, append(args, "--json")...)
 		cmd.Env = append(os.Environ(), "GATEHOUSE_PROFILE="+c.Profile)
 		return cmd
 	}
 	var i api.Invitation
-	if err := m.Launch.Run(ctx, command("cluster", "invite"), &i); err != nil {
+	if err := m.Launch.Run(ctx, command(append([]string{"cluster"}, invite...)...), &i); err != nil {
 		return err
 	}
-	if err := m.Launch.Run(ctx, command("cluster", "join", i.Token, "--data", m.Data, "--peer", m.Peer, "--name", m.Name), new(any)); err != nil {
+	return m.Launch.Run(ctx, command("cluster", "join", i.Token, "--data", m.Data, "--peer", m.Peer, "--name", m.Name), new(any))
+}
+
+// join admits a new member and starts it.
+func (c *Cluster) join(ctx context.Context, m *Member) error {
+	if err := c.Admit(ctx, m, "invite"); err != nil {
 		return err
 	}
 	if err := m.Start(ctx); err != nil {
