@@ -69,10 +69,8 @@ func (n *Node) onApplied(answers []*command.Answer) {
 		case kind == string(id.Subject), kind == string(id.Block), kind == string(id.Tenant):
 			task.Signal(n.wakeups.tidy)
 		}
-		if len(a.Named) > 0 && n.peersReady.Load() {
+		if len(a.Named) > 0 && n.open.Load() { // what a starting node catches up on is a backlog, which a pass copies in order
 			n.replica.Wake(a.Named...)
-		}
-		if len(a.Named) > 0 && n.open.Load() {
 			n.archive.AddPictures(a.Named...)
 		}
 		if len(a.Blobs) > 0 {

@@ -158,8 +158,8 @@ func (p *peerClient) Do(node string, r *http.Request) (*http.Response, error) {
 func (n *Node) localReport() membership.Report {
 	free, _ := n.disk.Space()
 	r := membership.Report{Free: free, Full: n.disk.Full(), Missing: -1, Starting: !n.open.Load()}
-	if s := n.replica.Stats(); !s.LastPass.IsZero() || s.Missing > 0 {
-		r.Missing = s.Missing
+	if s := n.replica.Stats(); s.Counted || s.Missing > 0 {
+		r.Missing, r.CopyTime = s.Missing, n.pictureCopyTime()
 	}
 	if n.open.Load() {
 		s := n.jobs.Stats()

@@ -5,10 +5,64 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"slices"
+	"time"
 
+	"gatehouse/appliance/base/walk"
+	"gatehouse/cluster/replica"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
+
+const (
+	pictureCopyJob = "picture_copy"
+	// copyWithin is the deadline for copying the missing pictures: 7 TB at a quarter of a 1 Gbit/s link.
+	copyWithin = 3 * 24 * time.Hour
+	// scrubWithin is the deadline of a scrub, which plans for three days at most.
+	scrubWithin = 7 * 24 * time.Hour
+)
+
+// runPictureCopy runs the copying of the missing pictures as a background job.
+func (n *Node) runPictureCopy(ctx context.Context, missing int, do func(context.Context, replica.Worker) error) error {
+	return n.walks.Do(ctx, walk.Job{
+		Key:      walk.Key{Kind: pictureCopyJob},
+		Priority: walk.Normal,
+		Within:   copyWithin,
+		Total:    uint64(missing),
+		Run:      func(ctx context.Context, w *walk.Worker) error { return do(ctx, w) },
+	})
+}
+
+// pictureCopyTime returns how long the missing pictures will take to arrive, or 0 without an estimate.
+func (n *Node) pictureCopyTime() time.Duration {
+	for _, j := range n.walks.Jobs() {
+		if j.Kind == pictureCopyJob {
+			return j.Remaining
+		}
+	}
+	return 0
+}
+
+// scrubJobs is the walk.Source of this node's scrubs.
+func (n *Node) scrubJobs() ([]walk.Job, error) {
+	if !n.replica.IsScrubDue() {
+		return nil, nil
+	}
+	return []walk.Job{{
+		Key:      walk.Key{Kind: "picture_scrub"},
+		Priority: walk.Low,
+		Within:   scrubWithin,
+		Run:      func(ctx context.Context, w *walk.Worker) error { return n.replica.Scrub(ctx, w) },
+	}}, nil
+}
+
+// isClusterVerifying reports whether this node or another is running a verification.
+func (n *Node) isClusterVerifying() bool {
+	return n.busyCores() > 0 || slices.ContainsFunc(n.directory.Others(n.proposer.Node), func(node string) bool {
+		r, up := n.members.LastReport(node)
+		return up && r.Running > 0
+	})
+}
 
 // copyTargets returns the nodes that must store new pictures and key-rings before they are committed.
 func (n *Node) copyTargets() (nodes []string, copies int) {
@@ -19,6 +73,9 @@ func (n *Node) copyTargets() (nodes []string, copies int) {
 // scan; the replica is notified of those blobs separately.
 func (n *Node) forEachBlob(ctx context.Context, do func(string) error) error {
 	if err := n.raft.Read(ctx); err != nil {
+		return err
+	}
+	if err := n.state.Commit(); err != nil { // the scan sees only what is committed
 		return err
 	}
 	for after := ""; ; {

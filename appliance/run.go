@@ -8,7 +8,6 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/ops/exitcode"
-	"gatehouse/appliance/ops/health"
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -16,8 +15,7 @@ import (
 )
 
 const (
-	tickEvery  = time.Minute // interval for anchoring audit logs and expiring data (store: Audit)
-	sweepEvery = time.Hour   // scan for orphaned blobs; erased blobs are deleted at once
+	tickEvery = time.Minute // interval for anchoring audit logs and expiring data (store: Audit)
 	// Each check reads a table that is nearly always empty. Simulated reviews are delayed by ten seconds by
 	// design.
 	reviewEvery     = 2 * time.Second
@@ -200,13 +198,11 @@ func (n *Node) Close() error {
 	return errors.Join(errs...)
 }
 
-// runMaintenance periodically advances the state's clock, picks up abandoned jobs, and deletes unreferenced
-// blobs.
+// runMaintenance periodically advances the state's clock, and picks up abandoned jobs. Nothing long belongs here, because
+// sessions would not expire meanwhile, and no audit log would be anchored.
 func (n *Node) runMaintenance(ctx context.Context) {
-	tick, sweep := time.NewTicker(tickEvery), time.NewTicker(sweepEvery)
+	tick := time.NewTicker(tickEvery)
 	defer tick.Stop()
-	defer sweep.Stop()
-	sweeper := health.NewSweeper(n.state, n.blobs)
 	for {
 		if err := n.advanceClock(ctx); err != nil && ctx.Err() == nil && n.raft.IsLeader() {
 			n.Log.Warn("the state's clock could not be advanced", "error", err)
@@ -217,12 +213,6 @@ func (n *Node) runMaintenance(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-sweep.C:
-			if err := sweeper.Sweep(ctx); errors.Is(err, blob.ErrSync) {
-				n.fail(err)
-			} else if err != nil && ctx.Err() == nil {
-				n.Log.Warn("orphaned blobs could not be removed", "error", err)
-			}
 		case <-tick.C:
 		case <-n.wakeups.tick: // a new version's migrations and a doubt about the time cannot wait
 		}

@@ -78,9 +78,22 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		}
 	}
 	n.walks = walk.New(walk.Config{BusyCores: n.busyCores, Now: n.Now, Log: n.Log})
-	n.replica = replica.New(replica.Config{Blobs: n.blobs, Peers: &peerClient{n, peer.Blob}, Log: n.Log, WalkReferenced: n.forEachBlob,
-		CopyTargets: n.copyTargets, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup,
-		Tier: n.fetchFromTier})
+	n.replica = replica.New(replica.Config{
+		Blobs:          n.blobs,
+		Peers:          &peerClient{n, peer.Blob},
+		Log:            n.Log,
+		WalkReferenced: n.forEachBlob,
+		CopyTargets:    n.copyTargets,
+		Stop:           n.fail,
+		Repaired:       n.recordBlobRepaired,
+		Lost:           n.recordBlobMissing,
+		Backup:         n.fetchFromBackup,
+		Tier:           n.fetchFromTier,
+		RunCopy:        n.runPictureCopy,
+		IsServing:      n.isClusterVerifying,
+		ScrubFile:      filepath.Join(n.Data, "scrub.json"),
+	})
+	n.walks.Add(n.scrubJobs, health.NewSweeper(n.state, n.blobs, n.fail).Jobs)
 	n.fences = &archiver.FenceWatch{Cluster: n.cluster, Node: n.proposer.Node, State: n.state, Keys: n.seal, Every: n.BackupEvery}
 	// Raft waits about a second before an election and the models take half a second to load, so do both in
 	// parallel.
@@ -194,9 +207,25 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 
 	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
 		Members: n.rpc, CopyTargets: n.copyTargets, HSMToken: n.HSM.Token, Stop: n.fail, Log: n.Log})
-	n.members = membership.New(membership.Config{Proposer: n.proposer, Cluster: n.cluster, Release: n.Version, Address: n.Peer, Name: n.Name,
-		Raft: n.raft, State: n.state, Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport,
-		OnLost: n.reassignJobs, ResizeLocal: n.resize, Clock: n.clock, Log: n.Log})
+	n.members = membership.New(membership.Config{
+		Proposer:        n.proposer,
+		Cluster:         n.cluster,
+		Release:         n.Version,
+		Address:         n.Peer,
+		Name:            n.Name,
+		Raft:            n.raft,
+		State:           n.state,
+		Keys:            n.seal,
+		Port:            n.port,
+		Identity:        n.identity,
+		Directory:       n.directory,
+		Local:           n.localReport,
+		OnLost:          n.reassignJobs,
+		ResizeLocal:     n.resize,
+		CountLastCopies: n.replica.CountLastCopies,
+		Clock:           n.clock,
+		Log:             n.Log,
+	})
 	n.segments = &auditlog.Transfer{State: n.state, Peers: &peerClient{n, peer.Blob}, Log: n.Log}
 	n.checksums = &health.ChecksumUpgrade{Backend: n.backend, Peers: n.rpc, Voters: n.voters, Leading: n.raft.IsLeader,
 		Done: func() { n.archive.RequestCopy() }}
@@ -368,8 +397,23 @@ func (n *Node) openOperations() (err error) {
 		Drill: func(ctx context.Context, a *backup.Archive, k *backup.KeyArchive, branch uint64, dir string) (map[string]string, error) {
 			return offline.NodeDrill(ctx, n.seal, a, k, branch, dir)
 		}})
-	n.tier = tier.New(tier.Config{Proposer: n.proposer, Cluster: n.cluster, Data: n.Data, State: n.state, Keys: n.seal, Blobs: n.blobs,
-		Backups: n.archive, CatchUp: n.raft.Read, HasSpace: n.hasSpace, Stop: n.fail, Every: tierStepFactor * n.BackupEvery, Log: n.Log})
+	n.tier = tier.New(tier.Config{
+		Proposer:  n.proposer,
+		Cluster:   n.cluster,
+		Data:      n.Data,
+		State:     n.state,
+		Keys:      n.seal,
+		Blobs:     n.blobs,
+		Backups:   n.archive,
+		CatchUp:   n.raft.Read,
+		HasSpace:  n.hasSpace,
+		Stop:      n.fail,
+		Every:     tierStepFactor * n.BackupEvery,
+		Log:       n.Log,
+		Walks:     n.walks,
+		IsServing: n.isClusterVerifying,
+	})
+	n.walks.Add(n.tier.Jobs)
 	n.archive.Tier = n.tier // each repairs its pictures from the other
 	n.keyRotator = keyrotation.NewRotator(keyrotation.Rotator{Distributor: n.distributor, Schedule: n.Renewals, CompactLog: n.raft.Compact,
 		ReplicatedIndex: n.minPeerApplied, Signers: keyrotation.SigningKeys{AuditLog: n.auditLog, Members: n.members, State: n.state}})

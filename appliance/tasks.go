@@ -76,7 +76,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("template recomputation", func(ctx context.Context) { n.kyc.Recompute.Run(ctx, n.raft.IsLeader) }), // acts on the leader
 		task.Loop("findings", func(ctx context.Context) { n.kyc.Standing.Run(ctx, n.raft.IsLeader) }),                // acts on the leader
 		task.Loop("screening", n.screening.Run),                                                                      // rescreening acts on the leader
-		task.Loop("clock and blob sweep", n.runMaintenance),                                                          // the clock acts on the leader
+		task.Loop("clock", n.runMaintenance),                                                                         // acts on the leader
 		task.Periodic("expiring sessions", task.Schedule{On: task.Leader, Every: session.CheckExpiringEvery}, n.kyc.Sessions.CheckExpiring),
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),

@@ -3421,11 +3421,14 @@ type Member struct {
 	Location *Location `json:"location,omitempty"`
 
 	// Missing Number of missing pictures; -1 if not known yet
-	Missing *int       `json:"missing,omitempty"`
-	Name    string     `json:"name"`
-	Node    string     `json:"node"`
-	Release *string    `json:"release,omitempty"`
-	Role    MemberRole `json:"role"`
+	Missing *int `json:"missing,omitempty"`
+
+	// MissingSeconds Time that the node still needs to copy them, from its recent speed. Absent without an estimate
+	MissingSeconds *int64     `json:"missing_seconds,omitempty"`
+	Name           string     `json:"name"`
+	Node           string     `json:"node"`
+	Release        *string    `json:"release,omitempty"`
+	Role           MemberRole `json:"role"`
 
 	// RoundTripMs From the node that answers: the shortest of the last 30 probes
 	RoundTripMs *float64   `json:"round_trip_ms,omitempty"`
@@ -6442,6 +6445,12 @@ type CreateClientParams struct {
 // RotateClientKeyParams defines parameters for RotateClientKey.
 type RotateClientKeyParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// RemoveMemberParams defines parameters for RemoveMember.
+type RemoveMemberParams struct {
+	// AcceptLoss Remove it even if it has, or may have, the last copy of some pictures. Otherwise the response is 409, and counts them
+	AcceptLoss *bool `form:"accept_loss,omitempty" json:"accept_loss,omitempty"`
 }
 
 // AddConnectorSecretParams defines parameters for AddConnectorSecret.

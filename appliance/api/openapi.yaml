@@ -1332,9 +1332,11 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true}
       x-audit: node.member.remove
-      x-client: RemoveMember
+      x-client: {name: RemoveMember, long: true}
       tags: [administration]
       summary: Remove a node for good
+      parameters:
+        - {name: accept_loss, in: query, description: "Remove it even if it has, or may have, the last copy of some pictures. Otherwise the response is 409, and counts them", schema: {type: boolean}}
       responses:
         "200": {description: Removed, content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -6495,6 +6497,7 @@ components:
         disk_free_bytes: {type: integer, format: int64}
         disk_full: {type: boolean}
         missing: {type: integer, description: "Number of missing pictures; -1 if not known yet"}
+        missing_seconds: {type: integer, format: int64, description: "Time that the node still needs to copy them, from its recent speed. Absent without an estimate"}
         clock_skew_ms: {type: integer, format: int64}
         location: {$ref: "#/components/schemas/Location"}
         round_trip_ms: {type: number, format: double, description: "From the node that answers: the shortest of the last 30 probes"}

@@ -79,3 +79,9 @@ func (c *Client) ResendWebhook(ctx context.Context, key, webhook string, events 
 	}
 	return doJSON[api.Webhook](ctx, c, newPost("v1", "webhooks", webhook, "resend").withKey(key).withJSON(in))
 }
+
+// RemoveMemberAcceptingLoss is like RemoveMember, but also removes a node that has the last copy of some pictures.
+func (c *Client) RemoveMemberAcceptingLoss(ctx context.Context, member string) (*api.Cluster, error) {
+	r := request{method: http.MethodDelete, path: []string{"v1", "cluster", "members", member}}
+	return doJSON[api.Cluster](ctx, c, r.withQuery("accept_loss", queryValue(true)))
+}

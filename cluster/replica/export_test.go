@@ -5,15 +5,15 @@ import "time"
 // Limits are what tests may shorten, before Run and Handler.
 type Limits struct {
 	Idle, Send, Hedge, Ask, Shun, Queue *time.Duration
-	Pass, Gap, ScrubFirst, ScrubEvery   *time.Duration
-	Missing, ScrubRate, Writers         *int
+	Pass, Gap, ScrubFirst, ScrubWithin  *time.Duration
+	ScrubRate, Writers                  *int
 }
 
 func LimitsOf(r *Replica) Limits {
 	t := &r.limits
 	return Limits{&t.idle, &t.send, &t.hedge, &t.ask, &t.penalty, &t.queue,
-		&t.passInterval, &t.minPassInterval, &t.scrubFirst, &t.scrubEvery,
-		&t.missing, &t.scrubRate, &t.writers}
+		&t.passInterval, &t.minPassInterval, &t.scrubFirst, &t.scrubWithin,
+		&t.scrubRate, &t.writers}
 }
 
 // Waiting returns how many callers are waiting for the transfer of a blob.

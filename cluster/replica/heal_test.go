@@ -1,8 +1,10 @@
 package replica_test
 
 import (
+	"bytes"
+	"context"
 	"errors"
-	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
@@ -66,7 +69,6 @@ func TestHealing(t *testing.T) {
 	s := b.Stats()
 	assert.EqualValues(t, 15, s.Healed, "Healed")
 	assert.Zero(t, s.Lost, "Lost")
-	assert.Equal(t, 15, s.Lacking, "Lacking")
 
 	for _, name := range names {
 		if err := a.blobs.Remove(name); err != nil {
@@ -105,88 +107,103 @@ func TestHealing(t *testing.T) {
 	}
 }
 
-// Healing runs at most two transfers at a time, within the rate limit.
-func TestHealingIsGentle(t *testing.T) {
+// The blobs with one copy arrive before any with two, and the job reports its progress.
+func TestFewestCopiesFirst(t *testing.T) {
 	t.Parallel()
-	c := buildWith(t, 2, 1<<20, nil)
-	a, b := c.nodes[0], c.nodes[1]
-	for range 4 {
-		c.name(keep(t, random(400<<10), b))
+	w := &worker{}
+	c := buildWith(t, 3, nil, w.runsCopies)
+	a := c.nodes[0]
+	b, third := c.nodes[1], c.nodes[2]
+	var single, double []string
+	for range 8 {
+		double = append(double, keep(t, random(100), b, third))
+		single = append(single, keep(t, random(100), third))
 	}
-	var now, most atomic.Int32
-	h := b.Handler()
-	b.instead(func(w http.ResponseWriter, q *http.Request) {
-		if q.Method == http.MethodGet {
-			n := now.Add(1)
-			for old := most.Load(); n > old && !most.CompareAndSwap(old, n); old = most.Load() {
-			}
-			defer now.Add(-1)
+	c.name(slices.Concat(double, single)...)
+	w.before = func(context.Context) error {
+		assert.False(t, slices.ContainsFunc(double, a.whole) && !hasAll(a, single), "a blob with two copies came before one with a single copy")
+		return nil
+	}
+
+	_, err := replica.Pass(a.Replica, t.Context())
+	require.NoError(t, err)
+	assert.True(t, hasAll(a, c.names()), "A has all")
+	assert.EqualValues(t, 16, w.done.Load(), "the job's progress")
+	assert.Zero(t, a.Stats().Missing, "Missing")
+	assert.True(t, a.Stats().Counted, "Counted")
+	a.Wake()
+	assert.False(t, a.Stats().Counted, "Counted after the state has changed")
+}
+
+// A copy that gets no turn holds up neither a reader of its blob nor a new blob.
+func TestCopyMakesNobodyWait(t *testing.T) {
+	t.Parallel()
+	var waiting atomic.Bool
+	w := &worker{before: func(ctx context.Context) error {
+		waiting.Store(true)
+		<-ctx.Done()
+		return ctx.Err()
+	}}
+	c := buildWith(t, 2, nil, w.runsCopies)
+	a, b := c.nodes[0], c.nodes[1]
+	old := keep(t, random(5000), b)
+	c.name(old)
+	a.run(t)
+	testwait.For(t, "the copy to wait for its turn", waiting.Load)
+
+	fresh := keep(t, random(5000), b)
+	a.Wake(fresh)
+	testwait.For(t, "the new blob", func() bool { return a.whole(fresh) })
+	require.False(t, a.whole(old), "the copy went on without a turn")
+	_, err := a.read(old)
+	require.NoError(t, err)
+	assert.EqualValues(t, 2, b.gets.Load(), "transfers")
+}
+
+// After a restore, a node that is down does not keep the others from the backup.
+func TestCopyFromTheBackupWhileANodeIsDown(t *testing.T) {
+	t.Parallel()
+	var stored []byte
+	c := buildWith(t, 2, nil, func(c *replica.Config) {
+		c.Backup = func(_ context.Context, _ string, take func(io.Reader, int64) error) error {
+			return take(bytes.NewReader(stored), int64(len(stored)))
 		}
-		h.ServeHTTP(w, q)
 	})
-	begun := time.Now()
-	a.run(t)
-	testwait.For(t, "A has all", func() bool { return hasAll(a, c.names()) })
-	took := time.Since(begun)
-	// 1.56 MiB at 1 MiB/s, less the burst.
-	if took < time.Second {
-		t.Errorf("%v is too fast", took)
-	}
-	if n := most.Load(); n > 2 {
-		t.Errorf("%d at a time", n)
-	}
-	t.Logf("1.56 MiB at 1 MiB/s took %v", took)
-}
-
-// Opening a blob that is healing slowly lifts its rate limit.
-func TestOpenHurriesHealing(t *testing.T) {
-	t.Parallel()
-	c := buildWith(t, 2, 32<<10, nil)
 	a, b := c.nodes[0], c.nodes[1]
-	name := keep(t, random(20<<20), b)
+	name := keep(t, random(100), b)
 	c.name(name)
-	a.run(t)
-	testwait.For(t, "healing begins", func() bool { return b.gets.Load() == 1 })
-	begun := time.Now()
-	if _, err := a.read(name); err != nil {
-		t.Fatal(err)
-	}
-	if took := time.Since(begun); took > 5*time.Minute { // ten at the rate
-		t.Errorf("it takes %v", took)
-	}
-	if n := b.gets.Load(); n != 1 {
-		t.Errorf("%d transfers", n)
-	}
+	stored, err := os.ReadFile(b.file(name))
+	require.NoError(t, err)
+	b.server.Close()
+
+	_, err = replica.Pass(a.Replica, t.Context())
+	require.NoError(t, err)
+	assert.True(t, a.whole(name), "A has the blob")
 }
 
-// A slow pass over many names does not delay a blob that was requested by name.
-func TestLookingMakesNobodyWait(t *testing.T) {
+func TestCountLastCopies(t *testing.T) {
 	t.Parallel()
-	c := build(t, 2, nil)
-	a, b := c.nodes[0], c.nodes[1]
-	var names []string
-	for i := range 250 {
-		names = append(names, fmt.Sprintf("%064x", i))
+	c := build(t, 3, nil)
+	a := c.nodes[0]
+	b, third := c.nodes[1], c.nodes[2]
+	for _, on := range [][]*node{{a}, {b}, {b}, {a, b}, {b, third}, {a, b, third}} {
+		c.name(keep(t, random(100), on...))
 	}
-	c.name(names...)
-	wanted := keep(t, random(5000), b)
-	looked, here := 0, false
-	a.look = func(string) { // all in one pass
-		switch looked++; looked {
-		case 200: // a pause of a second comes
-			a.Wake(wanted)
-		case 201:
-			here = a.whole(wanted)
-		default:
-			time.Sleep(2 * time.Millisecond)
-		}
+	c.name(strings.Repeat("1", 64))
+	want := func(node string, count int, why string) {
+		t.Helper()
+		got, err := a.CountLastCopies(t.Context(), node)
+		require.NoError(t, err)
+		assert.Equal(t, count, got, why)
 	}
-	if _, err := replica.Pass(a.Replica, t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if looked != 250 || !here {
-		t.Errorf("after %d names it has what it was woken for: %v", looked, here)
-	}
+
+	want("", 1, "of the node that counts")
+	want("B", 2, "of another node")
+	want("C", 0, "of a node whose blobs have other copies")
+	third.server.CloseClientConnections()
+	third.server.Close()
+	want("B", 3, "a copy on a node that is down does not count")
+	want("C", 1, "a node that is down may have what nobody else has")
 }
 
 func TestLost(t *testing.T) {
@@ -270,10 +287,10 @@ func TestErasedIsNotLost(t *testing.T) {
 	assert.Zero(t, a.Stats().Missing, "Stats.Missing")
 }
 
-// Healing proceeds when more unavailable blobs come first than one listing holds.
+// Healing proceeds when unavailable blobs come first.
 func TestHealingBehindTheHopeless(t *testing.T) {
 	t.Parallel()
-	c := build(t, 2, func(t replica.Limits) { *t.Missing = 4 })
+	c := build(t, 2, nil)
 	a, b := c.nodes[0], c.nodes[1]
 	for i := range 10 {
 		c.name(strings.Repeat(string(rune('0'+i)), 64))
@@ -289,7 +306,6 @@ func TestHealingBehindTheHopeless(t *testing.T) {
 	s := a.Stats()
 	assert.Equal(t, 10, s.Missing, "Missing")
 	assert.EqualValues(t, 7, s.Healed, "Healed")
-	assert.Equal(t, 27, s.Lacking, "Lacking")
 }
 
 // A hung node does not block healing.

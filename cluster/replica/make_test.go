@@ -62,10 +62,10 @@ const plenty = 1 << 40
 
 // build makes n nodes, A, B, C …, each with the others in this order.
 func build(t testing.TB, n int, change func(replica.Limits)) *cluster {
-	return buildWith(t, n, 0, change)
+	return buildWith(t, n, change, func(*replica.Config) {})
 }
 
-func buildWith(t testing.TB, n int, rate int64, change func(replica.Limits)) *cluster {
+func buildWith(t testing.TB, n int, change func(replica.Limits), configure func(*replica.Config)) *cluster {
 	t.Helper()
 	c := &cluster{t: t}
 	for i := range n {
@@ -78,8 +78,10 @@ func buildWith(t testing.TB, n int, rate int64, change func(replica.Limits)) *cl
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.Replica = replica.New(replica.Config{
-			Blobs: m.blobs, Peers: m, Log: slog.New(slog.DiscardHandler), Rate: rate,
+		config := replica.Config{
+			Blobs: m.blobs,
+			Peers: m,
+			Log:   slog.New(slog.DiscardHandler),
 			WalkReferenced: func(ctx context.Context, do func(string) error) error {
 				for _, name := range c.names() {
 					if m.look != nil {
@@ -102,7 +104,9 @@ func buildWith(t testing.TB, n int, rate int64, change func(replica.Limits)) *cl
 				defer m.mu.Unlock()
 				m.stopped = append(m.stopped, err)
 			},
-		})
+		}
+		configure(&config)
+		m.Replica = replica.New(config)
 		// A busy machine must not look like a slow peer, so these apply only where a test shortens them.
 		limits := replica.LimitsOf(m.Replica)
 		*limits.Send, *limits.Hedge, *limits.Ask, *limits.Queue = testwait.Timeout, testwait.Timeout, testwait.Timeout, testwait.Timeout
@@ -334,4 +338,31 @@ func (m *node) files(t testing.TB) (names []string) {
 		t.Fatal(err)
 	}
 	return names
+}
+
+// worker is a replica.Worker that records the progress. before, if set, is called ahead of each step, and may refuse it.
+type worker struct {
+	before      func(context.Context) error
+	done, total atomic.Uint64
+}
+
+func (w *worker) Step(ctx context.Context, do func() error) error {
+	if w.before != nil {
+		if err := w.before(ctx); err != nil {
+			return err
+		}
+	}
+	return do()
+}
+
+func (w *worker) Report(done, total uint64) {
+	w.done.Store(done)
+	w.total.Store(total)
+}
+
+// runsCopies makes w the worker of a replica's copies.
+func (w *worker) runsCopies(c *replica.Config) {
+	c.RunCopy = func(ctx context.Context, _ int, do func(context.Context, replica.Worker) error) error {
+		return do(ctx, w)
+	}
 }

@@ -2,41 +2,14 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
-	"sync"
 	"time"
-
-	"gatehouse/store/blob"
 )
 
-// pullMissing pulls every blob that the state references and this node lacks, and returns the time spent
-// scanning. Blobs that are unavailable are left for the next pass.
-func (r *Replica) pullMissing(ctx context.Context) (looked time.Duration, err error) {
-	begun, lacking, failed := time.Now(), 0, 0
-	for more := true; more; {
-		// The order is stable, so earlier failures come first and can be skipped.
-		names, took, err := r.listMissing(ctx, failed)
-		looked += took
-		if err != nil {
-			return looked, err
-		}
-		more = len(names) == r.limits.missing
-		for some := range slices.Chunk(names, maxNames) {
-			left, without, err := r.pullBatch(ctx, some)
-			if err != nil {
-				return looked, err
-			}
-			failed, lacking = failed+left, lacking+without
-		}
-	}
-	r.damaged.prune(begun)
-	r.updateStats(func(s *Stats) { s.Lacking, s.LastPass = lacking, time.Now() })
-	return looked, nil
-}
-
-// After each scanBatch names, the scan pauses for scanPauseFactor times as long as they took. There may be
+// After each scanBatch names, the count pauses for scanPauseFactor times as long as they took. There may be
 // millions, and requests share the same disk and CPUs.
 const (
 	scanBatch       = 200
@@ -44,209 +17,115 @@ const (
 	maxScanPause    = time.Second
 )
 
-// pause waits for d, pulling any requested blobs meanwhile.
-func (r *Replica) pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-t.C:
-			return nil
-		case name := <-r.wanted:
-			if err := r.pullWanted(ctx, name); err != nil {
-				return err
-			}
-		}
-	}
+// census is what a pass finds missing.
+type census struct {
+	missing int
+	copies  map[int]bool  // the numbers of copies that the missing blobs have on the other nodes
+	took    time.Duration // without pauses
 }
 
-// listMissing returns the names of missing blobs after the first skip, and the time taken without pauses. It
-// records their total in Stats.
-func (r *Replica) listMissing(ctx context.Context, skip int) (names []string, took time.Duration, err error) {
-	all, odd := 0, error(nil)
+// pullMissing makes one pass: it pulls every blob that the state references and this node lacks, and returns the time spent
+// counting them. Blobs that are unavailable are left for the next pass.
+func (r *Replica) pullMissing(ctx context.Context) (looked time.Duration, err error) {
+	begun := time.Now()
+	found, err := r.countMissing(ctx)
+	if err != nil {
+		return found.took, err
+	}
+	r.updateStats(func(s *Stats) {
+		s.Missing = found.missing
+		s.Counted = len(r.wake) == 0
+	})
+
+	if found.missing > 0 {
+		err := r.config.RunCopy(ctx, found.missing, func(ctx context.Context, w Worker) error { return r.copyMissing(ctx, w, found) })
+		if err != nil {
+			return found.took, err
+		}
+	}
+	r.damaged.prune(begun)
+	r.updateStats(func(s *Stats) { s.LastPass = time.Now() })
+	return found.took, nil
+}
+
+// countMissing counts the missing blobs, and asks the other nodes for their copies.
+func (r *Replica) countMissing(ctx context.Context) (census, error) {
+	found := census{copies: map[int]bool{}}
+	var unreadable error
 	var begun time.Time
 	seen := 0
-	err = r.config.WalkReferenced(ctx, func(name string) error {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
+	isMissing := func(name string) (bool, error) {
 		switch seen++; {
 		case seen == 1:
 			begun = time.Now()
 		case seen%scanBatch == 0:
 			some := time.Since(begun)
-			took += some
-			if err := r.pause(ctx, min(scanPauseFactor*some, maxScanPause)); err != nil {
-				return err
-			}
+			found.took += some
+			sleep(ctx, min(scanPauseFactor*some, maxScanPause))
 			begun = time.Now()
 		}
 		_, here, err := r.config.Blobs.Exists(name)
-		if err != nil && odd == nil {
-			odd = fmt.Errorf("blob %q: %w", name, err)
+		if err != nil && unreadable == nil {
+			unreadable = fmt.Errorf("blob %q: %w", name, err)
 		}
-		if here || err != nil {
-			return nil
+		return !here && err == nil, nil
+	}
+
+	err := r.forEachBatch(ctx, isMissing, func(names []string) error {
+		asked := time.Now()
+		holders, _ := r.findHolders(ctx, names)
+		begun = begun.Add(time.Since(asked)) // waiting for the others needs no pause
+		for _, name := range names {
+			r.damaged.touch(name)
+			found.copies[len(holders[name])] = true
 		}
-		r.damaged.touch(name)
-		if all++; all > skip && len(names) < r.limits.missing {
-			names = append(names, name)
-		}
-		return nil
+		found.missing += len(names)
+		return ctx.Err()
 	})
 	if seen > 0 {
-		took += time.Since(begun)
+		found.took += time.Since(begun)
 	}
-	if err != nil {
-		return nil, took, err
+	if unreadable != nil {
+		r.config.Log.Error("cannot check whether a blob exists on disk", "error", unreadable)
 	}
-	if odd != nil {
-		r.config.Log.Error("cannot check whether a blob exists on disk", "error", odd)
-	}
-	r.updateStats(func(s *Stats) { s.Missing = all })
-	return names, took, nil
+	return found, err
 }
 
-// pullWanted pulls a newly referenced blob, along with any others that are queued.
-func (r *Replica) pullWanted(ctx context.Context, name string) error {
-	var names []string
-	for more := true; more; {
-		if _, here, err := r.config.Blobs.Exists(name); err == nil && !here && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-		if more = len(names) < maxNames; more {
-			select {
-			case name = <-r.wanted:
-			default:
-				more = false
-			}
-		}
+// copyMissing pulls the missing blobs, those with the fewest copies first. It walks the state once for each number of copies, so
+// its memory does not grow with their number, and the files on the disk are all the progress that it needs.
+func (r *Replica) copyMissing(ctx context.Context, w Worker, found census) error {
+	limits := slices.Sorted(maps.Keys(found.copies))
+	limits[len(limits)-1] = math.MaxInt // the other nodes may be copying too
+	isMissing := func(name string) (bool, error) {
+		_, here, err := r.config.Blobs.Exists(name)
+		return !here && err == nil, nil
 	}
-	if len(names) == 0 {
-		return nil
-	}
-	r.updateStats(func(s *Stats) { s.Missing += len(names) })
-	_, _, err := r.pullBatch(ctx, names)
-	return err
-}
 
-// pullBatch asks the other nodes which of the blobs they have, and pulls those blobs. It returns how many
-// blobs are still missing, and how many copies were lacking on this node and on the nodes that responded. An
-// error ends the pass.
-func (r *Replica) pullBatch(ctx context.Context, names []string) (left, lacking int, err error) {
-	have, all := r.findHolders(ctx, names)
-	if err := ctx.Err(); err != nil {
-		return 0, 0, err
-	}
-	var mu sync.Mutex
-	var parts sync.WaitGroup
-	next := make(chan int)
-	for range pulls {
-		parts.Go(func() {
-			for i := range next {
-				mu.Lock()
-				over := err != nil
-				mu.Unlock()
-				if over {
-					continue
-				}
-				one := r.pullOne(ctx, names[i], i, have[names[i]], all)
-				mu.Lock()
-				if one != nil {
-					left++
-				}
-				if errors.Is(one, blob.ErrSync) || errors.Is(one, blob.ErrFull) || ctx.Err() != nil {
-					err = one
-				}
-				mu.Unlock()
-			}
+	var done uint64
+	left := 0
+	pulled := func() {
+		r.updateStats(func(s *Stats) {
+			done++
+			left--
+			s.Missing = max(1, s.Missing-1) // only the end of the walk shows that none is left
+			w.Report(done, done+uint64(s.Missing))
 		})
 	}
-	for i, name := range names {
-		next <- i
-		lacking += 1 + all.answered - len(have[name])
-	}
-	close(next)
-	parts.Wait()
-	return left, lacking, err
-}
-
-// pullOne pulls the i-th blob of a batch from the nodes that have it.
-func (r *Replica) pullOne(ctx context.Context, name string, i int, holders []string, all responseCount) error {
-	well := slices.DeleteFunc(slices.Clone(holders), func(node string) bool { return r.nodes.failedWithin(node, r.limits.penalty) })
-	if len(well) == 0 {
-		if len(holders) > 0 || all.answered < all.nodes {
-			return ErrUnreached
-		}
-		return r.recordPull(name, r.healFrom(ctx, name, nil, false)) // the backup may have it
-	}
-	// Spread the load over the holders.
-	from := slices.Concat(well[i%len(well):], well[:i%len(well)])
-	for _, node := range r.peersByHealth() {
-		if !slices.Contains(from, node) {
-			from = append(from, node)
-		}
-	}
-	return r.recordPull(name, r.healFrom(ctx, name, from, false))
-}
-
-// recordPull records the result of pulling a missing blob.
-func (r *Replica) recordPull(name string, err error) error {
-	switch {
-	case err == nil:
-		r.updateStats(func(s *Stats) { s.Missing-- })
-	case errors.Is(err, ErrNoCopy):
-		r.reportAbsent(name)
-	default:
-		r.config.Log.Debug("a blob could not be pulled", "error", err)
-	}
-	return err
-}
-
-func (r *Replica) reportAbsent(name string) {
-	if r.damaged.markAbsent(name, r.limits.passInterval) {
-		r.reportEvent(event{name: name})
-	}
-}
-
-// responseCount holds how many other nodes there are, and how many responded.
-type responseCount struct{ nodes, answered int }
-
-// findHolders returns the nodes that have each blob, in the order to try them. Nodes that failed recently are
-// not asked.
-func (r *Replica) findHolders(ctx context.Context, names []string) (holders map[string][]string, all responseCount) {
-	nodes := r.peersByHealth()
-	have := make([][]string, len(nodes))
-	good := make([]bool, len(nodes))
-	var parts sync.WaitGroup
-	for i, node := range nodes {
-		if r.nodes.failedWithin(node, r.limits.penalty) {
-			continue
-		}
-		parts.Go(func() {
-			var err error
-			have[i], err = r.queryNode(ctx, node, names)
-			switch {
-			case err == nil:
-				good[i] = true
-				r.nodes.markHealthy(node)
-			case ctx.Err() == nil:
-				r.nodes.markFailed(node)
-				r.config.Log.Warn("cannot query a node for its blobs", "node", node, "error", err)
-			}
+	w.Report(0, uint64(found.missing))
+	for _, most := range limits {
+		left = 0
+		err := r.forEachBatch(ctx, isMissing, func(names []string) error {
+			b := batch{worker: w, yields: true, pulled: pulled}
+			b.holders, b.responses = r.findHolders(ctx, names)
+			left += len(names)
+			b.names = slices.DeleteFunc(names, func(name string) bool { return len(b.holders[name]) > most })
+			return r.pullBatch(ctx, b)
 		})
-	}
-	parts.Wait()
-	all.nodes, holders = len(nodes), map[string][]string{}
-	for i, node := range nodes {
-		if good[i] {
-			all.answered++
-		}
-		for _, name := range have[i] {
-			holders[name] = append(holders[name], node)
+		if err != nil {
+			return err
 		}
 	}
-	return holders, all
+
+	r.updateStats(func(s *Stats) { s.Missing = left })
+	return nil
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,8 +9,6 @@ import (
 	"io/fs"
 	"net/http"
 	"time"
-
-	"golang.org/x/time/rate"
 
 	"gatehouse/store/blob"
 )
@@ -60,14 +59,14 @@ func isRepairable(err error) bool {
 // another node. Concurrent calls share one fetch. Errors: ErrNoCopy, ErrUnreached, blob.ErrNotFound for an
 // invalid name, blob.ErrSync, the context's.
 func (r *Replica) Heal(ctx context.Context, name string) error {
-	return r.healFrom(ctx, name, r.peersByHealth(), true)
+	return r.healFrom(ctx, name, r.peersByHealth(), unpaced{})
 }
 
-func (r *Replica) healFrom(ctx context.Context, name string, from []string, urgent bool) error {
+func (r *Replica) healFrom(ctx context.Context, name string, from []string, w Worker) error {
 	if _, _, err := r.config.Blobs.Exists(name); errors.Is(err, blob.ErrNotFound) {
 		return err
 	}
-	return r.healOnce(ctx, name, from, urgent)
+	return r.healOnce(ctx, name, from, w)
 }
 
 // repair checks a blob and replaces it if needed. It is the body of a flight.
@@ -123,9 +122,9 @@ func (r *Replica) pull(ctx context.Context, f *flight, name string, from []strin
 		}
 		errs = append(errs, fmt.Errorf("%s: %w", node, err))
 	}
-	if asked && r.config.Backup != nil {
+	if r.config.Backup != nil {
 		err := r.config.Backup(ctx, name, func(from io.Reader, size int64) error {
-			return r.config.Blobs.Import(ctx, name, &rateLimitedReader{ctx, from, r.rate, f}, size)
+			return r.store(ctx, f, name, from, size)
 		})
 		switch {
 		case err == nil:
@@ -134,7 +133,7 @@ func (r *Replica) pull(ctx context.Context, f *flight, name string, from []strin
 		case errors.Is(err, blob.ErrSync), ctx.Err() != nil:
 			return err
 		}
-		asked = errors.Is(err, blob.ErrNotFound)
+		asked = asked && errors.Is(err, blob.ErrNotFound)
 		errs = append(errs, fmt.Errorf("fetching from the backup: %w", err))
 	}
 	if len(errs) == 0 {
@@ -146,9 +145,23 @@ func (r *Replica) pull(ctx context.Context, f *flight, name string, from []strin
 	return fmt.Errorf("%w: %s: %w", ErrUnreached, name, errors.Join(errs...))
 }
 
-// minTransferRate is the lowest acceptable average, in bytes per second: an eighth of one pull's share of
-// minRate.
-const minTransferRate = minRate / pulls / 8
+// maxBuffered is the size up to which a blob is received before it is stored. Few but model packs are larger.
+const maxBuffered = 32 << 20
+
+// store receives a blob, and then hashes and writes it in a step of the flight's worker, so that no core waits for the network.
+func (r *Replica) store(ctx context.Context, f *flight, name string, body io.Reader, size int64) error {
+	if size > maxBuffered || f.patience.Err() != nil {
+		return r.config.Blobs.Import(ctx, name, body, size)
+	}
+	received := bytes.NewBuffer(make([]byte, 0, max(0, size)+bytes.MinRead))
+	if _, err := received.ReadFrom(io.LimitReader(body, size+1)); err != nil {
+		return err
+	}
+	return f.step(func() error { return r.config.Blobs.Import(ctx, name, received, size) })
+}
+
+// minTransferRate is the lowest acceptable average, in bytes per second. All transfers together then need 2 Mbit/s.
+const minTransferRate = 64 << 10
 
 // backgroundTimeout returns the time limit of a transfer that no caller waits for.
 func backgroundTimeout(size int64) time.Duration {
@@ -182,8 +195,7 @@ func (r *Replica) fetch(ctx context.Context, f *flight, node, name string) (int6
 	idle.Stop() // until the body is read
 	slow := time.AfterFunc(backgroundTimeout(a.ContentLength), func() { cancel(errSlow) })
 	defer slow.Stop()
-	body := &idleTimeoutReader{rateLimitedReader{ctx, a.Body, r.rate, f}, idle, r.limits.idle}
-	if err := r.config.Blobs.Import(ctx, name, body, a.ContentLength); err != nil {
+	if err := r.store(ctx, f, name, &idleTimeoutReader{a.Body, idle, r.limits.idle}, a.ContentLength); err != nil {
 		return 0, timeoutCause(ctx, err)
 	}
 	return a.ContentLength, nil
@@ -197,29 +209,9 @@ func timeoutCause(ctx context.Context, err error) error {
 	return err
 }
 
-// rateLimitedReader reads at the repair rate, unless a caller is waiting for the blob.
-type rateLimitedReader struct {
-	ctx    context.Context
-	from   io.Reader
-	rate   *rate.Limiter
-	flight *flight
-}
-
-func (s *rateLimitedReader) Read(p []byte) (int, error) {
-	n, err := s.from.Read(p[:min(len(p), chunkSize)])
-	return n, s.throttle(n, err)
-}
-
-func (s *rateLimitedReader) throttle(n int, err error) error {
-	if err != nil || s.flight.urgent.Load() {
-		return err
-	}
-	return s.rate.WaitN(s.ctx, n)
-}
-
 // idleTimeoutReader is a response body that fails if no data arrives for too long.
 type idleTimeoutReader struct {
-	rateLimitedReader
+	from  io.Reader
 	timer *time.Timer // runs only while waiting for the peer
 	idle  time.Duration
 }
@@ -228,7 +220,7 @@ func (b *idleTimeoutReader) Read(p []byte) (int, error) {
 	b.timer.Reset(b.idle)
 	n, err := b.from.Read(p[:min(len(p), chunkSize)])
 	b.timer.Stop()
-	return n, b.throttle(n, err)
+	return n, err
 }
 
 // Reader reads a blob sequentially. If it finds damage, it repairs the blob once and resumes at the same

@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"gatehouse/store/blob"
 )
 
@@ -23,20 +21,37 @@ type Peers interface {
 	Do(node string, r *http.Request) (*http.Response, error)
 }
 
+// Worker gives a background job its share of the node, and shows its progress.
+type Worker interface {
+	// Step waits until the job may use a core, and calls do.
+	Step(ctx context.Context, do func() error) error
+	Report(done, total uint64)
+}
+
+// unpaced is the Worker of what must not wait.
+type unpaced struct{}
+
+func (unpaced) Step(_ context.Context, do func() error) error { return do() }
+func (unpaced) Report(uint64, uint64)                         {}
+
 // Config configures a Replica. Blobs, Peers, Log and WalkReferenced are required.
 type Config struct {
 	Blobs *blob.Store
 	Peers Peers
 	Log   *slog.Logger
 	// WalkReferenced calls do with the hex name of each blob that the state references, until do fails. do
-	// checks only the local disk. The state must be current: a lagging state references blobs that other
+	// may take long, so no lock may be held. The state must be current: a lagging state references blobs that other
 	// nodes have deleted, which would count as lost. A node that is catching up must return an error instead.
 	WalkReferenced func(ctx context.Context, do func(name string) error) error
 	// CopyTargets returns the other nodes on which Put may store a blob, and how many of them must have it. If it is nil, any
 	// one of Peers will do.
 	CopyTargets func() (nodes []string, copies int)
-	// Rate limits repairs, in bytes per second. The default is 32 MiB and the minimum 1 MiB.
-	Rate int64
+	// RunCopy, if not nil, calls do as a background job of the node. do copies the blobs that are missing here.
+	RunCopy func(ctx context.Context, missing int, do func(context.Context, Worker) error) error
+	// IsServing, if not nil, reports whether any node is verifying a customer. Copying then leaves most of the network to that.
+	IsServing func() bool
+	// ScrubFile keeps the scrub's progress. If it is empty, a restart forgets that.
+	ScrubFile string
 
 	// Backup, if not nil, calls take with the backup's copy of a blob that no node has. It returns
 	// blob.ErrNotFound if the backup lacks the blob too; other errors may be temporary.
@@ -56,13 +71,8 @@ type Config struct {
 }
 
 const (
-	// defaultRate is a quarter of a 1 Gbit/s link, leaving the rest for the service. 1 TB takes nine hours.
-	defaultRate = 32 << 20
-	// At minRate, two pulls still read many chunks each within the peer's idle timeout.
-	minRate   = 1 << 20
-	burst     = 256 << 10 // burst of the rate limiters, in bytes
-	chunkSize = 64 << 10  // bytes per read or write
-	pulls     = 2         // concurrent repairs: one writes while the other waits
+	chunkSize = 64 << 10 // bytes per read or write
+	pulls     = 4        // concurrent transfers: some receive while the others wait for the disk
 )
 
 // limits holds the timeouts and limits that tests override.
@@ -77,8 +87,9 @@ type limits struct {
 	passInterval, minPassInterval time.Duration // usual and minimum time between passes
 	scrubFirst, scrubEvery        time.Duration // delay after startup; interval between starts
 
-	missing          int // names per listing
-	scrubRate        int // bytes a second
+	scrubWithin time.Duration // the longest that a scrub is spread over
+
+	scrubRate        int // bytes a second, unless scrubWithin needs more
 	readers, writers int // concurrent requests
 }
 
@@ -89,10 +100,10 @@ func defaultLimits() limits {
 		idle: 10 * time.Second, send: 5 * time.Second, hedge: time.Second, ask: 5 * time.Second,
 		penalty: 30 * time.Second, queue: 2 * time.Second,
 		passInterval: time.Minute, minPassInterval: time.Second, scrubFirst: 10 * time.Minute, scrubEvery: 24 * time.Hour,
-		missing:   100_000, // 10 MB of names
-		scrubRate: 4 << 20, // 1 TB in three days, at a few percent of what a disk reads
-		readers:   64,      // two repairing nodes, plus callers waiting for a picture
-		writers:   16,      // more fsyncs at a time do not make a disk faster
+		scrubWithin: 3 * 24 * time.Hour, // 7 TB need 27 MB/s, a fifth of what one hard disk reads
+		scrubRate:   4 << 20,            // 360 GB a day, at a few percent of what a disk reads
+		readers:     64,                 // two repairing nodes, plus callers waiting for a picture
+		writers:     16,                 // more fsyncs at a time do not make a disk faster
 	}
 }
 
@@ -100,7 +111,6 @@ func defaultLimits() limits {
 type Replica struct {
 	config  Config
 	limits  limits
-	rate    *rate.Limiter
 	nodes   peerHealth
 	damaged damagedBlobs
 	wake    chan struct{}
@@ -109,29 +119,36 @@ type Replica struct {
 
 	mu      sync.Mutex
 	flights map[string]*flight
-	stats   Stats
+	stats   Stats // its Missing leaves out arriving
+	// arriving counts the newly referenced blobs that are being pulled.
+	arriving int
+	scrub    scrubProgress
+	started  time.Time
 }
 
 // Stats holds counters since New, unless noted otherwise.
 type Stats struct {
-	Missing int // referenced blobs missing here, as of the last pass
-	Lost    int // missing blobs that no node has
-	// Lacking counts the absent copies, here and on the nodes that responded, of the blobs missing here when
-	// the last pass began.
-	Lacking  int
-	Healed   int64 // blobs fetched, for any reason
-	Bytes    int64 // bytes fetched from other nodes
-	Scrubbed int64 // blobs rehashed
-	Rotten   int64 // blobs quarantined
-	Repaired int64 // damaged or lost blobs that are intact again
-	// LastPass and LastScrub are the end times of the last complete runs.
-	LastPass, LastScrub time.Time
+	Missing int // referenced blobs missing here
+	// Counted is set if Missing is complete. It is not from the start, or from Wake without names, until the next pass has counted.
+	Counted  bool
+	Lost     int       // missing blobs that no node has
+	Healed   int64     // blobs fetched, for any reason
+	Bytes    int64     // bytes fetched from other nodes
+	Scrubbed int64     // blobs rehashed
+	Rotten   int64     // blobs quarantined
+	Repaired int64     // damaged or lost blobs that are intact again
+	LastPass time.Time // the end of the last complete pass
 }
 
 // New returns a Replica. Run starts its background work.
 func New(c Config) *Replica {
-	if c.Rate == 0 {
-		c.Rate = defaultRate
+	if c.RunCopy == nil {
+		c.RunCopy = func(ctx context.Context, _ int, do func(context.Context, Worker) error) error {
+			return do(ctx, unpaced{})
+		}
+	}
+	if c.IsServing == nil {
+		c.IsServing = func() bool { return false }
 	}
 	if c.CopyTargets == nil {
 		c.CopyTargets = func() ([]string, int) {
@@ -142,7 +159,8 @@ func New(c Config) *Replica {
 	return &Replica{
 		config:  c,
 		limits:  defaultLimits(),
-		rate:    rate.NewLimiter(rate.Limit(max(c.Rate, minRate)), burst),
+		scrub:   loadScrubProgress(c.ScrubFile),
+		started: time.Now(),
 		wake:    make(chan struct{}, 1),
 		wanted:  make(chan string, maxWanted),
 		events:  make(chan event, maxEvents),
@@ -154,6 +172,7 @@ func New(c Config) *Replica {
 func (r *Replica) Stats() Stats {
 	r.mu.Lock()
 	s := r.stats
+	s.Missing += r.arriving
 	r.mu.Unlock()
 	s.Lost = r.damaged.countLost()
 	return s

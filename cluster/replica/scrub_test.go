@@ -1,12 +1,16 @@
 package replica_test
 
 import (
+	"context"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/replica"
 	"gatehouse/store/testwait"
@@ -14,8 +18,7 @@ import (
 
 func scrubbing(t replica.Limits) {
 	quick(t)
-	*t.ScrubFirst, *t.ScrubEvery = 0, 100*time.Millisecond
-	*t.ScrubRate = 1 << 30
+	*t.ScrubFirst, *t.ScrubRate = 0, 1<<30
 }
 
 func TestScrub(t *testing.T) {
@@ -34,14 +37,13 @@ func TestScrub(t *testing.T) {
 		a.damage(t, name, flip(50*i))
 	}
 	a.run(t)
-	testwait.For(t, "all are repaired", func() bool { return hasAll(a, names) })
-	testwait.For(t, "a whole scrub", func() bool { return !a.Stats().LastScrub.IsZero() })
+	require.NoError(t, a.Scrub(t.Context(), &worker{}))
+	assert.True(t, hasAll(a, names), "all are repaired")
 	testwait.For(t, "they are told of", func() bool {
 		repaired, lost, _ := a.told()
 		return len(repaired) == 3 && len(lost) == 1 && lost[0] == alone
 	})
-	scrubbed := a.Stats().LastScrub
-	testwait.For(t, "another scrub", func() bool { return a.Stats().LastScrub.After(scrubbed) })
+	require.NoError(t, a.Scrub(t.Context(), &worker{}))
 	a.afterPasses(t)
 	if repaired, lost, _ := a.told(); len(repaired) != 3 || len(lost) != 1 {
 		t.Errorf("repaired %v, lost %v", repaired, lost)
@@ -61,20 +63,59 @@ func TestScrub(t *testing.T) {
 	}
 }
 
-func TestScrubKeepsItsRate(t *testing.T) {
+// restarted returns a new replica on a node's files.
+func (m *node) restarted() *replica.Replica {
+	r := replica.New(replica.Config{Blobs: m.blobs, Peers: m, Log: slog.New(slog.DiscardHandler), ScrubFile: filepath.Join(m.dir, "scrub.json")})
+	*replica.LimitsOf(r).ScrubFirst = 0
+	return r
+}
+
+func TestScrubSurvivesARestart(t *testing.T) {
 	t.Parallel()
-	c := build(t, 1, func(t replica.Limits) { scrubbing(t); *t.ScrubRate, *t.ScrubEvery = 1<<20, time.Hour })
-	a := c.nodes[0]
-	for range 4 {
-		c.name(keep(t, random(400<<10), a))
+	a := build(t, 1, nil).nodes[0]
+	for range 10 {
+		keep(t, random(100), a)
 	}
-	begun := time.Now()
-	a.run(t)
-	testwait.For(t, "a whole scrub", func() bool { return !a.Stats().LastScrub.IsZero() })
-	if took := time.Since(begun); took < time.Second { // 1.56 MiB, less the burst
-		t.Errorf("%v is too fast", took)
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		w := &worker{}
+		w.before = func(ctx context.Context) error {
+			if w.done.Load() == 6 {
+				stop()
+			}
+			return ctx.Err()
+		}
+		require.ErrorIs(t, a.restarted().Scrub(ctx, w), context.Canceled)
+
+		r := a.restarted()
+		require.True(t, r.IsScrubDue(), "an unfinished scrub is due")
+		w.before = nil
+		require.NoError(t, r.Scrub(t.Context(), w))
+		assert.EqualValues(t, 4, r.Stats().Scrubbed, "blobs read after the restart")
+		assert.EqualValues(t, 10, w.done.Load(), "the job's progress")
+
+		assert.False(t, a.restarted().IsScrubDue(), "due after a restart on the same day")
+		time.Sleep(24 * time.Hour)
+		assert.True(t, r.IsScrubDue(), "due on the next day")
+	})
+}
+
+// Little data is read at the usual rate, and much so fast that the scrub ends in time.
+func TestScrubPaceFollowsTheData(t *testing.T) {
+	t.Parallel()
+	a := build(t, 1, nil).nodes[0]
+	for range 20 {
+		keep(t, random(10_000), a)
 	}
-	if n := a.Stats().Scrubbed; n != 4 {
-		t.Errorf("%d blobs of 4", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		scrub := func(within time.Duration) time.Duration {
+			r := a.restarted()
+			*replica.LimitsOf(r).ScrubRate, *replica.LimitsOf(r).ScrubWithin = 1000, within
+			begun := time.Now()
+			require.NoError(t, r.Scrub(t.Context(), &worker{}))
+			return time.Since(begun)
+		}
+		assert.InDelta(t, 200, scrub(1000*time.Hour).Seconds(), 15, "seconds for 200 kB at 1 kB/s")
+		assert.InDelta(t, 6, scrub(10*time.Second).Seconds(), 4, "seconds if it must end within ten")
+	})
 }

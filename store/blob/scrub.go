@@ -3,6 +3,7 @@ package blob
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -15,12 +16,18 @@ import (
 // Walk calls f for every blob in name order, until f returns an error. Blobs that are added or removed
 // concurrently may be missed. Files in the wrong folder for their name are skipped.
 func (s *Store) Walk(ctx context.Context, f func(name string, stored int64) error) error {
+	return s.WalkAfter(ctx, "", f)
+}
+
+// WalkAfter is like Walk, for the blobs whose names sort after the given one. It does not read the folders before it.
+func (s *Store) WalkAfter(ctx context.Context, after string, f func(name string, stored int64) error) error {
+	isPassed := func(prefix string) bool { return prefix < after[:min(len(after), len(prefix))] }
 	outer, err := os.ReadDir(s.blobs)
 	if err != nil {
 		return err
 	}
 	for _, ab := range outer {
-		if !isPrefixFolder(ab) {
+		if !isPrefixFolder(ab) || isPassed(ab.Name()) {
 			continue
 		}
 		inner, err := os.ReadDir(filepath.Join(s.blobs, ab.Name()))
@@ -31,10 +38,10 @@ func (s *Store) Walk(ctx context.Context, f func(name string, stored int64) erro
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			if !isPrefixFolder(cd) {
+			if !isPrefixFolder(cd) || isPassed(ab.Name()+cd.Name()) {
 				continue
 			}
-			if err := s.walkFolder(ctx, ab.Name(), cd.Name(), f); err != nil {
+			if err := s.walkFolder(ctx, ab.Name(), cd.Name(), after, f); err != nil {
 				return err
 			}
 		}
@@ -42,7 +49,7 @@ func (s *Store) Walk(ctx context.Context, f func(name string, stored int64) erro
 	return ctx.Err()
 }
 
-func (s *Store) walkFolder(ctx context.Context, ab, cd string, f func(string, int64) error) error {
+func (s *Store) walkFolder(ctx context.Context, ab, cd, after string, f func(string, int64) error) error {
 	entries, err := os.ReadDir(filepath.Join(s.blobs, ab, cd))
 	if err != nil {
 		return err
@@ -52,7 +59,7 @@ func (s *Store) walkFolder(ctx context.Context, ab, cd string, f func(string, in
 			return err
 		}
 		name := e.Name()
-		if !e.Type().IsRegular() || !isValidName(name) || name[:2] != ab || name[2:4] != cd {
+		if !e.Type().IsRegular() || !isValidName(name) || name[:2] != ab || name[2:4] != cd || name <= after {
 			continue
 		}
 		info, err := e.Info()
@@ -67,6 +74,22 @@ func (s *Store) walkFolder(ctx context.Context, ab, cd string, f func(string, in
 		}
 	}
 	return nil
+}
+
+// Position returns the share of all possible names that sort before a name. Names are hashes, so a walk that has come to it has
+// passed about that share of the blobs and of their bytes.
+func Position(name string) float64 {
+	var first [4]byte
+	_, _ = hex.Decode(first[:], []byte(name[:min(len(name), 2*len(first))])) // what is no name sorts first
+	return float64(binary.BigEndian.Uint32(first[:])) / (1 << 32)
+}
+
+// EstimateTotal returns how many blobs a walk will see that has seen done of them up to a name, or 0 if it cannot tell yet.
+func EstimateTotal(done uint64, name string) uint64 {
+	if share := Position(name); share > 0 {
+		return uint64(float64(done) / share)
+	}
+	return 0
 }
 
 func isPrefixFolder(e fs.DirEntry) bool {

@@ -16889,6 +16889,7 @@ type TierReport struct {
 	ScrubbedNs    int64                  `protobuf:"varint,2,opt,name=scrubbed_ns,json=scrubbedNs,proto3" json:"scrubbed_ns,omitempty"` // when the last complete scrub ended
 	Repaired      int64                  `protobuf:"varint,3,opt,name=repaired,proto3" json:"repaired,omitempty"`                       // copies that it replaced
 	Lost          int64                  `protobuf:"varint,4,opt,name=lost,proto3" json:"lost,omitempty"`                               // pictures of which neither the tier nor a backup had an intact copy
+	ScrubAfter    string                 `protobuf:"bytes,5,opt,name=scrub_after,json=scrubAfter,proto3" json:"scrub_after,omitempty"`  // the blob after which a new leader continues the scrub; empty: none is under way
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -16949,6 +16950,13 @@ func (x *TierReport) GetLost() int64 {
 		return x.Lost
 	}
 	return 0
+}
+
+func (x *TierReport) GetScrubAfter() string {
+	if x != nil {
+		return x.ScrubAfter
+	}
+	return ""
 }
 
 // Standby is a server that follows the backup, and so holds a copy of the state and the keys.
@@ -23079,14 +23087,16 @@ const file_command_proto_rawDesc = "" +
 	"\bpictures\x18\x01 \x01(\x03R\bpictures\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1c\n" +
 	"\tdeletions\x18\x03 \x01(\x03R\tdeletions\x12%\n" +
-	"\x0edeletions_from\x18\x04 \x01(\x04R\rdeletionsFrom\"w\n" +
+	"\x0edeletions_from\x18\x04 \x01(\x04R\rdeletionsFrom\"\x98\x01\n" +
 	"\n" +
 	"TierReport\x12\x18\n" +
 	"\aproblem\x18\x01 \x01(\tR\aproblem\x12\x1f\n" +
 	"\vscrubbed_ns\x18\x02 \x01(\x03R\n" +
 	"scrubbedNs\x12\x1a\n" +
 	"\brepaired\x18\x03 \x01(\x03R\brepaired\x12\x12\n" +
-	"\x04lost\x18\x04 \x01(\x03R\x04lost\"\xc9\x01\n" +
+	"\x04lost\x18\x04 \x01(\x03R\x04lost\x12\x1f\n" +
+	"\vscrub_after\x18\x05 \x01(\tR\n" +
+	"scrubAfter\"\xc9\x01\n" +
 	"\aStandby\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +

@@ -259,6 +259,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Finding.kept_in":           8,
 	"Subject.impostor_in":       8,
 	"Tenant.created_version":    8,
+	"TierReport.scrub_after":    8,
 	"Step.withdrawn_ns":         8,
 	"Policy.pep_alerts":         8,
 	"CancelSession.examined":    8,

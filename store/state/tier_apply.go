@@ -16,6 +16,8 @@ var (
 const (
 	// sinceTier is the version that has a storage tier.
 	sinceTier = 5
+	// sinceTierForAll is the version from which the pictures of monitoring records, expired sessions and the blocklist move too.
+	sinceTierForAll = 8
 	// MaxTierTargets limits the current and the former targets. A former one is dropped as soon as it is empty.
 	MaxTierTargets = 8
 	// MaxTierProblem limits the text of a report, in bytes.
@@ -136,7 +138,7 @@ func (a *applier) reportTier(p *command.TierReport) error {
 	if err != nil {
 		return err
 	}
-	if len(p.Problem) > MaxTierProblem || p.Repaired < 0 || p.Lost < 0 {
+	if len(p.Problem) > MaxTierProblem || p.Repaired < 0 || p.Lost < 0 || len(p.ScrubAfter) > maxName {
 		return refuse(Malformed)
 	}
 	if len(t.Targets) == 0 { // the last target was dropped meanwhile

@@ -86,26 +86,49 @@ func (a *applier) markTiered(t *command.Tier, target uint32, name string) error 
 		a.countTierUsage(target, 1, stored, 0))
 }
 
-// coldEvidence returns the evidence that a blob holds if its session had ended by the given time, and otherwise nil.
+// coldEvidence returns the evidence that a blob holds if it has been at rest since the given time, and otherwise nil.
 func coldEvidence(r reader, name string, endedBy int64) (*command.Evidence, error) {
 	owner := r.get(blobs, key(name))
 	if owner == nil {
 		return nil, nil
 	}
+	movesAll := metaUint64(r, metaVersion) >= sinceTierForAll
 	s, err := loadOptional[command.Session](r, sessions, owner)
-	if err != nil || !slices.Contains([]string{Approved, Rejected, Failed}, s.GetState()) || s.FinishedNs > endedBy {
+	if err == nil && s == nil && movesAll {
+		return coldBlockedPicture(r, owner, endedBy)
+	}
+
+	atRest := []string{Approved, Rejected, Failed}
+	if movesAll {
+		atRest = append(atRest, Expired, Monitored, Unmonitored)
+	}
+	if err != nil || !slices.Contains(atRest, s.GetState()) {
 		return nil, err
 	}
 	c, err := loadOptional[command.Case](r, cases, owner)
 	if err != nil || c != nil && c.State != CaseDecided {
 		return nil, err
 	}
+
 	for _, e := range slices.Concat(s.Evidence, c.GetEarlier()) {
-		if e.Blob == name {
+		since := s.FinishedNs
+		if movesAll && IsMonitoring(s) { // such a record never ends, and each update of it renews FinishedNs
+			since = max(s.CreatedNs, e.AddedNs)
+		}
+		if e.Blob == name && since <= endedBy {
 			return e, nil
 		}
 	}
 	return nil, nil
+}
+
+// coldBlockedPicture returns the picture of the blocklist entry with a key if the entry existed at the given time, and otherwise nil.
+func coldBlockedPicture(r reader, k []byte, createdBy int64) (*command.Evidence, error) {
+	b, err := loadOptional[command.Blocked](r, blocked, k)
+	if b == nil || b.CreatedNs > createdBy {
+		return nil, err
+	}
+	return b.Picture, nil
 }
 
 // unmarkTiered removes a picture's mark, if it has one.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -54,11 +56,12 @@ func (g *generator) tierMove() {
 	case n == 1:
 		g.step(g.command(command.Type_SET_TIER, "", oneOf(g, &command.SetTier{Disable: true}, &command.SetTier{Forget: anyTarget})))
 	case n == 2:
-		g.step(g.command(command.Type_REPORT_TIER, "", &command.TierReport{Problem: oneOf(g, "", "full")}))
+		g.step(g.command(command.Type_REPORT_TIER, "", &command.TierReport{Problem: oneOf(g, "", "full"), ScrubAfter: oneOf(g, "", "80")}))
 	case n < 5:
 		g.step(g.tierBatch(command.Type_SETTLE_TIER, anyTarget, append(g.tierDeletions(anyTarget), "unknown")...))
 	default:
-		names := slices.Concat(blobsOf(g.pick(state.Approved, state.Rejected)), blobsOf(g.pick(state.Approved, state.InReview)))
+		names := slices.Concat(blobsOf(g.pick(state.Approved, state.Rejected)), blobsOf(g.pick(state.Approved, state.InReview)),
+			blobsOf(g.pick(state.Monitored, state.Unmonitored, state.Expired)))
 		g.step(g.tierBatch(command.Type_MOVE_PICTURES, oneOf(g, t.Current, t.Current, t.Current, anyTarget), names...))
 	}
 }
@@ -191,4 +194,44 @@ func TestTierRemainsOfAnErasedSubject(t *testing.T) {
 		expect(earlier, false, 0)
 		expect(&command.Subject{CreatedNs: w.now + day, ErasedIndex: index + 100}, false, 0)
 	}
+}
+
+// What was stored under version 7 moves once version 8 is active, and not before, because an earlier release would refuse it.
+func TestTierTakesMonitoredAndBlockedPictures(t *testing.T) {
+	w := foundedAt(t, 7)
+	w.ok(w.enableBackup())
+	w.ok(w.setTier("one", "/x", day))
+	subject := &command.Subject{Id: "sub_1", Key: (&generator{world: w}).subjectKey("sub_1"), Reference: hash("1"), CreatedNs: w.now}
+	w.ok(w.command(command.Type_MONITOR_CUSTOMERS, "ten_a", &command.MonitorCustomers{
+		Screened:  &command.Screened{},
+		Reason:    "screening.hit",
+		Triage:    &command.Triage{Desk: state.QueueCompliance},
+		Customers: []*command.MonitoredCustomer{{Session: "ses_1", Identity: []byte("a"), Subject: subject}},
+	}))
+	attach := func(name string) {
+		w.ok(w.command(command.Type_ATTACH, "ten_a", &command.Attach{Session: "ses_1", Evidence: &command.Evidence{Id: name, Blob: name, About: []byte("a")}}))
+	}
+	attach("old")
+	moved := func(names ...string) []string {
+		left := w.ok(w.tierBatch(command.Type_MOVE_PICTURES, 1, names...)).Blobs
+		w.ok(w.tierBatch(command.Type_SETTLE_TIER, 1, names...))
+		return left
+	}
+	w.now += 2 * day
+	assert.Empty(t, moved("old"), "moved under version 7")
+
+	w.ok(w.command(command.Type_FINALISE, "", &command.Finalise{Version: 8}))
+	entry := blocking("blk_1", "", w.now)
+	entry.Blocked.Picture = blockedPicture("blk_1")
+	w.ok(w.blockWith(entry))
+	attach("young")
+	blocked := entry.Blocked.Picture.Blob
+	assert.Equal(t, []string{"old"}, moved("old", "young", blocked), "moved under version 8")
+	w.now += 2 * day
+	assert.Equal(t, []string{"young", blocked}, moved("young", blocked), "moved two days later")
+	w.clean()
+
+	w.ok(w.unblock("blk_1"))
+	assert.Equal(t, []string{blocked}, w.tierDeletions(1), "to be deleted from the tier with its entry")
+	w.clean()
 }

@@ -12,6 +12,9 @@ import (
 // SupportsTier reports whether the active version allows a storage tier.
 func (v *View) SupportsTier() bool { return v.Version() >= sinceTier }
 
+// KeepsScrubPlace reports whether the active version stores how far the tier's scrub has come.
+func (v *View) KeepsScrubPlace() bool { return v.Version() >= sinceTierForAll }
+
 // Tier returns the configuration of the storage tier, which is empty if it was never enabled.
 func (v *View) Tier() (*command.Tier, error) { return loadTier(v) }
 
@@ -52,7 +55,7 @@ func (v *View) IsLocalBlob(name string) bool {
 	return v.HasBlob(name) && v.get(tiered, key(name)) == nil
 }
 
-// ColdEvidence returns the evidence that a blob holds if its session had ended by the given time and has no open
+// ColdEvidence returns the evidence that a blob holds if it has been at rest since the given time and has no open
 // case, and otherwise nil.
 func (v *View) ColdEvidence(name string, endedBy time.Time) (*command.Evidence, error) {
 	return coldEvidence(v, name, endedBy.UnixNano())

@@ -19,7 +19,7 @@ func TestRemovedWhileItWasOff(t *testing.T) {
 		t.Errorf("a member: %v", p)
 	}
 	b.stop()
-	must(t, h.nodes[0].Remove(t.Context(), access.Caller{}, b.id))
+	must(t, h.nodes[0].Remove(t.Context(), access.Caller{}, b.id, false))
 	must(t, c.raft.WaitReady(t.Context()))
 	testwait.For(t, "the third knows it", func() bool { return len(c.overview(t).Members) == 2 })
 	// A node can reject a poll while it is still joining, and only a successful poll clears that.

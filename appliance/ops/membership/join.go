@@ -270,11 +270,12 @@ func (s *Service) removeReplaced(ctx context.Context, replaced string, a *JoinRe
 	if uint64(a.Commands) < active {
 		return proposal.Refusal(state.VersionUnsupported)
 	}
-	servers, err := s.Raft.Servers()
-	if err != nil {
-		return err
+	if !s.isDispensable(replaced) {
+		if err := s.checkNoLastCopies(ctx, replaced); err != nil {
+			return err
+		}
 	}
-	if err := s.checkRemovable(servers, replaced); err != nil {
+	if err := s.checkRemovable(replaced); err != nil {
 		return err
 	}
 	return s.proposeAsNode(ctx, command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: replaced}, audit.NodeMemberRemove, "node", replaced)

@@ -53,7 +53,7 @@ func TestWhoIsNotLetIn(t *testing.T) {
 			if err != nil || len(w.Certificate) == 0 || len(w.Keys) == 0 {
 				t.Errorf("the invitation was used up: %v", err)
 			}
-			if err := a.Remove(t.Context(), access.Caller{}, who.id); err != nil { // room for the next
+			if err := a.Remove(t.Context(), access.Caller{}, who.id, false); err != nil { // room for the next
 				t.Error(err)
 			}
 		})

@@ -71,22 +71,17 @@ func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Serve
 	votes := func(node string) bool {
 		return isMember(node) && slices.Contains(servers, cluster.Server{ID: node, Voter: true})
 	}
-	replace := func(m *command.Member) error {
-		if m.Replaces == s.Node { // the next leader goes on
-			return s.Raft.TransferLeadership(ctx, "")
-		}
-		if err := s.releaseVote(ctx, m.Replaces); err != nil {
-			return err
-		}
-		return s.proposeAsNode(ctx, command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: m.Replaces}, audit.NodeMemberRemove, "node", m.Replaces)
+	isReplaced := func(node string) bool {
+		return slices.ContainsFunc(rows, func(m *command.Member) bool { return m.Replaces == node && votes(m.Id) })
 	}
 	for _, v := range servers {
 		i := slices.IndexFunc(rows, func(m *command.Member) bool { return m.Id == v.ID && m.RemovedNs == 0 })
 		switch {
-		case v.Voter:
-			if i >= 0 && isMember(rows[i].Replaces) { // an earlier attempt stopped after the promotion
-				return replace(rows[i])
+		case i >= 0 && isReplaced(v.ID):
+			if v.Voter || s.isDispensable(v.ID) {
+				return s.retire(ctx, v.ID)
 			}
+		case v.Voter:
 			voters++
 			if !s.IsUp(v.ID) {
 				down++
@@ -95,7 +90,7 @@ func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Serve
 		case !rows[i].NoVote:
 			ready = append(ready, rows[i])
 		case isMember(rows[i].Replaces):
-			return replace(rows[i])
+			return s.retire(ctx, rows[i].Replaces)
 		}
 	}
 	for _, m := range ready {
@@ -103,7 +98,7 @@ func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Serve
 			if err := s.makeVoter(ctx, m); err != nil {
 				return err
 			}
-			return replace(m)
+			return s.retire(ctx, m.Replaces)
 		}
 	}
 	if down > 0 || len(ready) == 0 || voters%2 == 1 && len(ready) < 2 {
@@ -115,6 +110,21 @@ func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Serve
 		}
 	}
 	return nil
+}
+
+// retire removes a member that has been replaced. One that may have the last copy of a picture only loses its vote for now, so that
+// the others can still fetch from it.
+func (s *Service) retire(ctx context.Context, node string) error {
+	if node == s.Node { // the next leader goes on
+		return s.Raft.TransferLeadership(ctx, "")
+	}
+	if !s.isDispensable(node) {
+		return s.demote(ctx, node)
+	}
+	if err := s.releaseVote(ctx, node); err != nil {
+		return err
+	}
+	return s.proposeAsNode(ctx, command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: node}, audit.NodeMemberRemove, "node", node)
 }
 
 func (s *Service) makeVoter(ctx context.Context, m *command.Member) error {

@@ -59,9 +59,10 @@ func must(t testing.TB, err error) {
 
 // house is a cluster that runs only the membership service, with one clock.
 type house struct {
-	cluster string
-	nodes   []*node
-	ahead   atomic.Int64
+	cluster    string
+	nodes      []*node
+	ahead      atomic.Int64
+	lastCopies atomic.Int64 // that any node has
 }
 
 func (h *house) now() time.Time { return time.Now().Add(time.Duration(h.ahead.Load())) }
@@ -149,10 +150,23 @@ func (n *node) open(t testing.TB, how cluster.StartMode) {
 	n.acts = &proposal.Proposer{Node: n.id, Cluster: n.raft, Now: n.house.now, Rand: rand.Reader}
 	clusterTime := clock.New(n.house.now)
 	clusterTime.Update(clock.Round{Voters: 1, Readings: []clock.Reading{{}}})
-	n.Service = membership.New(membership.Config{Clock: clusterTime,
-		Proposer: n.acts, Cluster: n.house.cluster, Release: "test", Address: n.address,
-		Name: n.name, Raft: n.raft, State: n.state,
-		Keys: n.keys, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.local, Log: log})
+	n.Service = membership.New(membership.Config{
+		Clock:           clusterTime,
+		Proposer:        n.acts,
+		Cluster:         n.house.cluster,
+		Release:         "test",
+		Address:         n.address,
+		Name:            n.name,
+		Raft:            n.raft,
+		State:           n.state,
+		Keys:            n.keys,
+		Port:            n.port,
+		Identity:        n.identity,
+		Directory:       n.directory,
+		Local:           n.local,
+		Log:             log,
+		CountLastCopies: func(context.Context, string) (int, error) { return int(n.house.lastCopies.Load()), nil },
+	})
 	n.directory.UpdateFromState(n.state)
 	mux, join := http.NewServeMux(), http.NewServeMux()
 	n.raft.RegisterHandlers(mux)

@@ -17,16 +17,18 @@ type Problem = api.HealthProblem
 
 // These kinds of problem are no alarms, and other checks refer to them.
 const (
-	NoMajority   = "no_majority"
-	NoLeader     = "no_leader"
-	NoCommit     = "no_commit"
-	NodeDown     = "node_down"
-	NodeRejected = "node_rejected"
-	NodeSealed   = "node_sealed"
-	NodeJoining  = "node_joining"
-	TwoVoters    = "two_voters"
-	NotFinalised = "not_finalised"
-	HSMBypassed  = "hsm_bypassed"
+	NoMajority      = "no_majority"
+	NoLeader        = "no_leader"
+	NoCommit        = "no_commit"
+	NodeDown        = "node_down"
+	NodeRejected    = "node_rejected"
+	NodeSealed      = "node_sealed"
+	NodeJoining     = "node_joining"
+	NodeLeaving     = "node_leaving"
+	PicturesCopying = "pictures_copying"
+	TwoVoters       = "two_voters"
+	NotFinalised    = "not_finalised"
+	HSMBypassed     = "hsm_bypassed"
 )
 
 // warnExpiry is the remaining lifetime at which an unrenewed certificate becomes a problem.
@@ -84,7 +86,7 @@ func (o *Overview) Problems(commitErr error) []Problem {
 		all = append(all, NewProblem(NodeSealed, "docs/runbook.md#a-node-is-sealed", "NODE cannot read any data while sealed.",
 			"Run 'gatehouse unseal' there, with --file, --hsm, --passphrase-file FILE or --share-file FILE.", sealed...))
 	}
-	return slices.Concat(all, o.alarmProblems(isOutage), o.setupProblems(), o.voteProblems())
+	return slices.Concat(all, o.alarmProblems(isOutage), o.setupProblems(), o.voteProblems(), o.pictureProblems())
 }
 
 // outageProblem says why nothing can be written.
@@ -179,11 +181,15 @@ func (o *Overview) voteProblems() (all []Problem) {
 	)
 	for _, m := range o.Members {
 		if !m.Votes() && m.Replaces != "" {
-			all = append(all, NewProblem(NodeJoining, runbook, "NODE has joined. It replaces "+m.Replaces+" in about ten seconds.", wait, m.Label()))
+			when := "in about ten seconds"
+			if !m.Up || m.Report.Applied == 0 || m.Lag > maxCaughtUpLag {
+				when = "ten seconds after it has received the state"
+			}
+			all = append(all, NewProblem(NodeJoining, runbook, "NODE has joined. It replaces "+m.Replaces+" "+when+".", wait, m.Label()))
 		}
 	}
 	voters, _ := o.CountVoters()
-	joining := o.names(func(m *MemberStatus) bool { return m.Role == "joining" && m.Replaces == "" })
+	joining := o.names(func(m *MemberStatus) bool { return m.Role == "joining" && m.Replaces == "" && !o.isReplaced(m) })
 	switch {
 	case voters%2 == 1 && len(joining)%2 == 1:
 		all = append(all, NewProblem(NodeJoining, runbook, "A node keeps a copy of everything, but has no vote until another node joins.", invite))

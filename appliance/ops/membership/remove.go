@@ -18,8 +18,9 @@ import (
 // demotePath is the leader's endpoint at which a voter gives up its vote.
 const demotePath = "/member/demote"
 
-// Remove removes a member, even one that is down. It refuses to remove the last voter.
-func (s *Service) Remove(ctx context.Context, c access.Caller, node string) error {
+// Remove removes a member, even one that is down. It refuses to remove the last voter and, unless acceptLoss is set, a member
+// that may have the last copy of a picture.
+func (s *Service) Remove(ctx context.Context, c access.Caller, node string, acceptLoss bool) error {
 	if err := s.Raft.Read(ctx); err != nil {
 		return err
 	}
@@ -27,23 +28,31 @@ func (s *Service) Remove(ctx context.Context, c access.Caller, node string) erro
 	if err != nil {
 		return err
 	}
-	servers, err := s.Raft.Servers()
-	if err != nil {
+	if err := s.checkRemovable(m.Node); err != nil {
 		return err
 	}
-	if err := s.checkRemovable(servers, m.Node); err != nil {
+
+	e := proposal.Event(c, audit.NodeMemberRemove, "node", m.Node)
+	if acceptLoss {
+		e.Facts = map[string]string{"accept_loss": "true"}
+	} else if err := s.checkNoLastCopies(ctx, m.Node); err != nil {
+		return err
+	} else if err := s.checkRemovable(m.Node); err != nil { // the count may have taken minutes
 		return err
 	}
 	if err := s.releaseVote(ctx, m.Node); err != nil {
 		return err
 	}
-	_, err = s.Propose(ctx, withoutTenant(c), command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: m.Node}, nil,
-		proposal.Event(c, audit.NodeMemberRemove, "node", m.Node))
+	_, err = s.Propose(ctx, withoutTenant(c), command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: m.Node}, nil, e)
 	return err
 }
 
 // checkRemovable returns an error unless a majority of the remaining voters is up.
-func (s *Service) checkRemovable(servers []cluster.Server, node string) error {
+func (s *Service) checkRemovable(node string) error {
+	servers, err := s.Raft.Servers()
+	if err != nil {
+		return err
+	}
 	switch voters, up := s.countOtherVoters(servers, node); {
 	case voters == 0:
 		return problem.New(problem.ClusterState,

@@ -32,6 +32,8 @@ type Report struct {
 	Clock    time.Time `json:"clock"`
 	Commands uint32    `json:"commands"`
 	Stalled  bool      `json:"disk_stalled"`
+	// CopyTime is how long it will take to copy the missing blobs, or 0 without an estimate. Earlier releases do not send it.
+	CopyTime time.Duration `json:"copy_ns,omitempty"`
 	// Starting is set until the node serves requests. Earlier releases do not send it.
 	Starting bool `json:"starting,omitempty"`
 	// Service is the mean duration of its recent jobs, and Sizing holds its workers and devices. Earlier releases send

@@ -239,7 +239,7 @@ func TestRotationWaitsForEveryNode(t *testing.T) {
 	if _, err := membership.Join(t.Context(), early, h.applicant(t, "").JoinRequest); err != nil {
 		t.Errorf("an invitation of before: %v", err)
 	}
-	must(t, leader.Remove(t.Context(), access.Caller{}, leader.nameless(t)))
+	must(t, leader.Remove(t.Context(), access.Caller{}, leader.nameless(t), false))
 	d := h.join(t, "d", "")
 	waiting(t, leader, away)
 	held := leader.invited(t, "") // and used later

@@ -62,6 +62,8 @@ type Config struct {
 	ProbeInterval time.Duration
 	// Local returns this node's own report.
 	Local func() Report
+	// CountLastCopies counts the pictures that would be out of reach without a member. An empty ID stands for this node.
+	CountLastCopies func(ctx context.Context, node string) (int, error)
 	// ResizeLocal changes this node's workers and devices on behalf of a caller.
 	ResizeLocal func(context.Context, access.Caller, Capacity) (*Sizing, error)
 	// OnLost is called on the leader, every second, for each member that is removed or whose jobs must be

@@ -160,7 +160,7 @@ func TestRemoveTheLeader(t *testing.T) {
 	h := three(t)
 	leader := h.lead(t)
 	by := h.others(t)[0]
-	must(t, by.Remove(t.Context(), access.Caller{}, leader.id))
+	must(t, by.Remove(t.Context(), access.Caller{}, leader.id, false))
 	testwait.For(t, "another one leads, without it", func() bool {
 		now, err := by.raft.Servers()
 		must(t, err)
@@ -176,9 +176,9 @@ func TestRemoveTheLeader(t *testing.T) {
 	}
 	// Of the two that are left one may be removed, and then no other.
 	last := h.nodes[slices.IndexFunc(h.nodes, func(n *node) bool { return n != by && n != leader })]
-	must(t, by.Remove(t.Context(), access.Caller{}, last.id))
+	must(t, by.Remove(t.Context(), access.Caller{}, last.id, false))
 	testwait.For(t, "one is left", func() bool { return len(by.overview(t).Members) == 1 })
-	if err := by.Remove(t.Context(), access.Caller{}, by.id); err == nil {
+	if err := by.Remove(t.Context(), access.Caller{}, by.id, false); err == nil {
 		t.Error("the last one was removed")
 	}
 }
@@ -191,10 +191,10 @@ func TestRemoveNeedsAMajority(t *testing.T) {
 	others[0].stop()
 	leader := h.lead(t)
 	testwait.For(t, "the leader sees it", func() bool { return !leader.IsUp(others[0].id) })
-	if err := leader.Remove(t.Context(), access.Caller{}, others[1].id); !errors.Is(err, problem.New(problem.ClusterState, "")) {
+	if err := leader.Remove(t.Context(), access.Caller{}, others[1].id, false); !errors.Is(err, problem.New(problem.ClusterState, "")) {
 		t.Errorf("one of two that answer was removed: %v", err)
 	}
-	if err := leader.Remove(t.Context(), access.Caller{}, others[0].id); err != nil {
+	if err := leader.Remove(t.Context(), access.Caller{}, others[0].id, false); err != nil {
 		t.Errorf("the one that is away: %v", err)
 	}
 }

@@ -151,12 +151,11 @@ func (s *Service) fetchReport(ctx context.Context, node string) (*Report, error)
 	return &r, err
 }
 
-// isCaughtUp reports whether a member has the recent entries and all pictures. After a restore, all nodes fetch their
-// pictures from the backup, which can take days; promotion does not wait for that. Local is called only if needed,
-// because it waits for a slow disk.
+// isCaughtUp reports whether a member has the state. A vote does not wait for the pictures, which can take days. While the log is
+// short, a node that receives nothing of it would have a small lag too.
 func (s *Service) isCaughtUp(r *Report) bool {
 	index, _ := s.State.Applied()
-	return r.Applied+maxCaughtUpLag >= index && (r.Missing == 0 || s.Local().Missing > maxCaughtUpLag)
+	return r.Applied > 0 && r.Applied+maxCaughtUpLag >= index
 }
 
 func (s *Service) recordPoll(node string, r *Report, received time.Time, err error) {

@@ -5,32 +5,22 @@ import (
 	"testing"
 	"time"
 
-	"gatehouse/appliance/base/clock"
-	"gatehouse/appliance/base/proposal"
+	"github.com/stretchr/testify/assert"
+
 	alarm "gatehouse/cluster/watch"
 	"gatehouse/store/state"
 )
 
-// The time that this node waits for its own disk is not the other node's clock skew.
-func TestSlowDiskCausesNoClockSkew(t *testing.T) {
+func TestCaughtUpNeedsTheStateButNoPictures(t *testing.T) {
 	st, err := state.Open(filepath.Join(t.TempDir(), "state"), true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer st.Close()
-	now, waits := time.Unix(1, 0), 0
-	s := New(Config{Clock: clock.New(func() time.Time { return now }),
-		Proposer: &proposal.Proposer{Now: func() time.Time { return now }}, State: st, Local: func() Report {
-			now, waits = now.Add(10*time.Second), waits+1
-			return Report{}
-		}})
-	s.watch.peers["b"] = &peerState{}
-	for missing := range 2 {
-		s.recordPoll("b", &Report{Clock: now, Missing: missing}, now, nil)
-		if r, up := s.LastReport("b"); !up || r.Behind != 0 || waits != missing {
-			t.Errorf("with %d pictures missing: up %v, %v behind, %d waits for the disk", missing, up, r.Behind, waits)
-		}
-	}
+	s := New(Config{State: st})
+	assert.True(t, s.isCaughtUp(&Report{Applied: 1, Missing: 84}), "caught up without some pictures")
+	assert.True(t, s.isCaughtUp(&Report{Applied: 1, Missing: -1, Starting: true}), "caught up before it has counted them")
+	assert.False(t, s.isCaughtUp(&Report{}), "caught up without any entry")
 }
 
 // A stalled leader waits for its disk if the others' are slow too, but not if they are only full.

@@ -45,7 +45,8 @@ func (r *round) moveJob(to *target) job {
 			}
 			defer f.Close()
 			return r.withMemory(ctx, size, func() (bool, error) {
-				data, err := backup.ReadVerified(f, name, size)
+				var data []byte
+				err := r.inTurn(ctx, func() (err error) { data, err = backup.ReadVerified(f, name, size); return err })
 				if errors.Is(err, backup.ErrChecksum) { // the node's own scrub replaces it
 					return false, nil
 				}

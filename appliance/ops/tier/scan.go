@@ -27,6 +27,7 @@ const (
 // so that one bad picture does not hold up the others, and its problem ends as soon as the cause does.
 type scan struct {
 	after   string
+	done    uint64    // pictures of this pass
 	due     time.Time // of the next batch
 	failed  []string
 	retryAt time.Time
@@ -55,14 +56,24 @@ func (s *Service) advance(ctx context.Context, c *scan, j job) (more, ended bool
 	if len(c.failed) >= maxRetries || now.Before(c.due) {
 		return false, false, nil
 	}
+	if c.after == "" {
+		c.done = 0
+	}
 	var names []string
 	for pages := 0; pages < maxPages && len(names) < state.MaxTierBatch/2 && !ended; pages++ {
-		some, next, err := j.page(c.after)
+		err := s.inTurn(ctx, func() error {
+			some, next, err := j.page(c.after)
+			if err == nil {
+				names = append(names, some...)
+				c.after, ended = next, next == ""
+			}
+			return err
+		})
 		if err != nil {
 			return false, false, err
 		}
-		names, c.after, ended = append(names, some...), next, next == ""
 	}
+	c.done += uint64(len(names))
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(c.failed, name) })
 	if failed, problem := runBatch(ctx, j, names); problem != nil {
 		c.failed, c.problem, c.retryAt = append(c.failed, failed...), problem, s.Now().Add(s.Every)

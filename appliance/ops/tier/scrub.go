@@ -3,7 +3,6 @@ package tier
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
 	"time"
@@ -11,37 +10,44 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
 const (
 	// scrubSteps is the number of steps between two scrubs: a week.
 	scrubSteps = 7 * 24 * 60
+	// spreadSteps is the number of steps over which a scrub is spread at most: three days.
+	spreadSteps = 3 * 24 * 60
+	// scrubMarks is how often a scrub reports its place at most. Each report is an event in the audit log.
+	scrubMarks = 32
 	// listingAllowance gives a listing of one folder the time that this many bytes get: ten minutes.
 	listingAllowance = 600 << 20
 )
 
 // scrub is the progress of reading the tier's pictures and their copies in the backups. It takes one batch a step, or
-// more while it finds damage.
+// more if it would not end in time, or while it finds damage.
 type scrub struct {
 	scan
-	partial        bool // the pass began in the middle
 	repaired, lost atomic.Int64
 
 	firstFolder, folders int // of the search for orphans: where it began, and how many it has listed
 	nextFolder           time.Time
 }
 
-// resume starts at a random place, so that all pictures are covered even if the leader changes often.
-func (c *scrub) resume(due time.Time) {
+// resume continues the former leader's scrub, or else its schedule. The search for orphans starts at a random place, so that all
+// folders are covered even if the leader changes often.
+func (c *scrub) resume(report *command.TierReport, every time.Duration) {
 	c.firstFolder = rand.IntN(backup.PictureFolders)
-	c.due, c.after, c.partial = due, fmt.Sprintf("%02x", c.firstFolder), true
+	if c.after = report.ScrubAfter; c.after == "" {
+		c.due = time.Unix(0, report.ScrubbedNs).Add(every)
+	}
 }
 
 func (r *round) runScrub(ctx context.Context, t *target) error {
 	c := &r.work.scrub
 	r.noteProblem("orphaned pictures cannot be deleted", r.removeOrphans(ctx, t))
-	repaired := c.repaired.Load()
+	repaired, from := c.repaired.Load(), c.after
 	more, ended, err := r.advance(ctx, &c.scan, job{
 		rest: scrubSteps * r.Every,
 		page: r.markedPage(func(target uint32) bool { return target == t.Number }),
@@ -56,9 +62,6 @@ func (r *round) runScrub(ctx context.Context, t *target) error {
 	r.noteProblem("the scrub waits", c.problem)
 	r.report.Lost = max(r.report.Lost, c.lost.Load())
 	switch {
-	case ended && c.partial:
-		c.partial, c.due, r.more = false, time.Time{}, true
-		c.lost.Store(0)
 	case ended && len(c.failed) > 0: // it is not complete, so it is repeated soon
 		c.due = r.Now().Add(r.Every)
 		c.lost.Store(0)
@@ -67,9 +70,43 @@ func (r *round) runScrub(ctx context.Context, t *target) error {
 	case more && c.repaired.Load() > repaired:
 		r.more = true
 	case more:
-		c.due = r.Now().Add(r.Every)
+		r.paceScrub(blob.Position(c.after) - blob.Position(from))
+	}
+	if ended {
+		r.report.ScrubAfter = ""
+	} else if more && err == nil {
+		err = r.markScrub()
 	}
 	return err
+}
+
+// paceScrub sets the time of the next batch, after one that has passed a share of all names.
+func (r *round) paceScrub(share float64) {
+	c, now := &r.work.scrub, r.Now()
+	if share*spreadSteps >= 1 {
+		c.due = now.Add(r.Every)
+		return
+	}
+	if lastStep := now.Add(-r.Every); c.due.Before(lastStep) {
+		c.due = lastStep
+	}
+	c.due = c.due.Add(time.Duration(share * spreadSteps * float64(r.Every)))
+	r.more = r.more || !now.Before(c.due)
+}
+
+// markScrub reports the scrub's place from time to time. The mark never passes a lost or failed picture, which a new leader would
+// then not count.
+func (r *round) markScrub() error {
+	c := &r.work.scrub
+	if c.lost.Load() > 0 || len(c.failed) > 0 || blob.Position(c.after)-blob.Position(r.report.ScrubAfter) < 1.0/scrubMarks {
+		return nil
+	}
+	return r.State.View(func(v *state.View) error {
+		if v.KeepsScrubPlace() {
+			r.report.ScrubAfter = c.after
+		}
+		return nil
+	})
 }
 
 // scrubPicture repairs the tier's missing, damaged or unreadable copy of a picture from a backup, or the backups' copies from the tier.

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
@@ -21,8 +22,8 @@ import (
 // rewordSteps is the number of steps after which a lasting problem is reported again if its text has changed.
 const rewordSteps = 10
 
-// work is the leader's progress under one configuration. Nothing in it must survive: a new leader starts again, and
-// passes over what is done.
+// work is the leader's progress under one configuration. Nothing in it must survive: a new leader passes over
+// the pictures that have moved, and continues the scrub where the report says.
 type work struct {
 	revision    uint64
 	move, drain scan
@@ -36,6 +37,7 @@ type work struct {
 func (s *Service) Step(ctx context.Context) (more bool, err error) {
 	if t, err := s.config(); err != nil || len(t.Targets) == 0 {
 		s.work = &work{revision: t.GetRevision()}
+		s.showPasses(nil)
 		return false, err
 	}
 	if err := s.CatchUp(ctx); err != nil {
@@ -59,6 +61,7 @@ func (s *Service) Step(ctx context.Context) (more bool, err error) {
 	if err := r.run(ctx); err != nil {
 		return false, err
 	}
+	s.showPasses(r.passes)
 	return r.more, s.publish(ctx, report, r.report)
 }
 
@@ -66,7 +69,7 @@ func (s *Service) Step(ctx context.Context) (more bool, err error) {
 func (s *Service) startWork(ctx context.Context, t *command.Tier, report *command.TierReport) {
 	w := &work{revision: t.Revision, deletions: map[uint32]*scan{}}
 	if s.work == nil {
-		w.scrub.resume(time.Unix(0, report.ScrubbedNs).Add(scrubSteps * s.Every))
+		w.scrub.resume(report, scrubSteps*s.Every)
 	}
 	s.work = w
 	if row := state.TierTarget(t, t.Current); row != nil && !row.Detached {
@@ -82,10 +85,12 @@ type round struct {
 	archives []*backup.Archive // the backups, once a batch has needed them
 	problem  error
 	more     bool
+	passes   []walk.Job
 }
 
 func (r *round) run(ctx context.Context) error {
 	var current *target // nil unless it may be written to
+	var held int64      // by current
 	draining := false
 	for _, row := range r.tier.Targets {
 		u, err := r.usage(row.Number)
@@ -100,7 +105,7 @@ func (r *round) run(ctx context.Context) error {
 				continue
 			}
 			if row.Number == r.tier.Current {
-				current = t
+				current, held = t, u.Pictures
 			}
 		}
 		if r.work.deletions[row.Number] == nil {
@@ -119,6 +124,13 @@ func (r *round) run(ctx context.Context) error {
 	}
 	if err == nil && current != nil {
 		err = errors.Join(r.runScan(ctx, &r.work.move, r.moveJob(current), "pictures stay on the nodes"), r.runScrub(ctx, current))
+	}
+	if draining {
+		r.showPass("tier_change", &r.work.drain, 0)
+	}
+	if current != nil {
+		r.showPass("tier_move", &r.work.move, 0)
+		r.showPass("tier_scrub", &r.work.scrub.scan, held)
 	}
 	if r.report.Problem = ""; r.problem != nil {
 		text := strings.ReplaceAll(r.problem.Error(), "\n", "; ")
@@ -143,7 +155,8 @@ func (r *round) noteProblem(effect string, err error) {
 
 // publish commits a report that tells something new.
 func (s *Service) publish(ctx context.Context, before, now *command.TierReport) error {
-	reworded := before.Problem != "" && now.Problem != "" && before.ScrubbedNs == now.ScrubbedNs && before.Lost == now.Lost
+	reworded := before.Problem != "" && now.Problem != "" && before.ScrubbedNs == now.ScrubbedNs && before.Lost == now.Lost &&
+		before.ScrubAfter == now.ScrubAfter
 	if proto.Equal(before, now) || reworded && s.Now().Sub(s.work.reportedAt) < rewordSteps*s.Every {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -52,6 +53,10 @@ type Config struct {
 	// CatchUp waits until the state has every entry that was committed before the call.
 	CatchUp  func(context.Context) error
 	HasSpace func(uint64) bool // reports whether Data has that many bytes free
+	// Walks gives the passes their share of the cores, and IsServing reports whether any node is verifying a customer. If they are
+	// nil, the tier has the node to itself.
+	Walks     *walk.Scheduler
+	IsServing func() bool
 	// Stop is called with a blob.ErrSync; the process must then exit.
 	Stop    func(error)
 	Every   time.Duration // 0: a minute
@@ -70,11 +75,15 @@ type Service struct {
 
 	mu      sync.Mutex
 	targets map[uint32]*target
+	passes  []walk.Job
 }
 
 // New returns a service, which moves nothing until Run is called.
 func New(c Config) *Service {
 	c.Every, c.Timeout = cmp.Or(c.Every, stepEvery), cmp.Or(c.Timeout, answerTimeout)
+	if c.Walks == nil {
+		c.Walks = walk.New(walk.Config{Now: c.Now, Log: c.Log})
+	}
 	return &Service{Config: c, wake: make(chan struct{}, 1), memory: semaphore.NewWeighted(memoryBudget), backups: newGuard(c.Timeout),
 		targets: map[uint32]*target{}}
 }
@@ -88,11 +97,12 @@ func (s *Service) Run(ctx context.Context, isLeader func() bool) {
 		Rest: func(ctx context.Context) {
 			s.checkTargets(ctx)
 			s.work = nil
+			s.showPasses(nil)
 		},
 		Step: func(ctx context.Context) (more bool, err error) {
 			begun := time.Now()
 			s.checkTargets(ctx)
-			if more, err = s.Step(ctx); more { // leave half of the time to verifications
+			if more, err = s.Step(ctx); more && s.IsServing != nil && s.IsServing() { // leave them half of the network
 				_ = task.Sleep(ctx, min(s.Every, time.Since(begun)))
 			}
 			return more, err

@@ -335,3 +335,43 @@ func TestObjectStore(t *testing.T) {
 		t.Errorf("versions are left: %v", left)
 	}
 }
+
+func TestScrubOutlivesItsLeader(t *testing.T) {
+	w, dir, s := tieredWorld(t)
+	first, last := s.Evidence[0], s.Evidence[1]
+	if first.Blob > last.Blob {
+		first, last = last, first
+	}
+	w.damage(fileOf(dir, first))
+	w.damage(fileOf(dir, last))
+	w.Do(command.Type_REPORT_TIER, "", &command.TierReport{ScrubbedNs: w.Now().UnixNano(), ScrubAfter: first.Blob})
+	w.elect(time.Hour)
+	w.pass(time.Minute)
+	require.EqualValues(t, 1, w.status().Repaired, "repaired after the former leader's place")
+	w.pass(8 * day)
+	require.EqualValues(t, 1, w.status().Repaired, "repaired by the next scrub")
+}
+
+func TestLongScrubIsAJob(t *testing.T) {
+	testtier.Full(t)
+	w, _, _ := tieredWorld(t)
+	for range state.MaxTierBatch / 2 {
+		w.verify(state.Approved)
+	}
+	w.pass(31 * day)
+	w.pass(time.Minute) // the end of a scrub that may have begun
+	w.pass(8 * day)
+
+	jobs, err := w.tier.Jobs()
+	require.NoError(t, err)
+	require.Len(t, jobs, 1, "jobs after the scrub's first batch")
+	require.Equal(t, "tier_scrub", jobs[0].Kind, "Kind")
+	require.EqualValues(t, state.MaxTierBatch+2, jobs[0].Total, "Total")
+	report, err := state.Read(w.Store.State, (*state.View).TierReport)
+	require.NoError(t, err)
+	require.NotEmpty(t, report.ScrubAfter, "the place for a new leader")
+
+	w.pass(time.Minute)
+	jobs, _ = w.tier.Jobs()
+	require.Empty(t, jobs, "jobs after its end")
+}

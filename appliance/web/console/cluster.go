@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tenantkey"
@@ -129,6 +130,9 @@ func nodeView(d *health.Diagnosis, m *membership.MemberStatus) ui.Node {
 	out.Release, out.Pictures = r.Release, "not known yet"
 	if r.Missing >= 0 {
 		out.Pictures = fmt.Sprint(r.Missing)
+	}
+	if r.CopyTime > 0 {
+		out.Pictures += ", about " + walk.Round(r.CopyTime) + " left"
 	}
 	return out
 }

@@ -1,7 +1,9 @@
 package rest
 
 import (
+	"errors"
 	"net"
+	"net/http"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -57,6 +59,7 @@ func memberResponse(m *membership.MemberStatus) api.Member {
 	out.SeenAt, out.Release, out.AppliedIndex, out.StateHash, out.Lag = &seen, opt.Of(r.Release), new(int64(r.Applied)), opt.Of(r.Hash), new(int64(m.Lag))
 	out.Sealed, out.JobsWaiting, out.JobsRunning, out.DiskFreeBytes, out.DiskFull = &r.Sealed, &r.Waiting, &r.Running, new(int64(r.Free)), &r.Full
 	out.Missing, out.ClockSkewMs, out.Starting = &r.Missing, new(m.Skew.Milliseconds()), opt.Of(m.Up && r.Starting)
+	out.MissingSeconds = opt.If(int64(max(r.CopyTime, time.Second)/time.Second), m.Up && r.CopyTime > 0)
 	if r.Sizing != nil {
 		out.Sizing = sizingResponse(r.Sizing)
 	}
@@ -168,6 +171,10 @@ func sizingResponse(s *membership.Sizing) *api.Sizing {
 		Configured: api.Capacity{Workers: s.Configured.Workers, Devices: s.Configured.Devices}}
 }
 
-func (s *Server) removeMember(r *request, node string) (*api.Cluster, error) {
-	return s.clusterAfter(r, s.Members.Remove(r.ctx, r.who, node))
+func (s *Server) removeMember(r *request, node string, params api.RemoveMemberParams) (*api.Cluster, error) {
+	control := http.NewResponseController(r.w)
+	if err := errors.Join(control.SetReadDeadline(time.Time{}), control.SetWriteDeadline(time.Time{})); err != nil { // it walks all pictures
+		return nil, err
+	}
+	return s.clusterAfter(r, s.Members.Remove(r.ctx, r.who, node, opt.Value(params.AcceptLoss)))
 }

@@ -454,9 +454,9 @@ func (o operations) ChangeMember(w http.ResponseWriter, req *http.Request, membe
 	})
 }
 
-func (o operations) RemoveMember(w http.ResponseWriter, req *http.Request, member string) {
+func (o operations) RemoveMember(w http.ResponseWriter, req *http.Request, member string, params api.RemoveMemberParams) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
-		out, err := o.s.removeMember(r, member)
+		out, err := o.s.removeMember(r, member, params)
 		return respond[api.Cluster](r, out, err)
 	})
 }

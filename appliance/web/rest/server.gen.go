@@ -199,7 +199,7 @@ type ServerInterface interface {
 	InviteNode(w http.ResponseWriter, r *http.Request)
 	// RemoveMember Remove a node for good
 	// (DELETE /v1/cluster/members/{member})
-	RemoveMember(w http.ResponseWriter, r *http.Request, member string)
+	RemoveMember(w http.ResponseWriter, r *http.Request, member string, params RemoveMemberParams)
 	// ChangeMember Change a node's address, or whether it takes work
 	// (PUT /v1/cluster/members/{member})
 	ChangeMember(w http.ResponseWriter, r *http.Request, member string)
@@ -2897,8 +2897,24 @@ func (siw *ServerInterfaceWrapper) RemoveMember(w http.ResponseWriter, r *http.R
 		return
 	}
 
+	// Parameter object where we will unmarshal all parameters from the context
+	var params RemoveMemberParams
+
+	// ------------- Optional query parameter "accept_loss" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "accept_loss", r.URL.Query(), &params.AcceptLoss, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "accept_loss"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "accept_loss", Err: err})
+		}
+		return
+	}
+
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		siw.Handler.RemoveMember(w, r, member)
+		siw.Handler.RemoveMember(w, r, member, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {

@@ -88,9 +88,10 @@ Example:
 		Name: "cluster replace", Args: "NODE", Online: true, Summary: "replace a permanently failed node",
 		Manual: `
 Prints a join token, as 'gatehouse cluster invite' does. The node that joins with this
-token replaces NODE (an id or a name). Once the new node has all the data and has been
-stable for ten seconds, it becomes a voter and NODE is removed. NODE does not need to be
-running. The replacement of an inference node is an inference node.
+token replaces NODE (an id or a name). Once the new node has the state and has been
+stable for ten seconds, it becomes a voter. It copies the pictures meanwhile and afterwards.
+NODE loses its vote, and is removed as soon as another node has every picture. NODE does
+not need to be running. The replacement of an inference node is an inference node.
 
 If the new server has the same name or address as NODE, shut down NODE first. NODE is
 then removed as soon as the new server joins.
@@ -110,9 +111,16 @@ become two, the cluster stops as soon as either of them is down. To replace a se
 use 'gatehouse cluster replace' instead, which never leaves the cluster with only two
 voters.
 
+The command first looks for every picture on the other nodes. If NODE has the last copy of
+some, or may have because it is down, the command counts them and removes nothing.
+--accept-loss skips this. The nodes then fetch those pictures from the backup, if it has them.
+
 Example:
   gatehouse cluster remove server-2`,
-		Run: cli.MethodOnArg((*client.Client).RemoveMember, describeCluster),
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.acceptLoss, "accept-loss", false, "remove the node even if it has the last copy of some pictures")
+		},
+		Run: cli.Online(o.runRemove, describeCluster),
 	}, clusterFinaliseCommand(), clusterResetTimeCommand(), {
 		Name: "cluster renew", Args: "--data DIR", Plain: true, Summary: "renew the expired certificate of a stopped node",
 		Manual: `
@@ -140,6 +148,7 @@ Example:
 }
 
 type clusterOptions struct {
+	acceptLoss   bool
 	noVote, undo bool
 	data         string
 	hsm          offline.HSMOptions
@@ -166,6 +175,13 @@ func runClusterTransfer(ctx context.Context, _ *cli.Call, n *client.Client, args
 
 func (o *clusterOptions) runDrain(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Cluster, error) {
 	return n.ChangeMember(ctx, args[0], api.MemberChange{Draining: new(!o.undo)})
+}
+
+func (o *clusterOptions) runRemove(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Cluster, error) {
+	if o.acceptLoss {
+		return n.RemoveMemberAcceptingLoss(ctx, args[0])
+	}
+	return n.RemoveMember(ctx, args[0])
 }
 
 func (o *clusterOptions) runSetAddress(ctx context.Context, c *cli.Call, args []string) error {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -96,7 +97,7 @@ func clusterExitCode(s *api.Cluster) int {
 // progress.
 func isSteady(s *api.Cluster) bool {
 	for _, m := range s.Members {
-		if !m.Up || m.Role == api.MemberRoleJoining || cli.ValueOr(m.Starting, false) || cli.ValueOr(m.Missing, 0) > 0 || cli.ValueOr(m.Lag, 0) > 1000 {
+		if !m.Up || m.Role == api.MemberRoleJoining || cli.ValueOr(m.Starting, false) || cli.ValueOr(m.Missing, 0) != 0 || cli.ValueOr(m.Lag, 0) > 1000 {
 			return false
 		}
 	}
@@ -219,6 +220,9 @@ func formatProblems(m *api.Member) string {
 	}
 	if n := cli.ValueOr(m.Missing, 0); n > 0 {
 		all = append(all, fmt.Sprintf("%d pictures missing", n))
+	}
+	if m.MissingSeconds != nil {
+		all = append(all, "about "+walk.Round(time.Duration(*m.MissingSeconds)*time.Second)+" left")
 	}
 	if !m.Up && m.SeenAt != nil {
 		all = append(all, "last seen "+cli.FormatTime(*m.SeenAt))
