@@ -152,6 +152,9 @@ func nodeView(d *health.Diagnosis, m *membership.MemberStatus) ui.Node {
 	if r.Missing >= 0 {
 		out.Pictures = fmt.Sprint(r.Missing)
 	}
+	if r.CopyTime > 0 {
+		out.Pictures += ", about " + walk.Round(r.CopyTime) + " left"
+	}
 	return out
 }
 
