@@ -245,7 +245,7 @@ func (c *Client) ChangeMember(ctx context.Context, member string, body api.Membe
 
 // RemoveMember calls DELETE /v1/cluster/members/{member}: Remove a node for good.
 func (c *Client) RemoveMember(ctx context.Context, member string) (*api.Cluster, error) {
-	return doJSON[api.Cluster](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "cluster", "members", member}, long: true})
+	return doJSON[api.Cluster](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "cluster", "members", member}})
 }
 
 // TenantExports calls GET /v1/tenants/{tenant}/exports: The exports of a tenant, also of a deleted one.

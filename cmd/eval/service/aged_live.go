@@ -28,7 +28,7 @@ func (b *benchmark) live(ctx context.Context, bank *agedTenant) error {
 	if err != nil {
 		return err
 	}
-	half, length := trial.Rate/loadtest.Steady.Rate(1)/2, b.seconds(20, 60)
+	half, length := trial.Rate/loadtest.Steady.Rate(1)/2, b.seconds(20, 120)
 
 	t := figure.Table{
 		Title: "Live verifications at half load",

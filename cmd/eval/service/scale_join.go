@@ -99,7 +99,7 @@ func removeOthers(ctx context.Context, c *client.Client) error {
 		if m.Node == all.Leader {
 			continue
 		}
-		if _, err := c.RemoveMember(ctx, m.Node); err != nil {
+		if _, err := c.RemoveMemberAcceptingLoss(ctx, m.Node); err != nil { // the invented pictures were never replicated
 			return err
 		}
 	}
