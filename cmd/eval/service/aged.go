@@ -114,7 +114,8 @@ func (a *agedRun) run(ctx context.Context, after func(context.Context, *agedTena
 		if err := a.measureLists(ctx, t); err != nil {
 			return err
 		}
-		err = a.measure(ctx, n, reportJob, func() error { return process.Run(ctx, nil, a.Program, "report", "faces", "--profile", t.profiles[0]) })
+		report := func() error { return process.Run(ctx, nil, a.Program, "report", "faces", "--profile", t.profiles[0]) }
+		err = a.measureCheapest(ctx, n, reportJob, func() (func() error, error) { return report, nil })
 		if err == nil {
 			err = a.measureRestart(ctx, t)
 		}
@@ -225,22 +226,26 @@ func (a *agedRun) measureLists(ctx context.Context, t *agedTenant) error {
 	return nil
 }
 
-// measureSanctions keeps the cheapest of three days, because other work of the node may fall into one.
 func (a *agedRun) measureSanctions(ctx context.Context, t *agedTenant) error {
+	return a.measureCheapest(ctx, t.node, sanctionsJob, func() (func() error, error) { return t.stageSanctions(ctx) })
+}
+
+// measureCheapest keeps the cheapest of three runs of a short job, because other work of the node may fall into one.
+func (a *agedRun) measureCheapest(ctx context.Context, n *rig.Node, name string, prepare func() (job func() error, err error)) error {
 	var least cost
 	for range 3 {
-		job, err := t.stageSanctions(ctx)
+		job, err := prepare()
 		if err == nil {
-			err = a.measure(ctx, t.node, sanctionsJob, job)
+			err = a.measure(ctx, n, name, job)
 		}
 		if err != nil {
 			return err
 		}
-		if c := a.costs[sanctionsJob]; least.cpu == 0 || c.cpu < least.cpu {
+		if c := a.costs[name]; least.cpu == 0 || c.cpu < least.cpu {
 			least = c
 		}
 	}
-	a.costs[sanctionsJob] = least
+	a.costs[name] = least
 	return nil
 }
 
@@ -269,7 +274,7 @@ func (b *benchmark) reportGrowth(small, large *agedRun) {
 	t := figure.Table{
 		Title: fmt.Sprintf("Jobs with %d and %d customers", small.customers, large.customers),
 		Head:  []string{"job", "s", "CPU s", "growth of the CPU time", "MB"},
-		Note:  "The memory is the most that the node had meanwhile, without mapped files.",
+		Note:  "The memory is the most that the node had meanwhile, without mapped files. The sanctions and the report are the cheapest of three runs.",
 	}
 	for _, job := range agedJobs() {
 		s, l := small.costs[job[0]], large.costs[job[0]]
