@@ -354,8 +354,16 @@ func (n *Node) openKYC() error {
 		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock, IsBusy: n.isHalfBusy})
 	evidenceBytes, _ := records.MemoryLimits(packs.TotalMemory())
 	n.records = &records.Store{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Memory: semaphore.NewWeighted(evidenceBytes), Walks: n.walks}
-	n.screening = screening.New(screening.Config{Backend: n.backend, Blobs: n.blobs, Copies: n.replica, Policies: n.policies, Results: n.records,
-		Leading: n.raft.IsLeader, Walks: n.walks, Peers: n.rpc})
+	n.screening = screening.New(screening.Config{
+		Backend:  n.backend,
+		Blobs:    n.blobs,
+		Copies:   n.replica,
+		Policies: n.policies,
+		Results:  n.records,
+		Leading:  n.raft.IsLeader,
+		Walks:    n.walks,
+		Peers:    n.rpc,
+	})
 	n.connectors = connector.New(connector.Config{Store: n.records,
 		Sender: egress.Sender{Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer},
 		IsCopy: func() bool { return n.state.IsCopy() }})
@@ -434,11 +442,32 @@ func (n *Node) openOperations() (err error) {
 
 // openAPI creates the services that only requests use, and lets the listeners serve them.
 func (n *Node) openAPI() error {
-	sources := health.Sources{Node: n.raft, State: n.state, Keys: n.seal, Jobs: n.jobs, Disk: n.disk, Faces: n.faces, Lists: n.screening, Forward: n.forwarder,
-		Webhooks: n.webhooks, Connectors: n.connectors, Members: n.members, Copies: n.replica, Backup: n.archive, Devices: n.engine.Devices,
-		Models: n.models, HasCurrentRing: n.distributor.HasCurrentRing, Expiry: n.cert.Expiry, Tier: n.tier, CheckServing: n.archive.CheckServing,
-		Walks: n.walks, Alarms: n.watchdog.Alarms, Anomalies: n.anomalies, CPUs: func() int { return min(n.engine.Workers(), runtime.NumCPU()) },
-		Support: &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail}}
+	sources := health.Sources{
+		Node:           n.raft,
+		State:          n.state,
+		Keys:           n.seal,
+		Jobs:           n.jobs,
+		Disk:           n.disk,
+		Faces:          n.faces,
+		Lists:          n.screening,
+		Forward:        n.forwarder,
+		Webhooks:       n.webhooks,
+		Connectors:     n.connectors,
+		Members:        n.members,
+		Copies:         n.replica,
+		Backup:         n.archive,
+		Devices:        n.engine.Devices,
+		Models:         n.models,
+		HasCurrentRing: n.distributor.HasCurrentRing,
+		Expiry:         n.cert.Expiry,
+		Tier:           n.tier,
+		CheckServing:   n.archive.CheckServing,
+		Walks:          n.walks,
+		Alarms:         n.watchdog.Alarms,
+		Anomalies:      n.anomalies,
+		CPUs:           func() int { return min(n.engine.Workers(), runtime.NumCPU()) },
+		Support:        &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail},
+	}
 	n.metrics.RegisterSources(sources)
 	n.blockWorkers()
 	n.jobs.Pause() // until the galleries are loaded

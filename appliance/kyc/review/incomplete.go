@@ -27,8 +27,12 @@ func (s *Service) checkComplete(tenant string, sessions []string) error {
 			return err
 		}
 		if hasUnchecked {
+			advice := "ask for new pictures again, or reject the session as withdrawn"
+			if state.AwaitsRetake(row) {
+				advice = "wait until the customer submits them, or the case returns to the queue"
+			}
 			return problem.New(problem.EvidenceMissing, "the customer has not finished the retake, so the new pictures of session %s are unchecked", id).
-				WithAdvice("ask for new pictures again, or reject the session as withdrawn")
+				WithAdvice(advice)
 		}
 	}
 	return nil

@@ -80,10 +80,13 @@ func TestMeaningOfTopics(t *testing.T) {
 		party("PEP's relative", "Person", "role.rca", pep, pep),
 		party("former PEP", "Person", "role.pep.frmr", sanctions, pep),
 		party("wanted", "Person", "wanted role.pep", adverse, adverse, inForce),
+		party("wanted under a programme", "Person", "wanted role.pep", adverse, sanctions, `"programId":["US-NARCO"]`),
 		party("of interest", "Person", "poi", sanctions, adverse),
+		party("company of interest", "Company", "poi", sanctions, sanctions),
 		party("of interest and sanctioned", "Person", "poi", sanctions, sanctions, inForce),
 
 		party("counter-sanctioned", "Person", "role.pep sanction.counter", sanctions, adverse, inForce),
+		party("also listed under a programme", "Person", "role.pep sanction.counter", sanctions, sanctions, `"programId":["US-RUSHAR"]`),
 		party("counter-sanctioned by name", "Person", "sanction.counter RU-MFA", sanctions, adverse, `"country":["ru"]`),
 		party("also sanctioned", "Person", "sanction.counter sanction", sanctions, sanctions, inForce),
 		party("also listed by another state", "Person", "sanction.counter", sanctions, sanctions, `"country":["ru"]`, `"country":["us"]`),

@@ -83,6 +83,9 @@ func reachOf(l *command.List, x *command.Session, isRescreened bool) (r reach) {
 	inForceNs := cmp.Or(l.Before, l.Active).ActivatedNs // since then at the latest
 	if len(runs) > 0 {
 		completeNs = runs[0].CompleteNs
+		if completeNs == 0 && l.Before != nil && runs[0].Against == l.Before.Id { // a run from before version 8 has no such time
+			completeNs = l.Before.ActivatedNs
+		}
 		inForceNs = min(inForceNs, cmp.Or(completeNs, runs[0].StartedNs))
 	}
 	if arrivedNs(x) >= inForceNs {

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/kyc/screening/synthetic"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/cmd/internal/process"
+	"gatehouse/store/textfile"
 )
 
 // This file gives a tenant a past, through the API and the command line.
@@ -116,7 +117,7 @@ func (t *agedTenant) screenFile(ctx context.Context, n int) (subjects []string, 
 		return nil, err
 	}
 
-	rows, err := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(result.Bytes(), []byte("\ufeff")))).ReadAll()
+	rows, err := csv.NewReader(bytes.NewReader(textfile.Decode(result.Bytes()))).ReadAll()
 	if err != nil {
 		return nil, err
 	}

@@ -80,6 +80,9 @@ func (p *ftmParser) addTerm(e *ftmEntity, line []byte) error {
 	if country == "" && len(v.Country) > 0 {
 		country = "ZZ" // several, or a union: no issuer of counter-sanctions
 	}
+	if country == "" { // a programme's ID begins with its issuer
+		country, _, _ = strings.Cut(least(v.ProgramID), "-")
+	}
 	for _, id := range v.Entity {
 		p.terms.sanctions[CleanID(id)] = append(p.terms.sanctions[CleanID(id)], measure{t, country, v.ProgramID})
 	}
@@ -103,6 +106,7 @@ func (p *ftmParser) linkTerms() []meaning {
 	for i := range p.list.Entries {
 		e := &p.list.Entries[i]
 		offices, sanctions := p.terms.offices[e.ID], p.terms.sanctions[e.ID]
+		addProgrammes(e, sanctions)
 		meanings[i] = meaningOfTopics(e, sanctions, isOnlyRelated(e))
 		if len(offices)+len(sanctions) == 0 {
 			continue

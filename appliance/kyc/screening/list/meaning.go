@@ -83,6 +83,24 @@ func statementOf(topic string) statement {
 // IsPEPTopic reports whether a topic marks a present or former PEP, or a relative or close associate of one.
 func IsPEPTopic(topic string) bool { return isPEPTopic(topic) || strings.HasPrefix(topic, "role.pep.") }
 
+// addProgrammes gives a party whose topics alone would mean adverse media the programmes of its sanctions that are in force. The
+// publisher repeats them on the party, but a file that does not must not be read more mildly.
+func addProgrammes(e *Entry, sanctions []measure) {
+	says := func(some ...statement) bool {
+		return slices.ContainsFunc(e.Programs, func(code string) bool { return slices.Contains(some, statementOf(code)) })
+	}
+	if !says(misconduct) || says(forbids, counterSanctioned, linked) {
+		return
+	}
+	for _, s := range sanctions {
+		for _, code := range s.programmes {
+			if code = strings.ToUpper(clean(code)); !s.ended && !slices.Contains(e.Programs, code) {
+				e.Programs = append(slices.Clip(e.Programs), code) // they are shared
+			}
+		}
+	}
+}
+
 // meaningOfTopics reads the topics and programmes of a party with these sanctions. isRelated means that the publisher calls it
 // no target.
 func meaningOfTopics(e *Entry, sanctions []measure, isRelated bool) meaning {
@@ -99,7 +117,7 @@ func meaningOfTopics(e *Entry, sanctions []measure, isRelated bool) meaning {
 	mayBeOwned := e.Kind != Person || e.Untyped
 
 	switch {
-	case says[forbids], says[linked] && mayBeOwned, !says.explains(programmes, sanctions):
+	case says[forbids], (says[linked] || says[ofInterest]) && mayBeOwned, !says.explains(programmes, sanctions):
 		return asListed
 	case says[counterSanctioned], says[linked], says[misconduct] && len(programmes) > 0:
 		return adverse

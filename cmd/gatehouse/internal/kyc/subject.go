@@ -34,7 +34,7 @@ number, reference or metadata value, or be a date of birth or an id. Case, accen
 punctuation are ignored. Prints at most 50 people, the best matches first. The access and
 its purpose are logged, but not the text.
 
-A node builds its index at the first search. Until it is complete, the output says so.
+A node builds its index when it starts. Until it is complete, the output says so.
 
 Example:
   gatehouse subject search - --purpose support`,
