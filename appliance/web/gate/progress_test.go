@@ -55,7 +55,7 @@ func TestARequestLastsWhileItHasProgress(t *testing.T) {
 
 		answer, err := client.Get("http://node.test/ends")
 		require.NoError(t, err, "an hour's request")
-		answer.Body.Close()
+		_ = answer.Body.Close() // only the status matters
 
 		began := time.Now()
 		_, err = client.Get("http://node.test/stalls")
