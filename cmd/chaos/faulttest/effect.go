@@ -117,7 +117,7 @@ func hangUp(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // otherwise the rest is sent, which does no harm
 	}
-	_ = c.Close() // nothing was sent
+	_ = c.Close() // what it still holds is meant to be lost
 }
 
 // syncOften appends to a file on a machine's disk and syncs it, so many times or until it has clearly been held up.

@@ -2,6 +2,7 @@ package list
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -17,6 +18,12 @@ type ftmTerm struct {
 		Entity, Authority, Country, Program, ProgramID, ListingDate []string // of a Sanction
 	}
 }
+
+// sanctionsAuthority matches the authorities whose every listing is a sanction, whatever the party's topics say.
+var sanctionsAuthority = regexp.MustCompile(`(?i)foreign assets control|financial sanctions|security council|\b(?:ofac|ofsi|seco)\b`)
+
+// unnamedProgramme stands for the programme of such a listing if it has no ID.
+const unnamedProgramme = "SANCTIONED"
 
 // term is an office or a sanction of one party.
 type term struct {
@@ -66,6 +73,9 @@ func (p *ftmParser) addTerm(e *ftmEntity, line []byte) error {
 
 	start := cmp.Or(least(v.StartDate), least(v.PeriodStart), least(v.ListingDate))
 	end := cmp.Or(greatest(v.EndDate), greatest(v.PeriodEnd))
+	if latest := greatest(v.StartDate); latest > end && !strings.HasPrefix(latest, end) { // it has begun again
+		start, end = latest, ""
+	}
 	t := term{what: least(v.Post), period: describePeriod(start, end, v.Status), ended: hasEnded(end, v.Status, p.mapping.Day)}
 	t.what, t.period = intern(p.texts, t.what, t.what), intern(p.texts, t.period, t.period)
 	if e.Schema == "Occupancy" {
@@ -80,8 +90,8 @@ func (p *ftmParser) addTerm(e *ftmEntity, line []byte) error {
 	if country == "" && len(v.Country) > 0 {
 		country = "ZZ" // several, or a union: no issuer of counter-sanctions
 	}
-	if country == "" { // a programme's ID begins with its issuer
-		country, _, _ = strings.Cut(least(v.ProgramID), "-")
+	if len(v.ProgramID) == 0 && !t.ended && slices.ContainsFunc(v.Authority, sanctionsAuthority.MatchString) {
+		v.ProgramID = []string{unnamedProgramme}
 	}
 	for _, id := range v.Entity {
 		p.terms.sanctions[CleanID(id)] = append(p.terms.sanctions[CleanID(id)], measure{t, country, v.ProgramID})

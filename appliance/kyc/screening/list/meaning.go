@@ -134,13 +134,19 @@ func meaningOfTopics(e *Entry, sanctions []measure, isRelated bool) meaning {
 // explains reports whether each of a party's programmes and sanctions has ended, or is a counter-sanction.
 func (says statements) explains(programmes []string, sanctions []measure) bool {
 	isCounter := func(issuer string) bool { return says[counterSanctioned] && (issuer == "" || isCounterIssuer(issuer)) }
-	if slices.ContainsFunc(sanctions, func(s measure) bool { return !s.ended && !isCounter(s.country) }) {
-		return false
+	binds := func(programme string) bool {
+		issuer, _, _ := strings.Cut(programme, "-")
+		return !isCounter(issuer)
 	}
+	for _, s := range sanctions {
+		if !s.ended && (!isCounter(s.country) || slices.ContainsFunc(s.programmes, binds)) {
+			return false
+		}
+	}
+
 	for _, code := range programmes {
-		issuer, _, _ := strings.Cut(code, "-")
 		hasEnded := slices.ContainsFunc(sanctions, func(s measure) bool { return s.ended && s.mayBeUnder(code) })
-		if !hasEnded && !isCounter(issuer) {
+		if !hasEnded && binds(code) {
 			return false
 		}
 	}
