@@ -55,7 +55,7 @@ func TestProtectedTenantMoves(t *testing.T) {
 	m.staff.Do(t, "PUT", "/v1/holds/"+m.ids["held"], appliancetest.JSON(`{"reason":"placed during the lock"}`)).Want(t, 200)
 	tier := t.TempDir()
 	admin.Do(t, "PUT", "/v1/tier", appliancetest.JSON(map[string]any{"target": tier, "after_days": 0})).Want(t, 200)
-	testwait.For(t, "pictures move to the tier", func() bool { return len(picturesIn(t, tier)) == 2 }) // the case is still open
+	testwait.For(t, "pictures move to the tier", func() bool { return len(picturesIn(t, tier)) == 3 }) // with the blocklist's; the case is still open
 	end()
 	waitForTenantKey(t, admin, "unlocked")
 	m.responses = m.readAll(t, m.staff)
