@@ -2406,8 +2406,11 @@ type CustomerImportFiles struct {
 
 	// FileSha256 Of the file that they were read from
 	FileSha256 string `json:"file_sha256"`
-	Pictures   int    `json:"pictures"`
-	Rows       int    `json:"rows"`
+
+	// Fraud The rows with the status `fraud`. Like pictures, they take a second person
+	Fraud    int `json:"fraud,omitempty"`
+	Pictures int `json:"pictures"`
+	Rows     int `json:"rows"`
 }
 
 // CustomerImportForm defines model for CustomerImportForm.
@@ -3119,7 +3122,7 @@ type ImportedCustomer struct {
 	// Problem Why the row or a picture was left out
 	Problem *string `json:"problem,omitempty"`
 
-	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `pictures_needed` if a new row came without them
+	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `pictures_needed` if a new row came without them
 	Result string `json:"result"`
 
 	// Screening `clear`, `alert` or `not screened`
@@ -3133,13 +3136,22 @@ type ImportedFacts struct {
 	At             time.Time  `json:"at"`
 	DocumentExpiry *time.Time `json:"document_expiry,omitempty"`
 
+	// Ended The day on which the relationship or the application ended
+	Ended *time.Time `json:"ended,omitempty"`
+
 	// Face `photograph` or `document`, if the imported face is this import's
 	Face       *string    `json:"face,omitempty"`
 	Import     string     `json:"import"`
 	LastReview *time.Time `json:"last_review,omitempty"`
 	LegalBasis *string    `json:"legal_basis,omitempty"`
 	Onboarded  *time.Time `json:"onboarded,omitempty"`
-	Risk       *string    `json:"risk,omitempty"`
+
+	// Pep The bank has marked the person as politically exposed
+	Pep  *bool   `json:"pep,omitempty"`
+	Risk *string `json:"risk,omitempty"`
+
+	// Status `former`, `applicant`, `rejected` or `fraud`. Absent for a customer
+	Status *string `json:"status,omitempty"`
 }
 
 // Invitation defines model for Invitation.

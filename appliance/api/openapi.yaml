@@ -8556,6 +8556,7 @@ components:
         file_sha256: {type: string, pattern: "^[0-9a-f]{64}$", description: Of the file that they were read from}
         rows: {type: integer, minimum: 1}
         pictures: {type: integer, minimum: 0}
+        fraud: {type: integer, minimum: 0, x-go-type-skip-optional-pointer: true, description: "The rows with the status `fraud`. Like pictures, they take a second person"}
     CustomerImportChange:
       type: object
       additionalProperties: false
@@ -8605,7 +8606,7 @@ components:
       type: object
       required: [result, notes, similar, false_pairs]
       properties:
-        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `pictures_needed` if a new row came without them"}
+        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `pictures_needed` if a new row came without them"}
         subject: {type: string}
         face: {type: string, description: "Where the imported face is from: `photograph` or `document`"}
         problem: {type: string, description: Why the row or a picture was left out}
@@ -8628,6 +8629,9 @@ components:
         import: {type: string}
         at: {type: string, format: date-time}
         legal_basis: {type: string}
+        status: {type: string, description: "`former`, `applicant`, `rejected` or `fraud`. Absent for a customer"}
+        ended: {type: string, format: date-time, description: The day on which the relationship or the application ended}
+        pep: {type: boolean, description: The bank has marked the person as politically exposed}
         face: {type: string, description: "`photograph` or `document`, if the imported face is this import's"}
         risk: {type: string}
         onboarded: {type: string, format: date-time}

@@ -30,6 +30,7 @@ const (
 	Repeated       = "repeated" // this import has brought the row before
 	Erased         = "erased"
 	Refused        = "refused"
+	Expired        = "expired" // the person is past their retention, and is not stored
 	PicturesNeeded = "pictures_needed"
 )
 

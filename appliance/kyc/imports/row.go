@@ -33,12 +33,22 @@ type row struct {
 	LastReview    time.Time         `json:"last_review,omitzero"`
 	Expiry        time.Time         `json:"document_expiry,omitzero"`
 	Pictures      map[string]string `json:"pictures,omitempty"` // SHA-256 in hexadecimal, by slot
+	// A plain customer has none of the rest, and so has the same leaf as in release 0.6.0.
+	EarlierReference string    `json:"earlier_reference,omitempty"`
+	Status           string    `json:"status,omitempty"`
+	Ended            time.Time `json:"ended,omitzero"`
+	Perpetrator      bool      `json:"perpetrator,omitempty"`
+	PEP              bool      `json:"pep,omitempty"`
 }
 
 func encodeRow(c *list.Customer, pictures map[string][]byte) ([]byte, error) {
 	h := c.History
 	r := row{Reference: c.Reference, Kind: c.Kind, Names: c.Names, Nationalities: c.Nationalities, Documents: c.Documents, Parties: c.Parties,
-		Risk: h.Risk, Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Pictures: digestsOf(pictures)}
+		Risk: h.Risk, Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Pictures: digestsOf(pictures),
+		EarlierReference: c.EarlierReference, Ended: h.Ended, Perpetrator: h.Perpetrator, PEP: h.PEP}
+	if h.Status != list.StatusCustomer {
+		r.Status = h.Status
+	}
 	for _, d := range c.Births {
 		r.Births = append(r.Births, d.String())
 	}
@@ -69,6 +79,7 @@ func decodeRow(encoded []byte, now time.Time) (*row, *list.Customer, error) {
 
 func (r *row) customer() (*list.Customer, error) {
 	c := &list.Customer{Reference: r.Reference, Kind: r.Kind, Names: r.Names, Nationalities: r.Nationalities, Documents: r.Documents, Parties: r.Parties}
+	c.EarlierReference = r.EarlierReference
 	for _, text := range r.Births {
 		d, ok := list.ParseDate(text)
 		if !ok {

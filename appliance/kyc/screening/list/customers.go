@@ -46,6 +46,8 @@ type Customer struct {
 	Nationalities []string
 	Documents     []string
 	Parties       []string // companies and people that the row names beside the customer
+	// EarlierReference is what release 0.6.0 read from the same cell of a workbook, if that differs from what the cell shows.
+	EarlierReference string
 	// Unread holds the cells of ignored columns that could be names.
 	Unread []Cell
 	// PlaceholderBirth means that the row has a date such as 1900-01-01, which was left out of Births.

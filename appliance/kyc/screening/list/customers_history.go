@@ -19,6 +19,20 @@ const (
 	Review   = "review"
 )
 
+// These are what a person is to the bank.
+const (
+	StatusCustomer  = "customer"
+	StatusFormer    = "former"
+	StatusApplicant = "applicant"
+	StatusRejected  = "rejected"
+	StatusFraud     = "fraud"
+)
+
+// Statuses returns what a person can be to the bank.
+func Statuses() []string {
+	return []string{StatusCustomer, StatusFormer, StatusApplicant, StatusRejected, StatusFraud}
+}
+
 // maxPath limits the bytes of a picture's path, as macOS does.
 const maxPath = 1024
 
@@ -31,6 +45,13 @@ type History struct {
 	Outcome                       string   // Approved, Rejected or Review
 	Risk                          string   // low, medium or high
 	Groups                        []string // the cells of CustomerOptions.GroupBy, in that order
+	// Status is one of Statuses. Empty means StatusCustomer.
+	Status string
+	// Ended is the day on which the relationship or the application ended. It is zero for a customer, and if it is unknown.
+	Ended time.Time
+	// Perpetrator means that a person with StatusFraud has committed the fraud, and is not its victim or only suspected.
+	Perpetrator bool
+	PEP         bool
 }
 
 // BadRow is a row that was left out, with all that is wrong with it. Problem may quote its cells.
