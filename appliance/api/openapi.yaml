@@ -8606,7 +8606,7 @@ components:
       type: object
       required: [result, notes, similar, false_pairs]
       properties:
-        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `pictures_needed` if a new row came without them"}
+        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `skipped` if only a finalised upgrade can store the row's status; `pictures_needed` if a new row came without them"}
         subject: {type: string}
         face: {type: string, description: "Where the imported face is from: `photograph` or `document`"}
         problem: {type: string, description: Why the row or a picture was left out}

@@ -9317,22 +9317,24 @@ func (x *MonitoredCustomer) GetNumbers() [][]byte {
 
 // CustomerImport is the permission to import one file of customers. It holds no personal data.
 type CustomerImport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Digest        []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // root of the Merkle tree of its rows, which name the SHA-256 of their pictures
-	FileSha256    []byte                 `protobuf:"bytes,3,opt,name=file_sha256,json=fileSha256,proto3" json:"file_sha256,omitempty"`
-	Rows          uint64                 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
-	Pictures      uint64                 `protobuf:"varint,5,opt,name=pictures,proto3" json:"pictures,omitempty"`
-	LegalBasis    string                 `protobuf:"bytes,6,opt,name=legal_basis,json=legalBasis,proto3" json:"legal_basis,omitempty"`
-	State         string                 `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"` // proposed, approved, undoing, undone; this and what follows is set by the state
-	Proposal      *Proposal              `protobuf:"bytes,8,opt,name=proposal,proto3" json:"proposal,omitempty"`
-	ApprovedBy    *Actor                 `protobuf:"bytes,9,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"` // absent if it has no pictures
-	Undo          *Proposal              `protobuf:"bytes,10,opt,name=undo,proto3" json:"undo,omitempty"`
-	UndoneThrough string                 `protobuf:"bytes,11,opt,name=undone_through,json=undoneThrough,proto3" json:"undone_through,omitempty"` // the last session that the undo has looked at
-	Erased        uint64                 `protobuf:"varint,12,opt,name=erased,proto3" json:"erased,omitempty"`                                   // customers, by the undo
-	Kept          uint64                 `protobuf:"varint,13,opt,name=kept,proto3" json:"kept,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Digest         []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // root of the Merkle tree of its rows, which name the SHA-256 of their pictures
+	FileSha256     []byte                 `protobuf:"bytes,3,opt,name=file_sha256,json=fileSha256,proto3" json:"file_sha256,omitempty"`
+	Rows           uint64                 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	Pictures       uint64                 `protobuf:"varint,5,opt,name=pictures,proto3" json:"pictures,omitempty"`
+	LegalBasis     string                 `protobuf:"bytes,6,opt,name=legal_basis,json=legalBasis,proto3" json:"legal_basis,omitempty"`
+	State          string                 `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"` // proposed, approved, undoing, undone; this and what follows is set by the state
+	Proposal       *Proposal              `protobuf:"bytes,8,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	ApprovedBy     *Actor                 `protobuf:"bytes,9,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"` // absent if it has neither pictures nor fraud
+	Undo           *Proposal              `protobuf:"bytes,10,opt,name=undo,proto3" json:"undo,omitempty"`
+	UndoneThrough  string                 `protobuf:"bytes,11,opt,name=undone_through,json=undoneThrough,proto3" json:"undone_through,omitempty"` // the last session that the undo has looked at
+	Erased         uint64                 `protobuf:"varint,12,opt,name=erased,proto3" json:"erased,omitempty"`                                   // customers, by the undo
+	Kept           uint64                 `protobuf:"varint,13,opt,name=kept,proto3" json:"kept,omitempty"`
+	Fraud          uint64                 `protobuf:"varint,400,opt,name=fraud,proto3" json:"fraud,omitempty"` // rows with that status; the proposer sets it
+	UndoApprovedBy *Actor                 `protobuf:"bytes,401,opt,name=undo_approved_by,json=undoApprovedBy,proto3" json:"undo_approved_by,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CustomerImport) Reset() {
@@ -9456,6 +9458,20 @@ func (x *CustomerImport) GetKept() uint64 {
 	return 0
 }
 
+func (x *CustomerImport) GetFraud() uint64 {
+	if x != nil {
+		return x.Fraud
+	}
+	return 0
+}
+
+func (x *CustomerImport) GetUndoApprovedBy() *Actor {
+	if x != nil {
+		return x.UndoApprovedBy
+	}
+	return nil
+}
+
 type ChangeCustomerImport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Step          string                 `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"` // propose, approve, undo, approve_undo, continue_undo, withdraw
@@ -9518,7 +9534,9 @@ type ImportCustomer struct {
 	Searched           uint64                 `protobuf:"varint,6,opt,name=searched,proto3" json:"searched,omitempty"`  // as in Complete
 	SearchedApplicants uint64                 `protobuf:"varint,7,opt,name=searched_applicants,json=searchedApplicants,proto3" json:"searched_applicants,omitempty"`
 	Bases              []*Basis               `protobuf:"bytes,8,rep,name=bases,proto3" json:"bases,omitempty"`
-	Hold               *FollowUp              `protobuf:"bytes,9,opt,name=hold,proto3" json:"hold,omitempty"` // the case that a shared finding calls for
+	Hold               *FollowUp              `protobuf:"bytes,9,opt,name=hold,proto3" json:"hold,omitempty"`         // the case that a shared finding calls for
+	Marks              *Marks                 `protobuf:"bytes,400,opt,name=marks,proto3" json:"marks,omitempty"`     // of an application
+	Finding            []byte                 `protobuf:"bytes,401,opt,name=finding,proto3" json:"finding,omitempty"` // Finding.sealed, if the status is fraud
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -9616,6 +9634,20 @@ func (x *ImportCustomer) GetHold() *FollowUp {
 	return nil
 }
 
+func (x *ImportCustomer) GetMarks() *Marks {
+	if x != nil {
+		return x.Marks
+	}
+	return nil
+}
+
+func (x *ImportCustomer) GetFinding() []byte {
+	if x != nil {
+		return x.Finding
+	}
+	return nil
+}
+
 // Imported is what imports have done to a monitoring record.
 type Imported struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9624,6 +9656,8 @@ type Imported struct {
 	NewRecord     bool                   `protobuf:"varint,3,opt,name=new_record,json=newRecord,proto3" json:"new_record,omitempty"`
 	FaceNs        int64                  `protobuf:"varint,4,opt,name=face_ns,json=faceNs,proto3" json:"face_ns,omitempty"`       // when it got its pictures; 0: it has none
 	ActiveNs      int64                  `protobuf:"varint,5,opt,name=active_ns,json=activeNs,proto3" json:"active_ns,omitempty"` // when an import made the relationship active
+	EndedNs       int64                  `protobuf:"varint,400,opt,name=ended_ns,json=endedNs,proto3" json:"ended_ns,omitempty"`  // the end of the relationship, if an import has set it
+	Application   bool                   `protobuf:"varint,401,opt,name=application,proto3" json:"application,omitempty"`         // it is of somebody whom the bank has not accepted, and so never on file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9693,12 +9727,30 @@ func (x *Imported) GetActiveNs() int64 {
 	return 0
 }
 
+func (x *Imported) GetEndedNs() int64 {
+	if x != nil {
+		return x.EndedNs
+	}
+	return 0
+}
+
+func (x *Imported) GetApplication() bool {
+	if x != nil {
+		return x.Application
+	}
+	return false
+}
+
 type ImportEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Import        string                 `protobuf:"bytes,1,opt,name=import,proto3" json:"import,omitempty"`
-	Sealed        []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`          // the row's risk and dates
-	Pictures      bool                   `protobuf:"varint,3,opt,name=pictures,proto3" json:"pictures,omitempty"`     // the row has the pictures that the record has
-	AtNs          int64                  `protobuf:"varint,4,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"` // set by the state
+	Sealed        []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`                              // the row's risk and dates
+	Pictures      bool                   `protobuf:"varint,3,opt,name=pictures,proto3" json:"pictures,omitempty"`                         // the row has the pictures that the record has
+	AtNs          int64                  `protobuf:"varint,4,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`                     // set by the state
+	Status        string                 `protobuf:"bytes,400,opt,name=status,proto3" json:"status,omitempty"`                            // former, applicant, rejected or fraud; empty for a customer
+	EndedNs       int64                  `protobuf:"varint,401,opt,name=ended_ns,json=endedNs,proto3" json:"ended_ns,omitempty"`          // when the relationship or the application ended; 0: unknown
+	Perpetrator   bool                   `protobuf:"varint,402,opt,name=perpetrator,proto3" json:"perpetrator,omitempty"`                 // so the finding is confirmed
+	RetainedNs    int64                  `protobuf:"varint,403,opt,name=retained_ns,json=retainedNs,proto3" json:"retained_ns,omitempty"` // when the retention periods begin, unless the status is empty; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9757,6 +9809,34 @@ func (x *ImportEntry) GetPictures() bool {
 func (x *ImportEntry) GetAtNs() int64 {
 	if x != nil {
 		return x.AtNs
+	}
+	return 0
+}
+
+func (x *ImportEntry) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *ImportEntry) GetEndedNs() int64 {
+	if x != nil {
+		return x.EndedNs
+	}
+	return 0
+}
+
+func (x *ImportEntry) GetPerpetrator() bool {
+	if x != nil {
+		return x.Perpetrator
+	}
+	return false
+}
+
+func (x *ImportEntry) GetRetainedNs() int64 {
+	if x != nil {
+		return x.RetainedNs
 	}
 	return 0
 }
@@ -10636,6 +10716,7 @@ type Tenant struct {
 	FaceIndex        bool                   `protobuf:"varint,310,opt,name=face_index,json=faceIndex,proto3" json:"face_index,omitempty"`                         // every node keeps an HNSW index of its customers; set by the state
 	ImportingUntilNs int64                  `protobuf:"varint,320,opt,name=importing_until_ns,json=importingUntilNs,proto3" json:"importing_until_ns,omitempty"`  // when its newest import of customers closes; set by the state
 	CreatedVersion   uint32                 `protobuf:"varint,330,opt,name=created_version,json=createdVersion,proto3" json:"created_version,omitempty"`          // the command version that was active when it was created, from 8 on; set by the state
+	ArchivedNs       int64                  `protobuf:"varint,400,opt,name=archived_ns,json=archivedNs,proto3" json:"archived_ns,omitempty"`                      // when an import last created a subject whose retention had begun earlier; set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -10841,6 +10922,13 @@ func (x *Tenant) GetImportingUntilNs() int64 {
 func (x *Tenant) GetCreatedVersion() uint32 {
 	if x != nil {
 		return x.CreatedVersion
+	}
+	return 0
+}
+
+func (x *Tenant) GetArchivedNs() int64 {
+	if x != nil {
+		return x.ArchivedNs
 	}
 	return 0
 }
@@ -20410,14 +20498,15 @@ func (x *Judgement) GetSecond() bool {
 // Marks are what a session's pictures say about who came.
 type Marks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Documents     [][]byte               `protobuf:"bytes,1,rep,name=documents,proto3" json:"documents,omitempty"`                               // blind indexes of issuer, type and number; new pictures add to them
-	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                        // the selfie has passed as live, or is neither a copy nor the document's holder
-	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                // it looks like a copy, a screen or a mask
-	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`             // it is not the reference's face on file
-	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"` // the document names somebody else than the reference
-	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`       // the document is on file with another face
-	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                  // a new selfie shows somebody else than the one that a finding is attached to
-	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                // the selfie has a usable face, which has neither passed as live nor looks like a copy
+	Documents     [][]byte               `protobuf:"bytes,1,rep,name=documents,proto3" json:"documents,omitempty"`                                // blind indexes of issuer, type and number; new pictures add to them
+	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                         // the selfie has passed as live, or is neither a copy nor the document's holder
+	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                 // it looks like a copy, a screen or a mask
+	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`              // it is not the reference's face on file
+	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"`  // the document names somebody else than the reference
+	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`        // the document is on file with another face
+	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                   // a new selfie shows somebody else than the one that a finding is attached to
+	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                 // the selfie has a usable face, which has neither passed as live nor looks like a copy
+	ImportedFaces []string               `protobuf:"bytes,400,rep,name=imported_faces,json=importedFaces,proto3" json:"imported_faces,omitempty"` // the monitoring records whose faces have raised its suspicion
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20506,6 +20595,13 @@ func (x *Marks) GetUnproven() bool {
 		return x.Unproven
 	}
 	return false
+}
+
+func (x *Marks) GetImportedFaces() []string {
+	if x != nil {
+		return x.ImportedFaces
+	}
+	return nil
 }
 
 // Past is what remains of a session's earlier decisions.
@@ -20599,6 +20695,7 @@ type Finding struct {
 	Dismissals    []*Step                `protobuf:"bytes,330,rep,name=dismissals,proto3" json:"dismissals,omitempty"`         // by, at_ns and note of each who has dismissed it; a confirmed finding takes two
 	Dismissed     bool                   `protobuf:"varint,331,opt,name=dismissed,proto3" json:"dismissed,omitempty"`          // it has ended as an error
 	KeptIn        string                 `protobuf:"bytes,332,opt,name=kept_in,json=keptIn,proto3" json:"kept_in,omitempty"`   // the subject of the impostor's own record
+	Recheck       bool                   `protobuf:"varint,400,opt,name=recheck,proto3" json:"recheck,omitempty"`              // an imported face that it may rest on was withdrawn
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20708,6 +20805,13 @@ func (x *Finding) GetKeptIn() string {
 		return x.KeptIn
 	}
 	return ""
+}
+
+func (x *Finding) GetRecheck() bool {
+	if x != nil {
+		return x.Recheck
+	}
+	return false
 }
 
 // Basis names what a decision has read, so that the state can tell whether that has changed.
@@ -21490,6 +21594,8 @@ type FollowUp struct {
 	Release       string                 `protobuf:"bytes,330,opt,name=release,proto3" json:"release,omitempty"`  // a customer's session that shares a dismissed finding, and no other that is confirmed
 	Basis         *Basis                 `protobuf:"bytes,331,opt,name=basis,proto3" json:"basis,omitempty"`      // on which that, or the impostor, rests
 	Impostor      *Impostor              `protobuf:"bytes,332,opt,name=impostor,proto3" json:"impostor,omitempty"`
+	Rechecked     string                 `protobuf:"bytes,400,opt,name=rechecked,proto3" json:"rechecked,omitempty"`  // a session whose finding was compared with what is on file now
+	Unfounded     bool                   `protobuf:"varint,401,opt,name=unfounded,proto3" json:"unfounded,omitempty"` // and nothing is left of it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -21592,6 +21698,20 @@ func (x *FollowUp) GetImpostor() *Impostor {
 		return x.Impostor
 	}
 	return nil
+}
+
+func (x *FollowUp) GetRechecked() string {
+	if x != nil {
+		return x.Rechecked
+	}
+	return ""
+}
+
+func (x *FollowUp) GetUnfounded() bool {
+	if x != nil {
+		return x.Unfounded
+	}
+	return false
 }
 
 // Impostor is what the record of a confirmed impostor begins with, sealed under its own key.
@@ -22467,7 +22587,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x03 \x01(\fR\bidentity\x121\n" +
 	"\x06raised\x18\x04 \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\x12\x19\n" +
-	"\anumbers\x18\xca\x02 \x03(\fR\anumbers\"\xb8\x03\n" +
+	"\anumbers\x18\xca\x02 \x03(\fR\anumbers\"\x94\x04\n" +
 	"\x0eCustomerImport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x1f\n" +
@@ -22485,10 +22605,12 @@ const file_command_proto_rawDesc = "" +
 	" \x01(\v2\x1b.gatehouse.command.ProposalR\x04undo\x12%\n" +
 	"\x0eundone_through\x18\v \x01(\tR\rundoneThrough\x12\x16\n" +
 	"\x06erased\x18\f \x01(\x04R\x06erased\x12\x12\n" +
-	"\x04kept\x18\r \x01(\x04R\x04kept\"]\n" +
+	"\x04kept\x18\r \x01(\x04R\x04kept\x12\x15\n" +
+	"\x05fraud\x18\x90\x03 \x01(\x04R\x05fraud\x12C\n" +
+	"\x10undo_approved_by\x18\x91\x03 \x01(\v2\x18.gatehouse.command.ActorR\x0eundoApprovedBy\"]\n" +
 	"\x14ChangeCustomerImport\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x121\n" +
-	"\x02of\x18\x02 \x01(\v2!.gatehouse.command.CustomerImportR\x02of\"\xc3\x03\n" +
+	"\x02of\x18\x02 \x01(\v2!.gatehouse.command.CustomerImportR\x02of\"\x8f\x04\n" +
 	"\x0eImportCustomer\x12=\n" +
 	"\amonitor\x18\x01 \x01(\v2#.gatehouse.command.MonitorCustomersR\amonitor\x124\n" +
 	"\x05entry\x18\x02 \x01(\v2\x1e.gatehouse.command.ImportEntryR\x05entry\x127\n" +
@@ -22498,7 +22620,9 @@ const file_command_proto_rawDesc = "" +
 	"\bsearched\x18\x06 \x01(\x04R\bsearched\x12/\n" +
 	"\x13searched_applicants\x18\a \x01(\x04R\x12searchedApplicants\x12.\n" +
 	"\x05bases\x18\b \x03(\v2\x18.gatehouse.command.BasisR\x05bases\x12/\n" +
-	"\x04hold\x18\t \x01(\v2\x1b.gatehouse.command.FollowUpR\x04hold\"\xba\x01\n" +
+	"\x04hold\x18\t \x01(\v2\x1b.gatehouse.command.FollowUpR\x04hold\x12/\n" +
+	"\x05marks\x18\x90\x03 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12\x19\n" +
+	"\afinding\x18\x91\x03 \x01(\fR\afinding\"\xf9\x01\n" +
 	"\bImported\x128\n" +
 	"\aentries\x18\x01 \x03(\v2\x1e.gatehouse.command.ImportEntryR\aentries\x12\x1f\n" +
 	"\vnew_subject\x18\x02 \x01(\bR\n" +
@@ -22506,12 +22630,19 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"new_record\x18\x03 \x01(\bR\tnewRecord\x12\x17\n" +
 	"\aface_ns\x18\x04 \x01(\x03R\x06faceNs\x12\x1b\n" +
-	"\tactive_ns\x18\x05 \x01(\x03R\bactiveNs\"n\n" +
+	"\tactive_ns\x18\x05 \x01(\x03R\bactiveNs\x12\x1a\n" +
+	"\bended_ns\x18\x90\x03 \x01(\x03R\aendedNs\x12!\n" +
+	"\vapplication\x18\x91\x03 \x01(\bR\vapplication\"\xe8\x01\n" +
 	"\vImportEntry\x12\x16\n" +
 	"\x06import\x18\x01 \x01(\tR\x06import\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1a\n" +
 	"\bpictures\x18\x03 \x01(\bR\bpictures\x12\x13\n" +
-	"\x05at_ns\x18\x04 \x01(\x03R\x04atNs\")\n" +
+	"\x05at_ns\x18\x04 \x01(\x03R\x04atNs\x12\x17\n" +
+	"\x06status\x18\x90\x03 \x01(\tR\x06status\x12\x1a\n" +
+	"\bended_ns\x18\x91\x03 \x01(\x03R\aendedNs\x12!\n" +
+	"\vperpetrator\x18\x92\x03 \x01(\bR\vperpetrator\x12 \n" +
+	"\vretained_ns\x18\x93\x03 \x01(\x03R\n" +
+	"retainedNs\")\n" +
 	"\rEndMonitoring\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\"C\n" +
 	"\vRenewShards\x124\n" +
@@ -22567,7 +22698,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\x99\t\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xbb\t\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -22597,7 +22728,9 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"face_index\x18\xb6\x02 \x01(\bR\tfaceIndex\x12-\n" +
 	"\x12importing_until_ns\x18\xc0\x02 \x01(\x03R\x10importingUntilNs\x12(\n" +
-	"\x0fcreated_version\x18\xca\x02 \x01(\rR\x0ecreatedVersion\"\xc6\x04\n" +
+	"\x0fcreated_version\x18\xca\x02 \x01(\rR\x0ecreatedVersion\x12 \n" +
+	"\varchived_ns\x18\x90\x03 \x01(\x03R\n" +
+	"archivedNs\"\xc6\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -23505,7 +23638,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xf4\x01\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\x9c\x02\n" +
 	"\x05Marks\x12\x1c\n" +
 	"\tdocuments\x18\x01 \x03(\fR\tdocuments\x12\x12\n" +
 	"\x04live\x18\x02 \x01(\bR\x04live\x12\x1a\n" +
@@ -23515,13 +23648,14 @@ const file_command_proto_rawDesc = "" +
 	"\x0eother_identity\x18\x05 \x01(\bR\rotherIdentity\x12!\n" +
 	"\fother_holder\x18\x06 \x01(\bR\votherHolder\x12\x18\n" +
 	"\aswapped\x18\a \x01(\bR\aswapped\x12\x1a\n" +
-	"\bunproven\x18\b \x01(\bR\bunproven\"\x88\x01\n" +
+	"\bunproven\x18\b \x01(\bR\bunproven\x12&\n" +
+	"\x0eimported_faces\x18\x90\x03 \x03(\tR\rimportedFaces\"\x88\x01\n" +
 	"\x04Past\x12\x1a\n" +
 	"\bapproved\x18\x01 \x01(\bR\bapproved\x12\x14\n" +
 	"\x05steps\x18\x02 \x01(\rR\x05steps\x12\x18\n" +
 	"\arevoked\x18\x03 \x01(\bR\arevoked\x12\x1a\n" +
 	"\brejected\x18\x04 \x01(\bR\brejected\x12\x18\n" +
-	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xc7\x02\n" +
+	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xe2\x02\n" +
 	"\aFinding\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
 	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x14\n" +
@@ -23537,7 +23671,8 @@ const file_command_proto_rawDesc = "" +
 	"dismissals\x18\xca\x02 \x03(\v2\x17.gatehouse.command.StepR\n" +
 	"dismissals\x12\x1d\n" +
 	"\tdismissed\x18\xcb\x02 \x01(\bR\tdismissed\x12\x18\n" +
-	"\akept_in\x18\xcc\x02 \x01(\tR\x06keptIn\"S\n" +
+	"\akept_in\x18\xcc\x02 \x01(\tR\x06keptIn\x12\x19\n" +
+	"\arecheck\x18\x90\x03 \x01(\bR\arecheck\"S\n" +
 	"\x05Basis\x12\x1a\n" +
 	"\bsubjects\x18\x01 \x03(\tR\bsubjects\x12\x1c\n" +
 	"\tdocuments\x18\x02 \x03(\fR\tdocuments\x12\x10\n" +
@@ -23606,7 +23741,7 @@ const file_command_proto_rawDesc = "" +
 	"\fFileSessions\x123\n" +
 	"\afilings\x18\x01 \x03(\v2\x19.gatehouse.command.FilingR\afilings\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
-	"\bfinished\x18\x03 \x01(\bR\bfinished\"\x8a\x03\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"\xc8\x03\n" +
 	"\bFollowUp\x127\n" +
 	"\btemplate\x18\x01 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\tR\bsessions\x12\x16\n" +
@@ -23618,7 +23753,9 @@ const file_command_proto_rawDesc = "" +
 	"\brevision\x18\a \x01(\x04R\brevision\x12\x19\n" +
 	"\arelease\x18\xca\x02 \x01(\tR\arelease\x12/\n" +
 	"\x05basis\x18\xcb\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x128\n" +
-	"\bimpostor\x18\xcc\x02 \x01(\v2\x1b.gatehouse.command.ImpostorR\bimpostor\"\xea\x01\n" +
+	"\bimpostor\x18\xcc\x02 \x01(\v2\x1b.gatehouse.command.ImpostorR\bimpostor\x12\x1d\n" +
+	"\trechecked\x18\x90\x03 \x01(\tR\trechecked\x12\x1d\n" +
+	"\tunfounded\x18\x91\x03 \x01(\bR\tunfounded\"\xea\x01\n" +
 	"\bImpostor\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12<\n" +
 	"\x06record\x18\x02 \x01(\v2$.gatehouse.command.MonitoredCustomerR\x06record\x12\x18\n" +
@@ -24243,164 +24380,166 @@ var file_command_proto_depIdxs = []int32{
 	247, // 112: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
 	3,   // 113: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
 	247, // 114: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	131, // 115: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	129, // 116: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	135, // 117: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	166, // 118: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	168, // 119: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	262, // 120: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	272, // 121: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	135, // 122: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	156, // 123: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	139, // 124: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	145, // 125: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	149, // 126: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	186, // 127: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 128: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	101, // 129: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	242, // 130: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	114, // 131: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	109, // 132: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	112, // 133: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	113, // 134: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	208, // 135: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	153, // 136: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	100, // 137: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	100, // 138: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	35,  // 139: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 140: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 141: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	153, // 142: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	153, // 143: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	155, // 144: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 145: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	157, // 146: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	158, // 147: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	159, // 148: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	159, // 149: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	166, // 150: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	160, // 151: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 152: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	259, // 153: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	260, // 154: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	134, // 155: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 156: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	174, // 157: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	170, // 158: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	174, // 159: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	173, // 160: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	173, // 161: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	175, // 162: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	175, // 163: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 164: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	175, // 165: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	175, // 166: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	178, // 167: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	179, // 168: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	182, // 169: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	182, // 170: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	182, // 171: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	166, // 172: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 173: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	193, // 174: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	196, // 175: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	194, // 176: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	199, // 177: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 178: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	201, // 179: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	166, // 180: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	201, // 181: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 182: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	193, // 183: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	153, // 184: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	209, // 185: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	208, // 186: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	152, // 187: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	209, // 188: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	213, // 189: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	213, // 190: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	212, // 191: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	218, // 192: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	228, // 193: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	151, // 194: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	152, // 195: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	203, // 196: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	94,  // 197: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	231, // 198: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	238, // 199: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	239, // 200: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	228, // 201: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	227, // 202: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 203: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 204: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	229, // 205: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	231, // 206: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	231, // 207: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	231, // 208: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 209: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 210: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	235, // 211: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	233, // 212: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	231, // 213: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 214: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 215: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	238, // 216: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 217: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 218: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	195, // 219: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	241, // 220: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	196, // 221: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 222: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 223: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	247, // 224: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	246, // 225: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	245, // 226: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 227: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	256, // 228: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	256, // 229: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	256, // 230: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	253, // 231: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	252, // 232: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	247, // 233: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	251, // 234: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	253, // 235: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	199, // 236: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	257, // 237: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 238: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 239: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	252, // 240: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 241: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	247, // 242: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	201, // 243: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	259, // 244: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	260, // 245: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	261, // 246: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	119, // 247: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	254, // 248: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	265, // 249: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	265, // 250: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	268, // 251: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	262, // 252: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	265, // 253: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	263, // 254: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	168, // 255: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	199, // 256: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	262, // 257: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	273, // 258: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	130, // 259: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	168, // 260: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	166, // 261: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	279, // 262: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	279, // 263: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	279, // 264: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	279, // 265: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	280, // 266: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 267: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	268, // [268:268] is the sub-list for method output_type
-	268, // [268:268] is the sub-list for method input_type
-	267, // [267:268] is the sub-list for extension type_name
-	262, // [262:267] is the sub-list for extension extendee
-	0,   // [0:262] is the sub-list for field type_name
+	3,   // 115: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	131, // 116: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	129, // 117: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	135, // 118: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	166, // 119: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	168, // 120: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	262, // 121: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	272, // 122: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	259, // 123: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	135, // 124: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	156, // 125: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	139, // 126: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	145, // 127: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	149, // 128: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	186, // 129: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 130: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	101, // 131: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	242, // 132: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	114, // 133: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	109, // 134: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	112, // 135: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	113, // 136: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	208, // 137: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	153, // 138: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	100, // 139: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	100, // 140: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	35,  // 141: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 142: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 143: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	153, // 144: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	153, // 145: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	155, // 146: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 147: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	157, // 148: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	158, // 149: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	159, // 150: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	159, // 151: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	166, // 152: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	160, // 153: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 154: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	259, // 155: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	260, // 156: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	134, // 157: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 158: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	174, // 159: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	170, // 160: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	174, // 161: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	173, // 162: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	173, // 163: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	175, // 164: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	175, // 165: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 166: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	175, // 167: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	175, // 168: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	178, // 169: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	179, // 170: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	182, // 171: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	182, // 172: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	182, // 173: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	166, // 174: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 175: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	193, // 176: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	196, // 177: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	194, // 178: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	199, // 179: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 180: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	201, // 181: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	166, // 182: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	201, // 183: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 184: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	193, // 185: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	153, // 186: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	209, // 187: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	208, // 188: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	152, // 189: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	209, // 190: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	213, // 191: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	213, // 192: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	212, // 193: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	218, // 194: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	228, // 195: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	151, // 196: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	152, // 197: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	203, // 198: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	94,  // 199: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	231, // 200: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	238, // 201: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	239, // 202: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	228, // 203: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	227, // 204: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 205: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 206: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	229, // 207: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	231, // 208: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	231, // 209: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	231, // 210: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 211: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 212: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	235, // 213: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	233, // 214: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	231, // 215: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 216: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 217: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	238, // 218: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 219: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 220: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	195, // 221: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	241, // 222: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	196, // 223: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 224: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 225: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	247, // 226: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	246, // 227: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	245, // 228: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 229: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	256, // 230: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	256, // 231: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	256, // 232: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	253, // 233: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	252, // 234: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	247, // 235: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	251, // 236: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	253, // 237: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	199, // 238: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	257, // 239: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 240: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 241: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	252, // 242: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 243: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	247, // 244: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	201, // 245: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	259, // 246: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	260, // 247: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	261, // 248: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	119, // 249: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	254, // 250: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	265, // 251: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	265, // 252: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	268, // 253: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	262, // 254: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	265, // 255: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	263, // 256: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	168, // 257: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	199, // 258: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	262, // 259: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	273, // 260: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	130, // 261: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	168, // 262: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	166, // 263: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	279, // 264: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	279, // 265: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	279, // 266: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	279, // 267: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	280, // 268: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 269: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	270, // [270:270] is the sub-list for method output_type
+	270, // [270:270] is the sub-list for method input_type
+	269, // [269:270] is the sub-list for extension type_name
+	264, // [264:269] is the sub-list for extension extendee
+	0,   // [0:264] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

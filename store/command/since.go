@@ -268,6 +268,22 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"RepeatScreening.skipped":   8,
 	"RepeatScreening.passed":    8,
 	"RepeatScreening.total":     8,
+
+	"CustomerImport.fraud":            8,
+	"CustomerImport.undo_approved_by": 8,
+	"ImportCustomer.marks":            8,
+	"ImportCustomer.finding":          8,
+	"Imported.ended_ns":               8,
+	"Imported.application":            8,
+	"ImportEntry.status":              8,
+	"ImportEntry.ended_ns":            8,
+	"ImportEntry.perpetrator":         8,
+	"ImportEntry.retained_ns":         8,
+	"Tenant.archived_ns":              8,
+	"Marks.imported_faces":            8,
+	"Finding.recheck":                 8,
+	"FollowUp.rechecked":              8,
+	"FollowUp.unfounded":              8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -263,6 +263,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 		return nil, err
 	}
 	keepsFinding := s.GetAlertsOf() != "" && original == nil && a.get(findings, findingKey(s)) != nil // so that it can still be appealed
+	keepsFinding = keepsFinding || (IsApplication(s) && a.get(findings, findingKey(s)) != nil)
 	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding && !(IsImported(s) && s.State == Monitored) {
 		return a.loadCase(session) // which says why there is none
 	}

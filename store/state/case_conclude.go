@@ -72,7 +72,8 @@ func (a *applier) promoteToCustomer(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := a.unenrolFace(s.Tenant, s.Id); err != nil || !VerifiesPerson(s) && s.Imported == nil { // another kind has kept it only for a finding
+	isCustomers := VerifiesPerson(s) || (s.Imported != nil && !IsApplication(s)) // another kind has kept it only for a finding
+	if err := a.unenrolFace(s.Tenant, s.Id); err != nil || !isCustomers {
 		return err
 	}
 	t.UntilNs = 0

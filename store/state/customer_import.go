@@ -89,7 +89,8 @@ func (a *applier) loadCustomerImport(id string) (*command.CustomerImport, error)
 }
 
 func haveSameFiles(m, other *command.CustomerImport) bool {
-	return bytes.Equal(m.Digest, other.Digest) && bytes.Equal(m.FileSha256, other.FileSha256) && m.Rows == other.Rows && m.Pictures == other.Pictures
+	return bytes.Equal(m.Digest, other.Digest) && bytes.Equal(m.FileSha256, other.FileSha256) && m.Rows == other.Rows && m.Pictures == other.Pictures &&
+		m.Fraud == other.Fraud
 }
 
 // changeCustomerImport takes one step in the life of an import.
@@ -115,6 +116,9 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}
 	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
 		m.State, err = ImportUndoing, a.requireFourEyes(ProposedImportUndo, awaited)
+		if m.Fraud > 0 {
+			m.UndoApprovedBy = a.Actor
+		}
 	case p.Step == StepContinueUndo && m.State == ImportUndoing:
 		err = a.continueUndo(m)
 	default:
@@ -126,7 +130,8 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	return a.store(customerImports, key(a.Tenant, m.Id), m)
 }
 
-// proposeCustomerImport stores a new import. Only pictures can plant a face, so one without them needs no second person.
+// proposeCustomerImport stores a new import. Only pictures can plant a face, and only fraud accuses anybody, so one without
+// either needs no second person.
 func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 	t, err := a.loadTenant()
 	if err != nil {
@@ -145,9 +150,9 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 			return refuse(Exists)
 		}
 	}
-	m := &command.CustomerImport{Id: of.Id, Digest: of.Digest, FileSha256: of.FileSha256, Rows: of.Rows, Pictures: of.Pictures,
+	m := &command.CustomerImport{Id: of.Id, Digest: of.Digest, FileSha256: of.FileSha256, Rows: of.Rows, Pictures: of.Pictures, Fraud: of.Fraud,
 		LegalBasis: of.LegalBasis, State: ImportProposed, Proposal: &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}}
-	if m.Pictures == 0 {
+	if m.Pictures == 0 && m.Fraud == 0 {
 		m.State = ImportApproved
 	}
 	describeImport(a.Events[0], m)
@@ -169,6 +174,9 @@ func describeImport(e *command.Event, m *command.CustomerImport) {
 	addFact(e, "file_sha256", hex.EncodeToString(m.FileSha256))
 	addFact(e, "rows", strconv.FormatUint(m.Rows, 10))
 	addFact(e, "pictures", strconv.FormatUint(m.Pictures, 10))
+	if m.Fraud > 0 {
+		addFact(e, "fraud", strconv.FormatUint(m.Fraud, 10))
+	}
 	if m.LegalBasis != "" {
 		addFact(e, "legal_basis", m.LegalBasis)
 	}

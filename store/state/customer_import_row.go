@@ -14,10 +14,13 @@ const MaxImportEntries = 120
 // IsImported reports whether a session, which may be nil, is a monitoring record from an import that was not undone.
 func IsImported(s *command.Session) bool { return len(s.GetImported().GetEntries()) > 0 }
 
-// HasImportedFace reports whether two people have vouched for the pictures of a monitoring record, and have not taken that back.
-func HasImportedFace(s *command.Session) bool {
+// HasImportedPictures reports whether two people have vouched for the pictures of a monitoring record, and have not taken that back.
+func HasImportedPictures(s *command.Session) bool {
 	return slices.ContainsFunc(s.GetImported().GetEntries(), (*command.ImportEntry).GetPictures)
 }
+
+// HasImportedFace reports whether a monitoring record has such pictures, and they are the customer's.
+func HasImportedFace(s *command.Session) bool { return HasImportedPictures(s) && !IsApplication(s) }
 
 // ImportEntry returns what an import has added to a monitoring record, or nil.
 func ImportEntry(s *command.Session, id string) *command.ImportEntry {
@@ -45,17 +48,15 @@ func (v *View) PictureBar(tenant, subject string) (PictureBar, error) {
 }
 
 func findPictureBar(r scanner, tenant, subject string) (bar PictureBar, err error) {
-	for _, id := range linkedSubjects(r, tenant, subject) {
-		if u, err := load[command.Subject](r, subjects, key(tenant, id)); err != nil || u.ConsentWithdrawnNs != 0 {
-			return BarWithdrawn, err
-		}
+	if is, err := hasWithdrawnConsent(r, tenant, subject); is || err != nil {
+		return BarWithdrawn, err
 	}
 	for _, id := range sessionsOfPerson(r, tenant, subject) {
 		s, err := load[command.Session](r, sessions, key(tenant, id))
 		if err != nil || IsOnFile(s) && VerifiesPerson(s) {
 			return BarVerified, err
 		}
-		if s.Imported.GetFaceNs() == 0 {
+		if s.Imported.GetFaceNs() == 0 || IsApplication(s) {
 			continue
 		}
 		if needed, err := needsImportedPictures(r, s); err != nil {
@@ -65,6 +66,15 @@ func findPictureBar(r scanner, tenant, subject string) (bar PictureBar, err erro
 		}
 	}
 	return bar, nil
+}
+
+func hasWithdrawnConsent(r scanner, tenant, subject string) (bool, error) {
+	for _, id := range linkedSubjects(r, tenant, subject) {
+		if u, err := load[command.Subject](r, subjects, key(tenant, id)); err != nil || u.ConsentWithdrawnNs != 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 func needsImportedPictures(r scanner, s *command.Session) (bool, error) {
@@ -88,28 +98,69 @@ func (a *applier) importCustomer(p *command.ImportCustomer) error {
 	if first.NewSubject && wasErased(a, a.Tenant, m.Subject.GetReference(), a.monotonicTime()) {
 		return refuse(SearchAgain)
 	}
-	if !first.NewSubject && p.Template != nil {
-		if bar, err := findPictureBar(a, a.Tenant, m.Subject.Id); err != nil || bar != 0 {
+	if !first.NewSubject && len(p.Evidence) > 0 {
+		if bar, err := a.findBarOfRow(p); err != nil || bar != 0 {
 			return cmp.Or(err, refuse(SearchAgain))
 		}
 	}
-	if err := a.monitorCustomers(p.Monitor); err != nil {
+	if err := a.recordRow(p, first); err != nil {
 		return err
 	}
-	if h := p.Hold; h != nil {
-		if err := a.followUp(&command.FollowUp{Sessions: []string{m.Session}, Reason: h.Reason, Triage: h.Triage, SameFaceAs: h.SameFaceAs}); err != nil {
-			return err
-		}
-	}
+
 	s, err := a.loadSession(m.Session)
 	if err != nil {
 		return err
 	}
 	s.Imported = cmp.Or(s.Imported, first)
-	if err := cmp.Or(a.addImportEntry(s, p), a.activateRelationship(s)); err != nil {
+	if err := cmp.Or(a.beginRetention(s, p.Entry, first.NewSubject), a.addImportEntry(s, p)); err != nil {
 		return err
 	}
-	return a.saveSession(s)
+	return cmp.Or(a.ruleOnApplication(s, p), a.settleRelationship(s), a.saveSession(s))
+}
+
+func (a *applier) findBarOfRow(p *command.ImportCustomer) (PictureBar, error) {
+	subject := p.Monitor.Customers[0].Subject.Id
+	if !IsApplicationStatus(p.Entry.Status) {
+		return findPictureBar(a, a.Tenant, subject)
+	}
+
+	s, err := findSessionOf(a, a.Tenant, subject, IsApplication)
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return 0, err
+	}
+	var pictures [][]byte
+	for _, e := range p.Evidence {
+		pictures = append(pictures, e.Request)
+	}
+	return findApplicationBar(a, a.Tenant, subject, s, pictures)
+}
+
+// recordRow creates or updates the monitoring record that a row goes into.
+func (a *applier) recordRow(p *command.ImportCustomer, first *command.Imported) error {
+	m, h := p.Monitor.Customers[0], p.Hold
+	if IsApplicationStatus(p.Entry.Status) {
+		return a.recordApplication(m, first)
+	}
+	if err := a.monitorCustomers(p.Monitor); err != nil || h == nil {
+		return err
+	}
+	return a.followUp(&command.FollowUp{Sessions: []string{m.Session}, Reason: h.Reason, Triage: h.Triage, SameFaceAs: h.SameFaceAs})
+}
+
+// isValidRow reports whether a row has only what its status allows.
+func isValidRow(p *command.ImportCustomer) bool {
+	e, hasPictures := p.Entry, len(p.Evidence) > 0
+	switch {
+	case len(p.Monitor.GetCustomers()) != 1 || len(e.Sealed) == 0 || e.EndedNs < 0 || (hasPictures && !e.Pictures):
+		return false
+	case e.Status == ImportedFraud:
+		return len(p.Finding) > 0 && (hasPictures || p.Template == nil)
+	case e.Perpetrator:
+		return false
+	case IsApplicationStatus(e.Status):
+		return p.Template == nil
+	}
+	return (e.Status == "" || e.Status == ImportedFormer) && p.Marks == nil && hasPictures == (p.Template != nil)
 }
 
 func (a *applier) checkImportedCustomer(p *command.ImportCustomer) error {
@@ -117,14 +168,11 @@ func (a *applier) checkImportedCustomer(p *command.ImportCustomer) error {
 	switch {
 	case err != nil:
 		return err
-	case !AcceptsRows(of, a.monotonicTime()) || p.Entry.Pictures && of.ApprovedBy == nil:
+	case !AcceptsRows(of, a.monotonicTime()), p.Entry.Pictures && of.ApprovedBy == nil, p.Entry.Status == ImportedFraud && of.Fraud == 0:
 		return refuse(CustomerImportState)
-	case len(p.Monitor.GetCustomers()) != 1 || len(p.Entry.Sealed) == 0 || (p.Template == nil) != (len(p.Evidence) == 0):
+	case !isValidRow(p):
 		return refuse(Malformed)
-	case p.Template == nil:
-	case !p.Entry.Pictures:
-		return refuse(Malformed)
-	default:
+	case p.Template != nil:
 		err = a.checkEnrollable(&command.Complete{Session: p.Monitor.Customers[0].Session, Template: p.Template, Searched: p.Searched,
 			SearchedApplicants: p.SearchedApplicants})
 	}
@@ -135,9 +183,9 @@ func (a *applier) addImportEntry(s *command.Session, p *command.ImportCustomer) 
 	switch {
 	case s.AlertsOf != "" || len(s.Imported.Entries) >= MaxImportEntries:
 		return refuse(Malformed)
-	case ImportEntry(s, p.Entry.Import) != nil, p.Entry.Pictures && p.Template == nil && !HasImportedFace(s):
+	case ImportEntry(s, p.Entry.Import) != nil, p.Entry.Pictures && len(p.Evidence) == 0 && !HasImportedPictures(s):
 		return refuse(SearchAgain)
-	case p.Template != nil:
+	case len(p.Evidence) > 0:
 		if err := a.replaceImportedPictures(s, p); err != nil {
 			return err
 		}
@@ -162,7 +210,7 @@ func (a *applier) replaceImportedPictures(s *command.Session, p *command.ImportC
 		}
 	}
 	s.Imported.FaceNs = a.ProposedAtNs
-	if err := cmp.Or(a.mark(s, &command.Marks{Documents: p.Documents}), a.recordImportedFace(s, FaceImported)); err != nil {
+	if err := cmp.Or(a.mark(s, &command.Marks{Documents: p.Documents}), a.recordImportedFace(s, FaceImported)); err != nil || p.Template == nil {
 		return err
 	}
 	if hasCustomerFace(s) {
@@ -185,18 +233,31 @@ func (a *applier) deleteImportedPictures(s *command.Session) error {
 			return err
 		}
 	}
+	err := a.forgetImportedFace(s)
 	s.Evidence, s.Imported.FaceNs = Attachments(s), 0
-	return a.forgetImportedFace(s)
+	return err
 }
 
-// forgetImportedFace deletes what was computed from the pictures of a monitoring record. The caller saves it.
+// forgetImportedFace is dropImportedFace for a face that the person's record is to forget too.
 func (a *applier) forgetImportedFace(s *command.Session) error {
+	return errors.Join(a.dropImportedFace(s), a.recordImportedFace(s, ""))
+}
+
+// dropImportedFace deletes what was computed from the pictures of a monitoring record, and what has followed from them. The caller
+// saves it.
+func (a *applier) dropImportedFace(s *command.Session) error {
+	if s.Imported == nil {
+		return nil
+	}
+	if err := a.withdrawFromSuspicions(s); err != nil {
+		return err
+	}
 	for _, e := range s.Imported.Entries {
 		e.Pictures = false
 	}
 	documents := s.Marks.GetDocuments()
 	s.Marks = &command.Marks{}
-	return errors.Join(a.unshareDocuments(s, documents), a.unenrolFace(s.Tenant, s.Id), a.recordImportedFace(s, ""))
+	return errors.Join(a.unshareDocuments(s, documents), a.unenrolFace(s.Tenant, s.Id))
 }
 
 // unshareDocuments takes the subject of s out of the index of some documents, unless another of its sessions has them.
@@ -214,28 +275,4 @@ func (a *applier) unshareDocuments(s *command.Session, documents [][]byte) error
 		a.del(sharers, sharerKey(s.Tenant, d, s.Subject))
 	}
 	return nil
-}
-
-// activateRelationship makes an imported person an active customer, unless the bank has reported their relationship itself.
-func (a *applier) activateRelationship(s *command.Session) error {
-	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
-	if err != nil || u.Relationship != "" {
-		return err
-	}
-	u.Relationship, u.RelationshipNs, s.Imported.ActiveNs = RelationshipActive, a.ProposedAtNs, a.ProposedAtNs
-	return a.store(subjects, key(u.Tenant, u.Id), u)
-}
-
-func hasImportedRelationship(u *command.Subject, s *command.Session) bool {
-	return u.Relationship == RelationshipActive && u.RelationshipNs == s.Imported.GetActiveNs()
-}
-
-// dropImportedRelationship undoes activateRelationship, which would keep the retention periods from ever beginning.
-func (a *applier) dropImportedRelationship(s *command.Session) error {
-	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
-	if err != nil || !hasImportedRelationship(u, s) {
-		return err
-	}
-	u.Relationship, u.RelationshipNs = "", 0
-	return a.store(subjects, key(u.Tenant, u.Id), u)
 }

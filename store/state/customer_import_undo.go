@@ -14,24 +14,32 @@ import (
 // maxUndone limits the customers that one entry of an undo changes, so that verifications do not wait for it.
 const maxUndone = 16
 
-// continueUndo takes an import away from the next customers.
+// continueUndo takes an import away from the next customers. A confirmed finding ends one step before its row goes, because the
+// follow-up needs the face to find the customers whom it has reached.
 func (a *applier) continueUndo(m *command.CustomerImport) error {
 	ids, more := a.keySuffixes(sessions, tenantPrefix(a.Tenant), m.UndoneThrough, maxRowsScanned)
-	limit := m.Erased + m.Kept + maxUndone
+	limit, waiting := m.Erased+m.Kept+maxUndone, uint64(0)
 	for _, id := range ids {
-		if m.Erased+m.Kept == limit {
+		if m.Erased+m.Kept+waiting == limit {
 			return nil
 		}
 		s, err := a.loadLiveSession(id)
 		if err == nil && ImportEntry(s, m.Id) != nil {
-			err = a.undoRow(m, s)
+			var mustWait bool
+			if mustWait, err = a.dismissImportedFinding(s, m); mustWait {
+				waiting++
+			} else if err == nil {
+				err = a.undoRow(m, s)
+			}
 		}
 		if err != nil {
 			return err
 		}
-		m.UndoneThrough = id
+		if waiting == 0 {
+			m.UndoneThrough = id
+		}
 	}
-	if !more {
+	if !more && waiting == 0 {
 		m.State, m.UndoneThrough = ImportUndone, ""
 	}
 	return nil
@@ -53,7 +61,7 @@ func (a *applier) undoRow(m *command.CustomerImport, s *command.Session) error {
 	if untouched {
 		m.Erased++
 		e.Action, e.ObjectType, e.ObjectId = string(audit.SubjectEraseRestrict), "subject", u.Id
-		return a.erasePerson(u, e)
+		return cmp.Or(a.withdrawFromSuspicions(s), a.erasePerson(u, e))
 	}
 	m.Kept++
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
@@ -72,13 +80,19 @@ func (a *applier) isUntouched(u *command.Subject, s *command.Session) (bool, err
 	return s.Imported.NewSubject && isAlone && !isWorked && !isAnnotated, errors.Join(err1, err2)
 }
 
-// withdrawImportEntry takes an import's risk, dates and face from a record. Pictures that are needed as evidence stay, but are
+// withdrawImportEntry takes an import's status, risk, dates and face from a record. Pictures that are needed as evidence stay, but are
 // no longer the face on file.
 func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
+	status := ImportedStatus(s)
 	s.Imported.Entries = slices.DeleteFunc(s.Imported.Entries, func(e *command.ImportEntry) bool { return e.Import == id })
-	needed, err := needsImportedPictures(a, s)
+	if err := a.reopenImportedFinding(s); err != nil {
+		return err
+	}
+	needed, err1 := needsImportedPictures(a, s)
+	f, err2 := loadOptional[command.Finding](a, findings, findingKey(s))
+	err := errors.Join(err1, err2)
 	switch {
-	case err != nil || HasImportedFace(s):
+	case err != nil || HasImportedPictures(s), IsApplication(s) && Stands(f):
 	case needed:
 		err = a.forgetImportedFace(s)
 	default:
@@ -86,17 +100,19 @@ func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
 	}
 	if err == nil && !IsImported(s) {
 		s.Imported.NewSubject = false
-		err = a.dropImportedRelationship(s)
+	}
+	if err == nil && (!IsImported(s) || ImportedStatus(s) != status) {
+		err = a.settleRelationship(s)
 	}
 	return cmp.Or(err, a.saveSession(s))
 }
 
-// repeatUndoneImports keeps a restore from bringing back the faces that an undo has withdrawn.
+// repeatUndoneImports keeps a restore from bringing back the faces and findings that an undo has withdrawn.
 func (m *restoreMerger) repeatUndoneImports() error {
-	undone := map[string]string{} // the last session that each undo has reached
+	undone := map[string]*command.CustomerImport{}
 	err := eachRow(m.rows, customerImports, func(_ []byte, of *command.CustomerImport) error {
 		if of.State == ImportUndone || of.UndoneThrough != "" {
-			undone[of.Id] = cmp.Or(of.UndoneThrough, "\xff")
+			undone[of.Id] = of
 		}
 		return nil
 	})
@@ -107,8 +123,9 @@ func (m *restoreMerger) repeatUndoneImports() error {
 		a := m.newApplier(firstPart(k))
 		s, err := load[command.Session](a, sessions, k)
 		for _, e := range slices.Clone(s.GetImported().GetEntries()) {
-			if s.Id <= undone[e.Import] {
-				err = cmp.Or(err, a.withdrawImportEntry(s, e.Import))
+			if of := undone[e.Import]; of != nil && (of.State == ImportUndone || s.Id <= of.UndoneThrough) {
+				_, failed := a.dismissImportedFinding(s, of)
+				err = cmp.Or(err, failed, a.withdrawImportEntry(s, e.Import))
 			}
 		}
 		return errors.Join(err, m.flushWrites(&a.tx))

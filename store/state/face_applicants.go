@@ -78,7 +78,7 @@ func faceDeadlineKey(tenant string, t *command.Template) []byte {
 
 // hasCustomerFace reports whether a session's face belongs among the customers rather than the applicants.
 func hasCustomerFace(s *command.Session) bool {
-	return s.State == Approved || s.Imported != nil && (s.State == Monitored || s.State == Unmonitored)
+	return s.State == Approved || (s.Imported != nil && !IsApplication(s) && (s.State == Monitored || s.State == Unmonitored))
 }
 
 // hasUndecidedCase reports whether a reviewer may still approve a session. Its face is kept until the

@@ -51,7 +51,7 @@ func Stands(f *command.Finding) bool { return f != nil && f.State != FindingEnde
 // IsOnFile reports whether a session says who its customer is: it was imported or approved, and not revoked as fraud or error.
 func IsOnFile(s *command.Session) bool {
 	if IsMonitoring(s) {
-		return s.AlertsOf == "" && s.State != Erased
+		return s.AlertsOf == "" && !IsApplication(s) && s.State != Erased
 	}
 	return !IsReauthentication(s) && (s.State == Approved || s.Past.GetApproved() && !s.Past.Revoked)
 }

@@ -77,9 +77,14 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 		a.requestFollowUp(s.Tenant, s.Subject) // only a confirmed finding has opened cases
 	}
 
+	f.Dismissals = append(f.Dismissals, step)
+	return a.endAsError(s, f)
+}
+
+// endAsError ends a session's finding so that it leaves no trace in the risk.
+func (a *applier) endAsError(s *command.Session, f *command.Finding) error {
 	f.State = FindingEnded
 	f.Dismissed = true
-	f.Dismissals = append(f.Dismissals, step)
 	a.revise(s.Tenant, s.Subject)
 	return cmp.Or(a.dropImpostorRecord(s.Tenant, f), a.store(findings, findingKey(s), f))
 }
@@ -110,10 +115,11 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 	return s, f, nil
 }
 
-// requireOtherThanSender refuses the actor who has sent a session, or the detached one whose finding it keeps.
+// requireOtherThanSender refuses the actor who has sent a session, or the detached one whose finding it keeps. Whoever runs an
+// import only passes on the bank's archive.
 func (a *applier) requireOtherThanSender(s *command.Session) error {
 	sent, err := loadOptional[command.Session](a, sessions, key(s.Tenant, cmp.Or(s.AlertsOf, s.Id)))
-	if sent != nil && sent.CreatedBy == a.Actor.GetId() {
+	if sent != nil && !IsApplication(sent) && sent.CreatedBy == a.Actor.GetId() {
 		return refuse(OwnSession)
 	}
 	return err

@@ -71,6 +71,11 @@ func (a *applier) followUp(p *command.FollowUp) error {
 			return err
 		}
 	}
+	if p.Rechecked != "" {
+		if err := a.settleRecheck(p); err != nil {
+			return err
+		}
+	}
 	if p.Release != "" {
 		if err := a.release(p); err != nil {
 			return err

@@ -43,8 +43,12 @@ func HasDocument(s *command.Session, document []byte) bool {
 // mark sets a session's marks, and indexes its documents. New pictures do not make an earlier document forgotten.
 func (a *applier) mark(s *command.Session, m *command.Marks) error {
 	documents := slices.Concat(s.Marks.GetDocuments(), m.Documents)
+	importedFaces := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Marks.GetImportedFaces(), m.ImportedFaces))))
 	s.Marks = proto.CloneOf(m)
-	s.Marks.Documents = nil
+	s.Marks.Documents, s.Marks.ImportedFaces = nil, importedFaces
+	for _, record := range importedFaces {
+		a.put(sharers, sharerKey(s.Tenant, importedFaceIndex(record), s.Subject), nil)
+	}
 	for _, d := range documents {
 		if len(d) != sha256.Size {
 			return refuse(Malformed)
@@ -57,9 +61,18 @@ func (a *applier) mark(s *command.Session, m *command.Marks) error {
 	return nil
 }
 
+// indexesOfMarks returns what a session's marks are found by among the sharers.
+func indexesOfMarks(m *command.Marks) [][]byte {
+	all := slices.Clone(m.GetDocuments())
+	for _, record := range m.GetImportedFaces() {
+		all = append(all, importedFaceIndex(record))
+	}
+	return all
+}
+
 // unmark deletes a session's marks, past and finding. It removes the subject from the sharers of those documents.
 func (a *applier) unmark(s *command.Session) {
-	for _, d := range s.Marks.GetDocuments() {
+	for _, d := range indexesOfMarks(s.Marks) {
 		a.del(sharers, sharerKey(s.Tenant, d, s.Subject))
 	}
 	a.delIfStored(findings, findingKey(s))
@@ -74,7 +87,7 @@ func (a *applier) indexDocuments(tenant, subject string) error {
 		if err != nil {
 			return err
 		}
-		for _, d := range s.GetMarks().GetDocuments() {
+		for _, d := range indexesOfMarks(s.GetMarks()) {
 			a.put(sharers, sharerKey(tenant, d, subject), nil)
 		}
 	}

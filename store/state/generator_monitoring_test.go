@@ -3,6 +3,7 @@ package state_test
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -52,6 +53,11 @@ func (g *generator) customerImportMove() {
 	g.view(func(v *state.View) { all, _ = v.CustomerImports("ten_a") })
 	id := g.name("imp")
 	of := &command.CustomerImport{Id: id, Digest: hash(id), FileSha256: hash(id), Rows: 9, Pictures: oneOf[uint64](g, 0, 9, 9, 9), LegalBasis: "contract"}
+	g.view(func(v *state.View) {
+		if v.SupportsImportedStatuses() {
+			of.Fraud = oneOf[uint64](g, 0, 9, 9, 9)
+		}
+	})
 	step := func(who, name string) {
 		c := g.command(command.Type_CHANGE_CUSTOMER_IMPORT, "ten_a", &command.ChangeCustomerImport{Step: name, Of: of})
 		c.Events[0].ObjectType, c.Events[0].ObjectId = "import", of.Id
@@ -62,6 +68,7 @@ func (g *generator) customerImportMove() {
 		of = oneOf(g, all...)
 		step("cli_r0", state.StepProposeUndo)
 		step(oneOf(g, staff()...), oneOf(g, state.StepApproveUndo, state.StepApproveUndo, state.StepWithdraw))
+		step("cli_r0", state.StepContinueUndo)
 		step("cli_r0", state.StepContinueUndo)
 	case len(all) > 0 && state.AcceptsRows(all[len(all)-1], g.now) && !g.oneIn(4):
 		of = all[len(all)-1]
@@ -83,7 +90,48 @@ func (g *generator) importCustomer(of string) {
 	if g.oneIn(5) {
 		p.Hold = &command.FollowUp{Reason: state.ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: 1e12}}
 	}
+	if g.oneIn(2) {
+		g.giveStatus(p)
+		if id := monitor.Customers[0].Session; !slices.Contains(g.sessions, id) {
+			added = []string{id}
+		} else {
+			added = nil
+		}
+	}
 	if g.done(g.command(command.Type_IMPORT_CUSTOMER, "ten_a", p)) {
 		g.sessions = append(g.sessions, added...)
+	}
+}
+
+// giveStatus makes a row that of somebody who is no customer.
+func (g *generator) giveStatus(p *command.ImportCustomer) {
+	m := p.Monitor.Customers[0]
+	isSupported := false
+	var application *command.Session
+	g.view(func(v *state.View) {
+		isSupported = v.SupportsImportedStatuses()
+		application, _ = v.Application("ten_a", m.Subject.GetId())
+	})
+	if !isSupported {
+		return
+	}
+
+	p.Entry.Status = oneOf(g, state.ImportedFormer, state.ImportedApplicant, state.ImportedRejected, state.ImportedFraud, state.ImportedFraud)
+	p.Entry.EndedNs = oneOf(g, 0, g.now-day, max(1, g.now-400*day))
+	if p.Entry.Status == state.ImportedFormer {
+		return
+	}
+	if application != nil {
+		m.Session = application.Id
+	} else if len(m.Subject.Key) == 0 {
+		m.Session = g.name("ses")
+	}
+	if p.Entry.Status != state.ImportedFraud || p.Template == nil {
+		p.Template = nil
+	} else {
+		p.Template, p.Marks = g.templateOf(m.Session), &command.Marks{Live: true, OtherFace: g.oneIn(2)}
+	}
+	if p.Entry.Status == state.ImportedFraud {
+		p.Finding, p.Entry.Perpetrator = []byte("reasons"), g.oneIn(2)
 	}
 }

@@ -56,6 +56,9 @@ func (g *generator) releaseMove() {
 	}
 
 	p := &command.FollowUp{Release: s.Id}
+	if g.oneIn(3) {
+		p = &command.FollowUp{Rechecked: s.Id, Unfounded: !g.oneIn(3)}
+	}
 	g.view(func(v *state.View) { p.Basis = v.Basis("ten_a", []string{s.Subject}, nil) })
 	g.step(g.command(command.Type_FOLLOW_UP, "ten_a", p))
 }

@@ -50,16 +50,21 @@ func (v *View) MonitoringRecord(tenant, subject string) (*command.Session, error
 	return findMonitoringRecord(v, tenant, subject)
 }
 
-func findMonitoringRecord(r scanner, tenant, subject string) (found *command.Session, err error) {
+func findMonitoringRecord(r scanner, tenant, subject string) (*command.Session, error) {
+	return findSessionOf(r, tenant, subject, func(s *command.Session) bool { return IsMonitoring(s) && !IsApplication(s) })
+}
+
+// findSessionOf returns the oldest of a subject's sessions that fits, or ErrNotFound. fits must accept nil.
+func findSessionOf(r scanner, tenant, subject string, fits func(*command.Session) bool) (found *command.Session, err error) {
 	prefix := append(key(tenant, subject), 0)
 	r.scan(sessionsBySubject, prefix, nil, func(k, _ []byte) bool {
 		row := key(tenant, string(k[len(prefix):]))
 		if found, err = load[command.Session](r, sessions, row); err != nil {
 			err = corruptRowError(sessions, row, err)
 		}
-		return err == nil && !IsMonitoring(found)
+		return err == nil && !fits(found)
 	})
-	if err == nil && !IsMonitoring(found) {
+	if err == nil && !fits(found) {
 		return nil, ErrNotFound
 	}
 	return found, err

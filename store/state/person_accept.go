@@ -175,7 +175,7 @@ func (r *Record) restoreImportedFace(entry *command.PersonEntry) {
 
 // recordFile keeps the one entry of a monitoring record. Its identity stays in the row that rescreening reads.
 func (a *applier) recordFile(s *command.Session, change func(*command.PersonEntry)) error {
-	if s.AlertsOf != "" {
+	if s.AlertsOf != "" || IsApplication(s) {
 		return nil
 	}
 

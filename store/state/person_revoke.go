@@ -157,6 +157,8 @@ func (a *applier) settleEarlierHolders(c *command.Case, earlier []string) error 
 			err = a.rejectEarlierHolder(s, c, answer, isOwn)
 		case !isOwn:
 			err = a.dispute(s)
+		case answer != earlierUnknown: // the archive's photograph was wrong
+			err = cmp.Or(a.dropImportedFace(s), a.saveSession(s))
 		}
 		if err != nil {
 			return err

@@ -77,6 +77,9 @@ func isPEPAlert(r reader, tenant string, h *command.ScreeningRecord) (bool, erro
 // vouchesForFace reports whether the approval of a session on the record stands, so that its face re-authenticates. It does while
 // the session is in review only for a correction or, if the tenant has chosen so, for PEP alerts that nobody has found true.
 func vouchesForFace(r scanner, s *command.Session) (bool, error) {
+	if ImportedStatus(s) != "" { // only a customer re-authenticates
+		return false, nil
+	}
 	if s.State != InReview || s.MonitoringEndedNs != 0 {
 		return IsCleared(s), nil
 	}

@@ -71,15 +71,21 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 	if u.Relationship == RelationshipActive {
 		return g, nil
 	}
-	g.EndedNs = u.CreatedNs
+	createdNs := u.CreatedNs
 	if u.Relationship == RelationshipEnded {
-		g.EndedNs = max(g.EndedNs, u.RelationshipNs)
+		g.EndedNs = u.RelationshipNs
 	}
 	sessionsOf := func(subject string) {
 		eachRecentID(r, sessionsBySubject, key(u.Tenant, subject), func(id string) (skipped, more bool) {
 			var s *command.Session
 			if s, err = load[command.Session](r, sessions, key(u.Tenant, id)); err != nil || !extendsRetention(s, u) {
 				return true, err == nil
+			}
+			if ns := retainedFrom(s); ns != 0 {
+				if g.EndedNs = max(g.EndedNs, ns); s.Imported.NewSubject && s.Subject == u.Id {
+					createdNs = 0 // the bank has had the data before
+				}
+				return false, true
 			}
 			monitored := IsMonitoring(s) && IsRescreened(s) && u.Relationship != RelationshipEnded
 			if g.EndedNs = max(g.EndedNs, s.FinishedNs); isCollecting(s) || s.State == Submitted || monitored {
@@ -90,8 +96,12 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 	}
 	sessionsOf(u.Id)
 	eachRecentID(r, links, key(u.Tenant, u.Id), func(subject string) (skipped, more bool) { sessionsOf(subject); return false, err == nil })
-	g.PicturesNs, g.TemplatesNs, g.ResultsNs = addMonths(g.EndedNs, p.Pictures), addMonths(g.EndedNs, p.Templates), addMonths(g.EndedNs, p.Results)
-	return g, err
+	return DatesAfter(max(g.EndedNs, createdNs), p), err
+}
+
+// DatesAfter returns when the periods end that begin at a time.
+func DatesAfter(ns int64, p *command.Periods) DeletionDates {
+	return DeletionDates{EndedNs: ns, PicturesNs: addMonths(ns, p.Pictures), TemplatesNs: addMonths(ns, p.Templates), ResultsNs: addMonths(ns, p.Results)}
 }
 
 // applyRetention deletes a subject's expired data, and sets a new deadline for the rest.
@@ -263,10 +273,14 @@ func (a *applier) scheduleTenantRetention(tenant string) error {
 }
 
 // eachRetentionCandidate calls do for the subjects of a tenant that have no deadline yet and are old enough
-// for data to expire at time ns.
+// for data to expire at time ns. An import may have brought old data with a young subject.
 func eachRetentionCandidate(r scanner, tenant string, is *command.Retention, ns int64, do func(*command.Subject) bool) (err error) {
 	if is.Periods == nil {
 		return nil
+	}
+	t, err := loadOptional[command.Tenant](r, tenants, key(tenant))
+	if err != nil {
+		return err
 	}
 	from := key(tenant, is.Looked)
 	if is.Looked != "" {
@@ -275,7 +289,7 @@ func eachRetentionCandidate(r scanner, tenant string, is *command.Retention, ns 
 	r.scan(subjects, tenantPrefix(tenant), from, func(k, _ []byte) bool {
 		var u *command.Subject
 		u, err = load[command.Subject](r, subjects, k)
-		return err == nil && addMonths(u.CreatedNs, shortestPeriod(is.Periods)) <= ns && do(u)
+		return err == nil && (addMonths(u.CreatedNs, shortestPeriod(is.Periods)) <= ns || u.CreatedNs <= t.GetArchivedNs()) && do(u)
 	})
 	return err
 }

@@ -137,6 +137,8 @@ func (v *visit) mayShowAnother(own records.Identity, approved bool) bool {
 	otherBirth := v.Birth != "" && own.Birth != "" && v.Birth != own.Birth
 	votes := state.Votes(v.review)
 	switch {
+	case state.IsApplication(v.Session):
+		return otherName || otherBirth || state.IsStranger(v.Session)
 	case state.IsMonitoring(v.Session): // the bank has said whose row it is
 		return false
 	case v.shown == state.Approved: // a marriage changes the name, and a misreading one of the two

@@ -25,9 +25,19 @@ func (r *Record) readImports(store *records.Store) error {
 			return err
 		}
 		r.Imports = append(r.Imports, facts...)
+		if !state.IsApplication(x) {
+			r.filed = append(r.filed, facts...)
+		}
+		if !state.IsStranger(x) && !x.Marks.GetOtherIdentity() {
+			r.rated = append(r.rated, facts...)
+		}
 	}
-	slices.SortStableFunc(r.Imports, func(a, b records.ImportedFacts) int { return a.At.Compare(b.At) })
-	for _, f := range r.Imports {
+	byTime := func(a, b records.ImportedFacts) int { return a.At.Compare(b.At) }
+	slices.SortStableFunc(r.Imports, byTime)
+	slices.SortStableFunc(r.filed, byTime)
+	r.PEP = r.PEP || slices.ContainsFunc(r.rated, func(f records.ImportedFacts) bool { return f.PEP })
+	r.facts.PEP = r.PEP
+	for _, f := range r.filed {
 		if !f.Expiry.IsZero() && f.Expiry.Year() < 9999 && r.Document == "" {
 			r.Expiry = f.Expiry
 		}
@@ -37,10 +47,10 @@ func (r *Record) readImports(store *records.Store) error {
 
 // firstImport returns when the customer was imported, or zero.
 func (r *Record) firstImport() time.Time {
-	if len(r.Imports) == 0 {
+	if len(r.filed) == 0 {
 		return time.Time{}
 	}
-	return r.Imports[0].At
+	return r.filed[0].At
 }
 
 // showsCustomer reports whether nothing suggests that the pictures of a monitoring record are of somebody else: their import stands,
@@ -69,7 +79,7 @@ func exportImports(v *visit) (all []importExport, err error) {
 // importedRisk returns the highest rating in any import, so that none lowers it.
 func (r *Record) importedRisk() string {
 	highest := ruleset.LowRisk
-	for _, f := range r.Imports {
+	for _, f := range r.rated {
 		if f.Risk != "" && ruleset.CompareRatings(f.Risk, highest) > 0 {
 			highest = f.Risk
 		}
@@ -86,10 +96,10 @@ func (r *Record) wasMonitored() bool {
 // postpones it. spread returns a date within a part of the period, which has so many months.
 func (r *Record) firstReview(months int, spread func(from time.Time, part float64) time.Time) time.Time {
 	var dates []time.Time
-	if len(r.Imports) == 0 || r.wasMonitored() {
+	if len(r.filed) == 0 || r.wasMonitored() {
 		dates = append(dates, spread(r.Since, 1))
 	}
-	for _, f := range r.Imports {
+	for _, f := range r.filed {
 		last := later(f.Onboarded, f.LastReview)
 		switch due := last.AddDate(0, months, 0); {
 		case last.IsZero():

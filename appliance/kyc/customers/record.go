@@ -60,6 +60,9 @@ type Record struct {
 	// Imports holds what imports have said about the person, the oldest first.
 	Imports []records.ImportedFacts
 
+	// filed holds those of Imports that are no applications, and rated those that are not a stranger's.
+	filed, rated []records.ImportedFacts
+
 	asked string // the subject by which the person was named
 	facts ruleset.RiskFacts
 	first *command.Subject

@@ -122,7 +122,7 @@ func (r *Record) lastReview(rating string) time.Time {
 	last := later(r.onboarded, r.accepted)
 	if rating != ruleset.HighRisk {
 		last = later(last, r.verified)
-	} else if len(r.Imports) > 0 && r.Imports[0].At.Before(r.onboarded) { // the first verification here was not the onboarding
+	} else if len(r.filed) > 0 && r.filed[0].At.Before(r.onboarded) { // the first verification here was not the onboarding
 		last = r.accepted
 	}
 	for _, n := range r.Notes {

@@ -100,7 +100,10 @@ func (s *Service) Subject(ctx context.Context, c access.Caller, subject string) 
 		out.Sessions = v.SubjectSessionIDs(c.Tenant, row.Id, maxSessionsShown)
 		out.Linked = v.LinkedSubjects(c.Tenant, row.Id)
 		if row.ErasedNs == 0 && (c.HasRole(access.Reviewer) || c.HasRole(access.Compliance)) {
-			if out.Monitoring, err = v.MonitoringRecord(c.Tenant, row.Id); err != nil && !errors.Is(err, state.ErrNotFound) {
+			if out.Monitoring, err = v.MonitoringRecord(c.Tenant, row.Id); errors.Is(err, state.ErrNotFound) {
+				out.Monitoring, err = v.Application(c.Tenant, row.Id)
+			}
+			if err != nil && !errors.Is(err, state.ErrNotFound) {
 				return err
 			}
 		}

@@ -31,6 +31,7 @@ const (
 	Erased         = "erased"
 	Refused        = "refused"
 	Expired        = "expired" // the person is past their retention, and is not stored
+	Skipped        = "skipped" // the cluster cannot store the row's status yet
 	PicturesNeeded = "pictures_needed"
 )
 
@@ -46,11 +47,15 @@ type attempt struct {
 	sent   map[string][]byte
 
 	found     *batch.Single
-	basis     *command.Basis // of the customer's own rows
+	record    *command.Session // the monitoring record or the application that the row goes into; nil if there is none yet
+	basis     *command.Basis   // of the customer's own rows
 	bar       state.PictureBar
 	pictures  *pictures
 	applicant *standing.Applicant
-	out       api.ImportedCustomer
+	marks     *command.Marks // of an application with the status fraud
+	// hasPictures means that the record is to have the row's pictures, and areExpired that their retention has ended.
+	hasPictures, areExpired bool
+	out                     api.ImportedCustomer
 }
 
 // Import puts one customer on file or, in a dry run, says what that would do. A row that is refused is no error.
@@ -95,12 +100,17 @@ func (a *attempt) run(ctx context.Context, customer *list.Customer) (err error) 
 	if a.found, err = a.Batch.Find(a.caller, customer, isVouched); err != nil {
 		return err
 	}
-	if err := a.store.State.View(a.readFile); err != nil || a.out.Result == Erased {
+	if err := a.store.State.View(a.readFile); err != nil {
 		return err
 	}
-	if a.out.Result == Repeated {
+	switch {
+	case a.out.Result == Erased || a.out.Result == Expired || a.out.Result == Skipped:
+		return nil
+	case a.out.Result == Repeated:
 		err = a.recall()
-	} else {
+	case a.row.isApplication():
+		err = a.examineApplication(ctx)
+	default:
 		err = a.examine(ctx)
 	}
 	if err != nil || a.out.Result == PicturesNeeded {
@@ -109,8 +119,10 @@ func (a *attempt) run(ctx context.Context, customer *list.Customer) (err error) 
 	if a.of == nil {
 		return a.auditReading(ctx, "dry_run")
 	}
-	if err := a.found.Screen(ctx); err != nil {
-		return err
+	if !a.row.isApplication() {
+		if err := a.found.Screen(ctx); err != nil {
+			return err
+		}
 	}
 	if a.out.Result == Repeated || a.out.Result == Refused {
 		err = a.auditReading(ctx, a.out.Result)
@@ -126,18 +138,26 @@ func (a *attempt) run(ctx context.Context, customer *list.Customer) (err error) 
 // readFile sets the result as far as it follows from the state alone.
 func (a *attempt) readFile(v *state.View) (err error) {
 	tenant, subject := a.caller.Tenant, a.found.Subject()
+	if a.record = a.found.Record(); a.row.isApplication() {
+		if a.record, err = findApplication(v, tenant, subject); err != nil {
+			return err
+		}
+	}
 	switch {
+	case a.row.Status != "" && !v.SupportsImportedStatuses():
+		a.out.Result, a.out.Problem = Skipped, new("only customers can be imported until the upgrade is finalised; repeat the import then")
 	case subject == "" && v.WasErased(tenant, a.found.Index()):
 		a.out.Result = Erased
 	case subject == "":
 		a.out.Result = Created
-	case state.ImportEntry(a.found.Record(), a.of.GetId()) != nil:
+		err = a.applyRetention(v)
+	case state.ImportEntry(a.record, a.of.GetId()) != nil:
 		a.out.Result = Repeated
 	case a.hasReturned(v):
 		a.out.Result = Erased
 	default:
 		a.out.Result, a.basis = Updated, v.Basis(tenant, []string{subject}, nil)
-		a.bar, err = v.PictureBar(tenant, subject)
+		err = cmp.Or(a.findBar(v), a.noteStatus(v))
 		if was := a.found.Record(); was != nil {
 			if is, _ := v.Session(tenant, was.Id); is.GetRevision() != was.Revision { // so the basis would not cover what was read
 				return proposal.Refusal(state.SearchAgain)
@@ -145,6 +165,24 @@ func (a *attempt) readFile(v *state.View) (err error) {
 		}
 	}
 	a.out.Subject = opt.Of(subject)
+	return err
+}
+
+func (a *attempt) findBar(v *state.View) (err error) {
+	if !a.row.isApplication() {
+		a.bar, err = v.PictureBar(a.caller.Tenant, a.found.Subject())
+		return err
+	}
+
+	var pictures [][]byte
+	for slot := range a.row.Pictures {
+		index, err := a.pictureIndex(a.record.GetId(), slot)
+		if err != nil {
+			return err
+		}
+		pictures = append(pictures, index)
+	}
+	a.bar, err = v.ApplicationBar(a.caller.Tenant, a.found.Subject(), a.record, pictures)
 	return err
 }
 
@@ -161,7 +199,7 @@ func (a *attempt) recall() error {
 	if err != nil {
 		return err
 	}
-	all, err := records.OpenImportedFacts(u, a.found.Record())
+	all, err := records.OpenImportedFacts(u, a.record)
 	for _, f := range all {
 		if f.Import == a.of.Id {
 			a.out.Face, a.out.Problem = opt.Of(f.Face), opt.Of(f.Problem)
@@ -175,7 +213,7 @@ func (a *attempt) examine(ctx context.Context) (err error) {
 	identity := measurement.IdentitiesOf(a.found.Query())
 	hasThem, err := a.hasSamePictures()
 	switch {
-	case err != nil || len(a.row.Pictures) == 0:
+	case err != nil || len(a.row.Pictures) == 0 || a.areExpired:
 	case a.bar == state.BarWithdrawn:
 		a.pictures.leaveOut("the customer has withdrawn their consent")
 	case hasThem:
@@ -184,7 +222,10 @@ func (a *attempt) examine(ctx context.Context) (err error) {
 		a.out.Result = PicturesNeeded
 		return nil
 	default:
-		a.pictures, err = a.measure(ctx, a.caller.Tenant, a.sent, identity)
+		err = a.inBackground(ctx, a.caller.Tenant, func(ctx context.Context) (err error) {
+			a.pictures, err = a.examinePictures(ctx, a.caller.Tenant, a.sent, identity)
+			return err
+		})
 	}
 	if err != nil {
 		return err
@@ -200,12 +241,12 @@ func (a *attempt) examine(ctx context.Context) (err error) {
 	if scan := a.pictures.document; standing.CertainIdentity(scan) != nil && person.Differ(identity, measurement.IdentityOf(scan)) != person.SameIdentity {
 		a.found.AlsoScreen(measurement.HolderQuery(scan))
 	}
-	a.out.Problem = opt.Of(strings.Join(a.pictures.problems, "; "))
+	a.out.Problem, a.hasPictures = opt.Of(strings.Join(a.pictures.problems, "; ")), a.out.Face != nil
 	return cmp.Or(err, a.setApplicant(identity))
 }
 
 func (a *attempt) setApplicant(identity []person.Identity) (err error) {
-	record := cmp.Or(a.found.Record(), &command.Session{Tenant: a.caller.Tenant, Subject: a.found.Subject(), Kind: state.KindMonitoring})
+	record := cmp.Or(a.record, &command.Session{Tenant: a.caller.Tenant, Subject: a.found.Subject(), Kind: state.KindMonitoring})
 	a.applicant = &standing.Applicant{Session: record, Face: a.pictures.face, Identities: [][]person.Identity{identity}}
 	a.applicant.Documents, err = a.Standing.DocumentIndex(a.caller.Tenant, a.pictures.document)
 	return err
@@ -255,8 +296,8 @@ func (a *attempt) refuse(why string) {
 
 // hasSamePictures reports whether an earlier import has stored exactly the row's pictures, as with most rows of a corrected file.
 func (a *attempt) hasSamePictures() (bool, error) {
-	record := a.found.Record()
-	if !state.HasImportedFace(record) {
+	record := a.record
+	if !state.HasImportedPictures(record) {
 		return false, nil
 	}
 	for _, slot := range state.ImportSlots() {
@@ -287,6 +328,10 @@ func (a *attempt) auditReading(ctx context.Context, reason string) error {
 // report adds the screening's outcome, and the duplicates of a face that was on file already.
 func (a *attempt) report(ctx context.Context) error {
 	a.Standing.FollowUp(ctx, a.caller.Tenant, a.found.Subject())
+	if a.row.isApplication() {
+		a.out.Subject = opt.Of(a.found.Subject())
+		return nil
+	}
 	result, note, caseID, err := a.found.Outcome()
 	a.out.Subject, a.out.Screening, a.out.Case = opt.Of(a.found.Subject()), &result, opt.Of(caseID)
 	a.out.Notes = slices.DeleteFunc(append(a.out.Notes, note), func(text string) bool { return text == "" })

@@ -29,26 +29,25 @@ const maxSimilar = 10
 func (a *attempt) enrol(ctx context.Context) error {
 	first := proposal.Event(a.caller, audit.MonitoringImportRow, "session", "")
 	first.Reason, first.Facts = a.out.Result, map[string]string{"import": a.of.Id}
-	monitor, u, alerts, err := a.found.Enrol(ctx, first, len(state.ImportSlots())+1)
+	p, u, alerts, err := a.newCommand(ctx, first)
 	if err != nil {
 		return err
 	}
 	record := a.applicant.Session
-	record.Id, record.Subject = a.found.Record().Id, a.found.Subject()
 	first.ObjectId, first.Subject = record.Id, record.Subject
-	p := &command.ImportCustomer{Monitor: monitor, Entry: &command.ImportEntry{Import: a.of.Id, Pictures: a.out.Face != nil}, Documents: a.applicant.Documents}
-	facts := records.ImportedFacts{Import: a.of.Id, LegalBasis: a.of.LegalBasis, Face: opt.Value(a.out.Face), Problem: opt.Value(a.out.Problem),
-		Risk: a.row.Risk, Onboarded: a.row.Onboarded, LastReview: a.row.LastReview, Expiry: a.row.Expiry}
-	if p.Entry.Sealed, err = records.SealJSON(u, records.ImportedPlace(record.Id, a.of.Id), facts); err != nil {
+	if p.Entry, err = a.sealEntry(u); err != nil {
 		return err
 	}
+
 	events := append([]*command.Event{first}, alerts...)
-	if a.pictures.face == nil {
-		return a.commit(ctx, p, events)
+	var added []*command.Event
+	if a.hasPictures && len(a.pictures.files) > 0 {
+		if added, err = a.storePictures(ctx, u, p); err != nil {
+			return err
+		}
 	}
-	added, err := a.storePictures(ctx, u, p)
-	if err != nil {
-		return err
+	if p.Template == nil {
+		return a.commit(ctx, p, append(events, added...))
 	}
 	for range maxTries {
 		if err = a.pacer.inTurn(ctx, a.hasJobs, func() error { return a.commitFace(ctx, p, slices.Concat(events, added)) }); !standing.IsStale(err) {
@@ -56,6 +55,47 @@ func (a *attempt) enrol(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// newCommand returns the command that puts a row into its record, the person's key, and the events of their alerts. It names both in
+// the applicant's session.
+func (a *attempt) newCommand(ctx context.Context, first *command.Event) (p *command.ImportCustomer, u *keys.Subject, alerts []*command.Event, err error) {
+	p = &command.ImportCustomer{Documents: a.applicant.Documents, Marks: a.marks}
+	record := a.applicant.Session
+	defer func() { record.Subject = a.found.Subject() }()
+	if !a.row.isApplication() {
+		p.Monitor, u, alerts, err = a.found.Enrol(ctx, first, len(state.ImportSlots())+1)
+		record.Id = a.found.Record().GetId()
+		return p, u, alerts, err
+	}
+
+	if record.Id == "" {
+		if record.Id, _, err = a.store.NewSession(record.Tenant); err != nil {
+			return nil, nil, nil, err
+		}
+	}
+	if p.Monitor, u, err = a.found.Describe(record.Id); err == nil && a.row.Status == state.ImportedFraud {
+		p.Finding, err = standing.SealImportedFinding(u, record.Id)
+	}
+	return p, u, nil, err
+}
+
+// sealEntry returns what the import adds to the record.
+func (a *attempt) sealEntry(u *keys.Subject) (e *command.ImportEntry, err error) {
+	r := a.row
+	e = &command.ImportEntry{Import: a.of.Id, Pictures: a.hasPictures, Status: r.Status, EndedNs: r.endedNs(), Perpetrator: r.Perpetrator}
+	e.Sealed, err = records.SealJSON(u, records.ImportedPlace(a.applicant.Session.Id, a.of.Id), records.ImportedFacts{
+		Import:     a.of.Id,
+		PEP:        r.PEP,
+		LegalBasis: a.of.LegalBasis,
+		Face:       opt.Value(a.out.Face),
+		Problem:    opt.Value(a.out.Problem),
+		Risk:       r.Risk,
+		Onboarded:  r.Onboarded,
+		LastReview: r.LastReview,
+		Expiry:     r.Expiry,
+	})
+	return e, err
 }
 
 func (a *attempt) hasJobs() bool {
@@ -87,6 +127,9 @@ func (a *attempt) storePictures(ctx context.Context, u *keys.Subject, p *command
 		}
 		p.Evidence, events = append(p.Evidence, e), append(events, added)
 	}
+	if probe == nil {
+		return events, nil
+	}
 	if p.Template, err = faces.SealTemplates(u, record.Id, probe.Template, probe.Second()); err != nil {
 		return nil, err
 	}
@@ -116,8 +159,10 @@ func (a *attempt) commit(ctx context.Context, p *command.ImportCustomer, events 
 	if p.Hold, p.Bases = nil, nil; a.basis != nil {
 		p.Bases = append(p.Bases, a.basis)
 	}
-	if err := a.Standing.AssessImport(ctx, a.applicant, p); err != nil {
-		return err
+	if !a.row.isApplication() { // which nobody is to approve
+		if err := a.Standing.AssessImport(ctx, a.applicant, p); err != nil {
+			return err
+		}
 	}
 	answer, err := a.store.Propose(ctx, a.caller, command.Type_IMPORT_CUSTOMER, p, nil, events...)
 	if err != nil {

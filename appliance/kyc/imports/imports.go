@@ -4,7 +4,8 @@
 // their pictures. Each row is then sent with its proof, to any node, and becomes one command. So no copy of the file outlives an
 // erasure, a node's memory does not depend on the file's size, and there is no run that a leader's death could lose.
 //
-// An imported customer is a monitoring record with pictures, a template and one entry for each import.
+// An imported customer is a monitoring record with pictures, a template and one entry for each import. Anybody whom the bank has not
+// accepted gets an application instead, which is never on file, and has the finding if the row is marked as fraud.
 package imports
 
 import (
@@ -82,7 +83,7 @@ func (s *Service) describe(m *command.CustomerImport) *api.CustomerImport {
 		ProposedBy: m.Proposal.GetBy().GetId(), ProposedAt: time.Unix(0, m.Proposal.GetAtNs()).UTC(), ApprovedBy: opt.Of(m.ApprovedBy.GetId()),
 		ClosesAt: time.Unix(0, state.ImportClosesNs(m)).UTC(),
 		Files: api.CustomerImportFiles{Digest: hex.EncodeToString(m.Digest), FileSha256: hex.EncodeToString(m.FileSha256), Rows: int(m.Rows),
-			Pictures: int(m.Pictures)}}
+			Pictures: int(m.Pictures), Fraud: int(m.Fraud)}}
 	switch {
 	case m.State != state.ImportApproved:
 	case m.Undo != nil:
@@ -129,6 +130,9 @@ func (s *Service) Change(ctx context.Context, c access.Caller, in api.CustomerIm
 	if err := s.checkSupported(ctx, c); err != nil {
 		return nil, err
 	}
+	if p.Of.Fraud > 0 && !s.supportsStatuses() {
+		return nil, problem.NotFinalised("rows that are marked as fraud cannot be imported", "")
+	}
 	before := p.Of
 	if p.Step == state.StepPropose {
 		p.Of.Id = s.store.NewID(id.Import)
@@ -155,7 +159,16 @@ func (s *Service) Change(ctx context.Context, c access.Caller, in api.CustomerIm
 		}
 	}
 	out.KeptSubjects = opt.Slice(kept)
-	return out, s.cleanUp(c.Tenant, a)
+	if err := s.cleanUp(c.Tenant, a); err != nil || p.Step != state.StepContinueUndo {
+		return out, err
+	}
+	s.Standing.FollowUpAll(ctx, c.Tenant) // before the next step deletes the faces that this needs
+	return out, nil
+}
+
+func (s *Service) supportsStatuses() bool {
+	is, _ := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.SupportsImportedStatuses(), nil }) // the commit meets the same error
+	return is
 }
 
 // cleanUp removes from this node the pictures and faces that a command has deleted.
@@ -179,10 +192,11 @@ func parseChange(in api.CustomerImportChange) (*command.ChangeCustomerImport, er
 	f := opt.Value(in.Files)
 	digest, err1 := hex.DecodeString(f.Digest)
 	file, err2 := hex.DecodeString(f.FileSha256)
-	if errors.Join(err1, err2) != nil || len(digest) != sha256.Size || len(file) != sha256.Size || f.Rows < 1 || f.Rows > list.MaxCustomers || f.Pictures < 0 {
+	if errors.Join(err1, err2) != nil || len(digest) != sha256.Size || len(file) != sha256.Size || f.Rows < 1 || f.Rows > list.MaxCustomers || min(f.Pictures, f.Fraud) < 0 {
 		return nil, problem.New(problem.BadValue, "files must have two digests in hexadecimal, and 1 to %d rows", list.MaxCustomers).WithField("files")
 	}
 	p.Of.Digest, p.Of.FileSha256, p.Of.Rows, p.Of.Pictures = digest, file, uint64(f.Rows), uint64(f.Pictures)
+	p.Of.Fraud = uint64(f.Fraud)
 	if in.Step == state.StepPropose && (f.Pictures > 0 || p.Of.LegalBasis != "") && !slices.Contains(LegalBases(), p.Of.LegalBasis) {
 		return nil, problem.New(problem.BadValue, "the legal basis must be one of %s", strings.Join(LegalBases(), ", ")).WithField("legal_basis")
 	}

@@ -23,7 +23,7 @@ import (
 
 // pictures holds those of a row's pictures that can be used, and what they show.
 type pictures struct {
-	files    map[string][]byte // by slot; empty if there is no face
+	files    map[string][]byte // by slot; empty if a customer has no face
 	face     *faces.Probe
 	document *document.Document // may be nil
 	problems []string
@@ -39,23 +39,27 @@ func faceSource(hasPhotograph bool) string {
 	return records.FromDocument
 }
 
-// measure is examine in a turn of the background work, so that an import yields to verifications and to new sanctions.
-func (s *Service) measure(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (p *pictures, err error) {
-	err = s.store.Walks.Worker(tenant, walk.Normal).Step(ctx, func() (err error) {
-		p, err = s.examine(ctx, tenant, files, identity)
-		return err
-	})
-	return p, err
+// inBackground runs the models in a turn of the background work, so that an import yields to verifications and to new sanctions.
+func (s *Service) inBackground(ctx context.Context, tenant string, measure func(context.Context) error) error {
+	return s.store.Walks.Worker(tenant, walk.Normal).Step(ctx, func() error { return measure(onnx.Claim{Owner: tenant, Background: true}.Context(ctx)) })
 }
 
-// examine finds the face in a row's pictures. A photograph is preferred to a portrait. Pictures that contradict each other, or the
+// verifier returns the one that reads a tenant's pictures with a pack.
+func (s *Service) verifier(tenant string, by *packs.Pack) (*measurement.Verifier, error) {
+	active, err := s.Standing.Policies.For(tenant, by.Calibration())
+	if err != nil {
+		return nil, err
+	}
+	return s.Verifier.WithLayouts(active.Layouts).WithEngine(by.Engine), nil
+}
+
+// examinePictures finds the face in a row's pictures. A photograph is preferred to a portrait. Pictures that contradict each other, or the
 // row's identity, have probably been mixed up.
-func (s *Service) examine(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (*pictures, error) {
+func (s *Service) examinePictures(ctx context.Context, tenant string, files map[string][]byte, identity []person.Identity) (*pictures, error) {
 	set, err := s.Standing.Models.Current()
 	if err != nil {
 		return nil, err
 	}
-	ctx = onnx.Claim{Owner: tenant, Background: true}.Context(ctx)
 	p := &pictures{files: maps.Clone(files)}
 	photograph, err1 := s.findFace(ctx, tenant, set.Active, p, state.SlotSelfie)
 	scan, err2 := s.findFace(ctx, tenant, set.Active, p, state.SlotFront, state.SlotBack)
@@ -84,11 +88,11 @@ func (s *Service) examine(ctx context.Context, tenant string, files map[string][
 func (s *Service) findFace(ctx context.Context, tenant string, by *packs.Pack, p *pictures, slots ...string) (found measurement.FiledFace, err error) {
 	some := maps.Clone(p.files)
 	maps.DeleteFunc(some, func(slot string, _ []byte) bool { return !slices.Contains(slots, slot) })
-	active, err := s.Standing.Policies.For(tenant, by.Calibration())
+	verifier, err := s.verifier(tenant, by)
 	if err != nil || len(some) == 0 {
 		return found, err
 	}
-	found, err = s.Verifier.WithLayouts(active.Layouts).WithEngine(by.Engine).FindFiledFace(ctx, evidenceOf(some))
+	found, err = verifier.FindFiledFace(ctx, evidenceOf(some))
 	if unusable, ok := errors.AsType[*measurement.InputError](err); ok {
 		found.Fault, err = fmt.Sprintf("cannot be read: %v", unusable.Err), nil
 	}

@@ -93,6 +93,21 @@ func (r *row) customer() (*list.Customer, error) {
 	return c, c.Check()
 }
 
+func (r *row) isApplication() bool { return state.IsApplicationStatus(r.Status) }
+
+// endedNs returns when the relationship or the application ended, or 0 if the row does not say. The day of an onboarding says when an
+// application was turned down or left, but not when a fraud came to light.
+func (r *row) endedNs() int64 {
+	day := r.Ended
+	if day.IsZero() && r.isApplication() && r.Status != state.ImportedFraud {
+		day = slices.MaxFunc([]time.Time{r.Onboarded, r.LastReview}, time.Time.Compare)
+	}
+	if day.IsZero() {
+		return 0
+	}
+	return max(1, max(0, day.Unix())*int64(time.Second))
+}
+
 func (r *row) check(now time.Time) error {
 	tomorrow := now.AddDate(0, 0, 1) // in some time zone it is today
 	switch {
@@ -100,8 +115,14 @@ func (r *row) check(now time.Time) error {
 		return errors.New("the reference is empty, so the customer could not be recognised when they return")
 	case r.Risk != "" && !slices.Contains(ruleset.Ratings(), r.Risk):
 		return errors.New("the risk must be low, medium or high")
-	case r.Onboarded.After(tomorrow) || r.LastReview.After(tomorrow):
-		return errors.New("the onboarding and the last review cannot be in the future")
+	case r.Onboarded.After(tomorrow) || r.LastReview.After(tomorrow) || r.Ended.After(tomorrow):
+		return errors.New("the onboarding, the last review and the end cannot be in the future")
+	case r.Status != "" && r.Status != state.ImportedFormer && !r.isApplication():
+		return errors.New("the status must be former, applicant, rejected or fraud, or be left out for a customer")
+	case r.Status == "" && !r.Ended.IsZero():
+		return errors.New("a customer's relationship has no end")
+	case r.Perpetrator && r.Status != state.ImportedFraud:
+		return errors.New("only a row with the status fraud can be a perpetrator's")
 	case r.Kind == list.Organisation && len(r.Pictures) > 0:
 		return errors.New("an organisation has no face: remove its pictures")
 	}

@@ -13,6 +13,8 @@ type FiledFace struct {
 	Template face.Template      // empty if there is a fault
 	Fault    string             // completes "the picture ..."
 	Document *document.Document // of a scan; may be nil
+
+	aligned *alignedFace // may be nil
 }
 
 // rivalFace is the height of a second face, relative to the largest, from which it is unclear whom a photograph shows.
@@ -67,5 +69,5 @@ func filedFaceOf(who *alignedFace) FiledFace {
 	case who.defect != "":
 		return FiledFace{Fault: "has a face that is too " + string(who.defect)}
 	}
-	return FiledFace{Template: who.template}
+	return FiledFace{Template: who.template, aligned: who}
 }

@@ -16,9 +16,14 @@ const (
 
 // ImportedFacts is what one import says about a customer, besides the identity. It is stored sealed, as JSON.
 type ImportedFacts struct {
-	Import string    `json:"import"`
-	At     time.Time `json:"at,omitzero"`
+	Import string `json:"import"`
 
+	// At, Status and Ended are not sealed, because the state acts on them.
+	At     time.Time `json:"at,omitzero"`
+	Status string    `json:"status,omitempty"`
+	Ended  time.Time `json:"ended,omitzero"`
+
+	PEP        bool      `json:"pep,omitempty"`
 	LegalBasis string    `json:"legal_basis,omitempty"`
 	Face       string    `json:"face,omitempty"` // its source; empty unless the face on the record is this import's
 	Risk       string    `json:"risk,omitempty"`
@@ -43,6 +48,9 @@ func OpenImportedFacts(u *keys.Subject, row *command.Session) (all []ImportedFac
 		}
 		if f.At = time.Unix(0, e.AtNs).UTC(); !e.Pictures {
 			f.Face = ""
+		}
+		if f.Status = e.Status; e.EndedNs != 0 {
+			f.Ended = time.Unix(0, e.EndedNs).UTC()
 		}
 		all = append(all, f)
 	}

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"crypto/sha256"
 	"errors"
 	"slices"
 	"strings"
@@ -204,4 +205,14 @@ func NumberIndexes(t *keys.Tenant, numbers []string) (all [][]byte, err error) {
 		all = append(all, index)
 	}
 	return all, nil
+}
+
+// SuspectNumbers returns the indexes under which a finding has the numbers with some indexes. They differ from those of a customer's
+// file, so that either can go without the other.
+func SuspectNumbers(indexes [][]byte) (all [][]byte) {
+	for _, index := range indexes {
+		sum := sha256.Sum256(append([]byte("suspect "), index...))
+		all = append(all, sum[:])
+	}
+	return all
 }

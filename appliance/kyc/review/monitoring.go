@@ -50,7 +50,7 @@ func FitsMonitoring(record *command.Session, reason string) bool {
 	case "confirmed":
 		return record.Imported != nil
 	case state.ReasonOtherOnFile, state.ReasonOtherPerson, state.ReasonForged, "blocklisted", "several_identities":
-		return state.HasImportedFace(record)
+		return state.HasImportedFace(record) || state.IsApplication(record)
 	}
 	return slices.Contains([]string{"not_listed", "match_accepted", "listed", "not_established", "withdrawn"}, reason)
 }

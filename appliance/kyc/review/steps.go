@@ -221,7 +221,7 @@ func (s *Service) loadCaseOrDecision(tenant, of string) (*command.Case, error) {
 	}
 
 	keepsFinding := x.AlertsOf != "" && x.State == state.Unmonitored
-	isImported := state.IsImported(x) && x.State == state.Monitored
+	isImported := (state.IsImported(x) && x.State == state.Monitored) || state.ImportedStatus(x) == state.ImportedFraud
 	if x.State != state.Approved && x.State != state.Rejected && !keepsFinding && !isImported {
 		return nil, err
 	}

@@ -156,7 +156,7 @@ func (s *Service) TemplateDocument(tenant string, d *document.Document) ([]byte,
 func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Applicant, err error) {
 	if state.IsMonitoring(x) {
 		a := &Applicant{Session: x, Documents: x.Marks.GetDocuments()}
-		if state.HasImportedFace(x) {
+		if state.HasImportedFace(x) || (state.IsApplication(x) && state.ShowsPresenter(x, nil)) {
 			a.Face, err = s.Faces.SelfieOf(ctx, x)
 		}
 		return a, err

@@ -1,13 +1,13 @@
 package standing
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"slices"
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -26,6 +26,8 @@ type Objection struct {
 	Victim bool
 	// Second means that an approval takes two people, and Compliance that they must be from compliance.
 	Second, Compliance bool
+	// OfPhotograph means that the face differs from an imported one, which may itself be wrong.
+	OfPhotograph bool
 
 	keys []string // for Past.weighed
 }
@@ -95,7 +97,7 @@ func (r *Assessment) read(v *state.View) error {
 		for _, c := range r.matching {
 			subjects = append(subjects, c.Subject)
 		}
-		indexes := slices.Concat(a.Documents, a.numbers)
+		indexes := slices.Concat(a.Documents, a.numbers, records.SuspectNumbers(a.numbers))
 		r.Basis = v.Basis(tenant, slices.Clone(subjects), indexes)
 		for _, d := range indexes {
 			subjects = append(subjects, v.Sharers(tenant, d)...)
@@ -211,9 +213,7 @@ func (s *Service) checkFindings(ctx context.Context, r *Assessment) error {
 // objectTo returns the objection that a finding gives. It has no keys if the finding does not hold the session.
 func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn bool) (o Objection, err error) {
 	o = Objection{Reason: state.ReasonSharedFinding, Finding: f, Session: f.session.GetId(), Second: f.Confirmed, Compliance: f.compliance}
-	hasDocument := slices.ContainsFunc(f.documents, func(d []byte) bool {
-		return slices.ContainsFunc(r.applicant.Documents, func(own []byte) bool { return bytes.Equal(d, own) })
-	})
+	hasDocument := shareAny(f.documents, slices.Concat(r.applicant.Documents, records.SuspectNumbers(r.applicant.numbers)))
 	sameFace, err := s.sharedFace(ctx, r, f, isOwn || hasDocument)
 	if err != nil {
 		return o, err
@@ -327,6 +327,10 @@ func describe(f *Finding, ways []Way) string {
 		return "somebody with this " + shared + " is a true match of a screening list"
 	case f.Kind == Alert:
 		return "somebody with this " + shared + " has an open screening alert"
+	case f.IsImported() && f.Confirmed:
+		return "the bank's archive names somebody with this " + shared + " as a fraudster"
+	case f.IsImported():
+		return "the bank's archive connects this " + shared + " with a fraud"
 	case f.Confirmed:
 		return "a session with this " + shared + " was rejected for fraud"
 	}

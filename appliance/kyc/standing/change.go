@@ -215,10 +215,22 @@ func (s *Service) checkChanges(_ context.Context, r *Assessment) error {
 	}
 	for _, c := range r.proposed.changes() {
 		if c.Kind.Approvers() != person.Rules {
-			r.Objections = append(r.Objections, objectionTo(c))
+			r.addChange(c)
 		}
 	}
 	return nil
+}
+
+// addChange adds the objection to a change. One that an imported photograph gives comes first, because nobody here has checked that.
+func (r *Assessment) addChange(c person.Change) {
+	o := objectionTo(c)
+	if c.Kind != person.OtherFace || !r.isImported(c.Against) {
+		r.Objections = append(r.Objections, o)
+		return
+	}
+	o.OfPhotograph = true
+	o.Text = "the face differs from the photograph in the bank's archive, so first check whether that photograph is wrong"
+	r.Objections = slices.Insert(r.Objections, 0, o)
 }
 
 // sealChange returns a proposed change in the form of a command.

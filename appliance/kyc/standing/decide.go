@@ -44,7 +44,10 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 		return nil
 	}
 	cmd.Marks = c.marks(a.Documents)
-	if cmd.Suspicion, err = c.suspicion(u); err != nil || !state.AwaitsRetake(a.Session) {
+	if cmd.Suspicion, err = c.suspicion(u); cmd.Suspicion != nil {
+		cmd.Marks.ImportedFaces = r.importedFaces()
+	}
+	if err != nil || !state.AwaitsRetake(a.Session) {
 		return err
 	}
 	return s.keepMarkedFace(ctx, r, cmd)

@@ -23,6 +23,8 @@ type Dismissal struct {
 	By     string
 	At     time.Time
 	Reason string // empty if it is damaged
+	// OfImport means that an import was undone or corrected, so that nobody has given a reason.
+	OfImport bool
 }
 
 // Dismissals returns the dismissals of a session's finding. It has none if there is no finding.
@@ -46,7 +48,7 @@ func (s *Service) Dismissals(x *command.Session) (*Dismissals, error) {
 	}
 	for _, step := range steps {
 		reason, _ := u.Open(records.Place("cases", "note", x.Id), step.Note) // damage must not hide who has dismissed it
-		out.All = append(out.All, Dismissal{By: step.By.GetId(), At: timeOf(step.AtNs), Reason: string(reason)})
+		out.All = append(out.All, Dismissal{By: step.By.GetId(), At: timeOf(step.AtNs), Reason: string(reason), OfImport: len(step.Note) == 0})
 	}
 	return out, nil
 }

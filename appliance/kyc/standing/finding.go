@@ -59,6 +59,9 @@ type Finding struct {
 // their passport does not thereby clear the impostor's face.
 func (f *Finding) keyOf(way Way) string { return f.key + "/" + string(way) }
 
+// IsImported reports whether the finding is from the bank's archive.
+func (f *Finding) IsImported() bool { return f.Kind == Fraud && state.IsApplication(f.session) }
+
 // isReplay reports whether the finding's selfie may show somebody who was not there.
 func (f *Finding) isReplay() bool {
 	return f.row != nil && (f.row.Replayed || f.session.Marks.GetReplayed() && !state.ShowsPresenter(f.session, f.row))

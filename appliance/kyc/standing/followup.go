@@ -80,9 +80,16 @@ func (s *Service) FollowUp(ctx context.Context, tenant, subject string) {
 	}
 }
 
+// FollowUpAll is FollowUp for all of a tenant's subjects.
+func (s *Service) FollowUpAll(ctx context.Context, tenant string) {
+	if err := s.workOn(ctx, tenant); err != nil {
+		s.Store.Log.Warn("some findings will reach the customers later", "tenant", tenant, "error", err)
+	}
+}
+
 // followUp stores the faces that a person's findings need, and opens a case for each customer who shares one. A session that is
 // decided meanwhile sees the finding itself, so none is missed. It also closes the cases of findings that were dismissed,
-// and gives impostors their records.
+// ends the suspicions that a wrong photograph has raised, and gives impostors their records.
 func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowUp) error {
 	p, err := s.Of(tenant, due.Subject)
 	if err != nil {
@@ -97,7 +104,7 @@ func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowU
 			return err
 		}
 	}
-	if err := s.enrolFaces(ctx, p); err != nil {
+	if err := cmp.Or(s.enrolFaces(ctx, p), s.recheckFindings(ctx, p)); err != nil {
 		return err
 	}
 	reaching := slices.DeleteFunc(slices.Clone(p.Findings), func(f *Finding) bool {

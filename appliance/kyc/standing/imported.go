@@ -2,10 +2,13 @@ package standing
 
 import (
 	"context"
+	"slices"
 
 	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -40,6 +43,51 @@ func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConf
 	return ImportConflicts{Identity: changes.Has(person.WholeIdentity), Face: changes.Has(person.OtherFace), Holder: changes.Has(person.OtherHolder)}, nil
 }
 
+// MarkApplication returns what the row of an application says about who came, if a finding is to rest on it. The applicant has the face
+// only if it is that of whoever came, and loses it if the file is another customer's. numbers holds those of the row's documents.
+func (s *Service) MarkApplication(ctx context.Context, a *Applicant, isProven bool, numbers []string) (*command.Marks, error) {
+	t, err := s.Store.TenantKey(a.Session.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	indexes, err := records.NumberIndexes(t, numbers)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.search(ctx, a); err != nil {
+		return nil, err
+	}
+
+	r := &Assessment{applicant: a}
+	if r.matching, err = s.matching(a.Found); err != nil {
+		return nil, err
+	}
+	if err := s.Store.State.View(r.read); err != nil {
+		return nil, err
+	}
+	if err := s.checkReplay(ctx, r); err != nil {
+		return nil, err
+	}
+	if r.isReplay {
+		a.Face = nil
+	}
+
+	c, err := s.CompareImport(ctx, a)
+	return &command.Marks{
+		Documents:     slices.Concat(a.Documents, records.SuspectNumbers(indexes)),
+		Live:          a.Face != nil && isProven,
+		Unproven:      a.Face != nil && !isProven,
+		OtherFace:     c.Face,
+		OtherIdentity: c.Identity,
+		OtherHolder:   c.Holder,
+	}, err
+}
+
+// SealImportedFinding returns the reasons of an application's finding. It has none, because no check has failed.
+func SealImportedFinding(u *keys.Subject, session string) ([]byte, error) {
+	return records.SealJSON(u, reasonsPlace(session), []string{})
+}
+
 // AssessImport adds to a row's command the case that a shared finding calls for, and the revisions that this rests on. As with
 // other customers, a victim is spared, and the screening sees to their own alerts.
 func (s *Service) AssessImport(ctx context.Context, a *Applicant, p *command.ImportCustomer) (err error) {
@@ -64,6 +112,11 @@ func (s *Service) AssessImport(ctx context.Context, a *Applicant, p *command.Imp
 	p.Bases = append(p.Bases, r.Basis)
 	for _, o := range r.Objections {
 		if o.Victim || o.Reason == screening.HitReason || o.Finding != nil && o.Finding.Source == a.Session.Id {
+			continue
+		}
+		if is, err := s.isAnsweredByImport(o); err != nil {
+			return err
+		} else if is {
 			continue
 		}
 		p.Hold = &command.FollowUp{Reason: state.ReasonSharedFinding}

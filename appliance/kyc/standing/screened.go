@@ -49,6 +49,9 @@ func (p *Standing) LastScreened(v *state.View, tenant string) (out Screened, err
 		if _, err := v.Identity(tenant, x.Id); (err != nil && x.State != state.Approved) || state.IsReauthentication(x) { // it has no name
 			continue
 		}
+		if state.IsApplication(x) { // it is not screened
+			continue
+		}
 		through, err := v.ScreenedThrough(x)
 		if err != nil {
 			return out, err

@@ -117,9 +117,9 @@ func (p *Standing) status(first *command.Subject) string {
 		case isUndecided(x) && state.IsStranger(x) && p.faceOnFile() != nil: // its case is not the customer's
 		case isUndecided(x):
 			has[UnderReview] = true
-		case x.State == state.Rejected:
+		case x.State == state.Rejected, state.ImportedStatus(x) == state.ImportedRejected, state.ImportedStatus(x) == state.ImportedFraud:
 			has[Rejected] = true
-		case x.State == state.Monitored:
+		case x.State == state.Monitored && (state.ImportedStatus(x) == "" || first.Relationship == state.RelationshipActive):
 			has[Monitored] = true
 		case x.State == state.Approved && state.VerifiesPerson(x):
 			has[Verified] = has[Verified] || p.Record.Entry(x.Id).GetReplacedAs() == ""
@@ -127,7 +127,11 @@ func (p *Standing) status(first *command.Subject) string {
 	}
 	order := []string{UnderReview, Former, Verified, Monitored, Rejected, Unverified}
 	status := order[slices.IndexFunc(order, func(status string) bool { return has[status] })]
-	if status == Unverified && len(p.Sessions) > 0 && p.Sessions[0].State == state.Unmonitored && p.Sessions[0].AlertsOf == "" {
+	newest := slices.IndexFunc(p.Sessions, func(x *command.Session) bool { return !state.IsApplication(x) })
+	if status != Unverified || newest < 0 {
+		return status
+	}
+	if x := p.Sessions[newest]; (x.State == state.Unmonitored && x.AlertsOf == "") || state.ImportedStatus(x) == state.ImportedFormer {
 		return Former
 	}
 	return status

@@ -61,8 +61,8 @@ func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (e
 			return err
 		}
 		x.Pictures = listPictures(row.Evidence, false)
-		x.PicturesDeleted = len(x.Pictures) == 0 && state.HasImportedFace(row)
-		x.PicturesUndone = len(x.Pictures) > 0 && !state.HasImportedFace(row) && row.AlertsOf == ""
+		x.PicturesDeleted = len(x.Pictures) == 0 && state.HasImportedPictures(row)
+		x.PicturesUndone = len(x.Pictures) > 0 && !state.HasImportedPictures(row) && row.AlertsOf == ""
 		identities, err := s.Store.MonitoredIdentities(u, row.Tenant, row.Id)
 		if len(identities) > 0 {
 			x.Monitored = records.NewCustomer(identities)

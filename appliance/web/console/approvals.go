@@ -179,6 +179,9 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 		files := r.Row.(*command.CustomerImport)
 		a.Icon, a.Link = "list", "/console/customers"
 		a.Text = fmt.Sprintf("%s with %s. Check the files first.", plural(files.Rows, "customer"), plural(files.Pictures, "picture"))
+		if files.Fraud > 0 {
+			a.Text += fmt.Sprintf(" It raises a finding for fraud against %d of them.", files.Fraud)
+		}
 		a.Command = r.Command()
 	case state.ProposedImportUndo:
 		a.Icon, a.Link = "erase", "/console/customers"

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -100,7 +101,7 @@ func (v *requestContext) applyDecision(of, decision, reason string) (*review.Cas
 		if decision == reject {
 			d.Outcome = state.Rejected
 		} else {
-			d.EarlierHolder = in.Get("earlier_holder")
+			d.EarlierHolder = cmp.Or(in.Get("earlier_holder"), question.EarlierHolder(in.Get("answer."+string(question.Photograph))))
 		}
 		if decision == approve && in.Has("asked") {
 			if err := v.checkAllAsked(of); err != nil {

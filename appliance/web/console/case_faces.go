@@ -42,7 +42,7 @@ func bestCrop(s *command.Session) string {
 // hasFaceToBlock reports whether a decided session or a monitoring record may have a face for the blocklist.
 func hasFaceToBlock(s *command.Session) bool {
 	if state.IsMonitoring(s) {
-		return state.HasImportedFace(s)
+		return state.HasImportedFace(s) || (state.IsApplication(s) && state.ShowsPresenter(s, nil))
 	}
 	return hasEvidence(s, state.SlotSelfie) || s.DiscardSelfie
 }
@@ -58,10 +58,10 @@ func (f *facesOf) face(view string) (ui.Face, bool) {
 		out.Lines = append(out.Lines, "Born "+ui.Day(f.who.Birth)+" · "+cmp.Or(f.who.Number, "no number"))
 	}
 	switch {
-	case state.HasImportedFace(f.Session.Session):
+	case state.HasImportedPictures(f.Session.Session):
 		what += ", imported on " + timeFromNs(f.Imported.FaceNs).UTC().Format(ui.DayLayout)
 	case state.IsMonitoring(f.Session.Session):
-		what += " from an import that was undone"
+		what += " from an import that was undone or corrected"
 	default:
 		what += " of " + timeFromNs(f.SubmittedNs).UTC().Format(ui.DayLayout)
 	}

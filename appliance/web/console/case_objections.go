@@ -44,7 +44,7 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 		}
 	}
 	p.NeedsTwo, p.NeedsCompliance = verdict.Second || len(earlier) > 0, verdict.Compliance
-	if len(verdict.EarlierHolders) > 0 {
+	if asksForEarlierHolder(verdict) {
 		p.EarlierHolders = verdict.EarlierHolders
 		p.HolderAnswers = earlierHolderOptions(v.r.PostForm.Get("earlier_holder"))
 	}
@@ -52,6 +52,14 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 		p.FirstApprover = v.actorName(first.By.GetId())
 	}
 	return nil
+}
+
+// asksForEarlierHolder reports whether an approval would displace anybody but the person in an imported photograph, who has a question
+// of their own.
+func asksForEarlierHolder(verdict *standing.Verdict) bool {
+	return slices.ContainsFunc(verdict.EarlierHolders, func(id string) bool {
+		return !slices.ContainsFunc(verdict.Objections, func(o standing.Objection) bool { return o.OfPhotograph && o.Session == id })
+	})
 }
 
 // objectionViews returns the objections of a verdict. A case that is decided, or was opened before command version 7, may
@@ -62,12 +70,14 @@ func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdic
 		described = append(described, api.Objection{Reason: state.ReasonSameFace, Session: &c.SameFaceAs,
 			Text: "Somebody with this face had a screening alert or a true match when the case was opened."})
 	}
-	for _, o := range described {
+	for i, o := range described {
 		view := ui.Objection{Title: review.ShortReason(o.Reason), Text: o.Text, Session: opt.Value(o.Session), Entry: opt.Value(o.BlocklistEntry)}
 		view.Topic = string(question.TopicOf(o.Reason))
 		switch {
 		case view.Entry != "":
 			view.Title, view.Topic = "On the blocklist", string(question.Blocklist)
+		case i < len(verdict.Objections) && verdict.Objections[i].OfPhotograph:
+			view.Title, view.Topic = "Imported photograph", string(question.Photograph)
 		case o.Reason != state.ReasonSharedFinding:
 		case opt.Value(o.Confirmed):
 			view.Title = "Confirmed finding"
@@ -91,6 +101,11 @@ func comparedFaces(c *review.Case, objections []ui.Objection, seen *resultDetail
 	add := func(id, title, topic string) {
 		if id != "" && id != c.Session && !slices.ContainsFunc(all, func(o comparedFace) bool { return o.id == id }) {
 			all = append(all, comparedFace{id, title, topic})
+		}
+	}
+	for _, o := range objections {
+		if o.Topic == string(question.Photograph) {
+			add(o.Session, o.Title, o.Topic)
 		}
 	}
 	add(seen.EarlierSession, "This customer on file", string(question.Customer))

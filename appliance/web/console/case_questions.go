@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -18,11 +19,13 @@ import (
 // topicsOf returns what a case must ask about. An alert that is not judged is a question of its own.
 func topicsOf(p *ui.Case, c *review.Case) map[question.Topic]bool {
 	asked := map[question.Topic]bool{}
-	for _, code := range c.Reasons {
-		asked[question.TopicOf(code)] = true
-	}
 	for _, o := range p.Objections {
 		asked[question.Topic(o.Topic)] = true
+	}
+	for _, code := range c.Reasons {
+		if code != standing.ReasonOtherFace || !asked[question.Photograph] {
+			asked[question.TopicOf(code)] = true
+		}
 	}
 	if len(asked) == 0 || slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Action == state.StepReopen && s.Reason == "" }) {
 		asked[question.Reopened] = true
@@ -69,7 +72,7 @@ func (v *requestContext) checkAllAsked(of string) error {
 			return problem.New(problem.CaseClosed, "the case has a new question").WithAdvice("answer it, then decide")
 		}
 	}
-	if err == nil && len(verdict.EarlierHolders) > 0 && v.r.PostForm.Get("earlier_holder") == "" {
+	if err == nil && asksForEarlierHolder(verdict) && v.r.PostForm.Get("earlier_holder") == "" {
 		return problem.New(problem.BadValue, "this approval takes the place of an earlier holder").WithField("earlier_holder").
 			WithAdvice("say below the outcome what the earlier holder was")
 	}
@@ -115,7 +118,7 @@ func (v *requestContext) addQuestions(p *ui.Case, s *session.Session, c *review.
 // answerFilter returns a function that reports whether the review service would take an answer for this case.
 func (v *requestContext) answerFilter(p *ui.Case, s *session.Session, c *review.Case) func(code string) bool {
 	onlyMonitoring, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id) // after an error, the decision itself refuses the others
-	appealsKeptFinding := c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
+	appealsKeptFinding := (c.AlertsOf != "" || state.IsApplication(s.Session)) && slices.Contains(c.Reasons, state.ReasonAppealed)
 	shares := appealsKeptFinding || slices.Contains(c.Reasons, state.ReasonSharedFinding)
 	return func(code string) bool {
 		switch code {

@@ -58,6 +58,9 @@ func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
 		reopen.Title = "Review the imported customer"
 		reopen.Text = "This opens a case, in which you can confirm or reject the customer. Until then, nobody re-authenticates with the imported face. " +
 			"To correct a spelling or a picture, import a corrected file instead."
+	case s.State == state.Unmonitored && state.ImportedStatus(s.Session) == state.ImportedFraud:
+		reopen.Title = "Review the imported fraud"
+		reopen.Text = "This opens a case. A rejection for fraud confirms the finding, and an approval ends it. Neither makes this person a customer."
 	default:
 		return nil
 	}

@@ -25,6 +25,8 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 	case s.AlertsOf != "":
 		status := ui.Status{Text: "Findings taken over from another customer’s reference", Tone: "info", Icon: "list"}
 		return []ui.TimelineEntry{{Status: status, At: row.At, Session: s.AlertsOf}}
+	case state.IsApplication(s.Session):
+		e = ui.TimelineEntry{Status: ui.Status{Text: "Application from the bank’s archive", Icon: "file"}, At: row.At, Session: s.Id}
 	case state.IsMonitoring(s.Session):
 		e = ui.TimelineEntry{Status: ui.Status{Text: "Monitoring started", Tone: "info", Icon: "list"}, At: row.At, Detail: "From the bank's file"}
 	case s.Decision == nil:
@@ -56,7 +58,7 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 		}
 		all = append(all, e)
 	}
-	if s.MonitoringEndedNs != 0 {
+	if s.MonitoringEndedNs != 0 && !state.IsApplication(s.Session) {
 		all = append(all, ui.TimelineEntry{Status: ui.Status{Text: "Monitoring ended", Icon: "list"}, At: timeFromNs(s.MonitoringEndedNs)})
 	}
 	return all

@@ -43,8 +43,12 @@ func (v *requestContext) addDismissals(p *ui.Customer, s *session.Session) error
 	}
 
 	for _, one := range found.All {
+		text := "Finding dismissed as an error"
+		if one.OfImport {
+			text = "Finding ended, because an import was undone or corrected"
+		}
 		p.Timeline = append(p.Timeline, ui.TimelineEntry{
-			Status:  ui.Status{Text: "Finding dismissed as an error", Tone: "good", Icon: "check"},
+			Status:  ui.Status{Text: text, Tone: "good", Icon: "check"},
 			At:      one.At,
 			By:      v.actorLabel(one.By),
 			Note:    one.Reason,

@@ -37,6 +37,9 @@ func statusOf(s *command.Session) ui.Status {
 	if state.IsImported(s) && s.State == state.Monitored {
 		return importedStatus()
 	}
+	if state.IsApplication(s) && s.State == state.Unmonitored {
+		return applicationStatus(s)
+	}
 	if state.AwaitsStaff(s) {
 		return ui.Status{Text: "Asks for staff", Tone: "warn", Icon: "help"}
 	}

@@ -15,19 +15,20 @@ type Topic string
 
 // The topics.
 const (
-	Lists     Topic = "lists"
-	TrueMatch Topic = "match"
-	Reopened  Topic = "reopened"
-	Corrected Topic = "corrected"
-	SetAside  Topic = "aside"
-	Blocklist Topic = "blocklist"
-	Finding   Topic = "finding"
-	Customer  Topic = "customer"
-	Duplicate Topic = "duplicate"
-	Person    Topic = "person"
-	Live      Topic = "live"
-	Document  Topic = "document"
-	Other     Topic = "other"
+	Photograph Topic = "photograph" // only an objection asks it
+	Lists      Topic = "lists"
+	TrueMatch  Topic = "match"
+	Reopened   Topic = "reopened"
+	Corrected  Topic = "corrected"
+	SetAside   Topic = "aside"
+	Blocklist  Topic = "blocklist"
+	Finding    Topic = "finding"
+	Customer   Topic = "customer"
+	Duplicate  Topic = "duplicate"
+	Person     Topic = "person"
+	Live       Topic = "live"
+	Document   Topic = "document"
+	Other      Topic = "other"
 )
 
 // Question is what a reviewer is asked about a topic. Its first answer speaks for the applicant.
@@ -44,6 +45,11 @@ type Answer struct{ Code, Text string }
 func All() []Question {
 	again := Answer{Again, "I need a new picture"}
 	return []Question{
+		{Photograph, "Is the imported photograph wrong?", []Answer{
+			{wrongPhotograph, "Yes, it shows somebody else than this customer"},
+			{oldPhotograph, "No, but it shows the same person"},
+			{state.ReasonOtherPerson, "No, the applicant is an impostor"},
+		}},
 		{Lists, "Is the customer clear of the screening lists?", []Answer{
 			{"not_listed", "Yes, they name another person"},
 			{"listed", "No, the customer is listed"},
@@ -148,4 +154,15 @@ func TopicOf(code string) Topic {
 		return Document
 	}
 	return Other
+}
+
+// These are the answers about an imported photograph that speak for the applicant.
+const (
+	wrongPhotograph = "confirmed"
+	oldPhotograph   = "same_person"
+)
+
+// EarlierHolder returns what an answer about an imported photograph says of the person in it, or "".
+func EarlierHolder(answer string) string {
+	return map[string]string{wrongPhotograph: state.EarlierMistake, oldPhotograph: state.EarlierSamePerson}[answer]
 }

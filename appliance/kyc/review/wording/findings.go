@@ -17,8 +17,14 @@ func Standing(f *standing.Finding, codes []string) string {
 		text = "True match of entry " + f.Entry + " on the list " + List(f.List)
 	case f.Kind == standing.Alert:
 		text = "Open alert for entry " + f.Entry + " on the list " + List(f.List)
+	case f.IsImported() && f.Confirmed && len(codes) == 0:
+		text = "The bank’s archive names this person as a fraudster"
 	case f.Confirmed:
 		text = "Rejected for fraud"
+	case f.IsImported():
+		text = "The bank’s archive connects this person with a fraud"
+	case f.MayRestOnPhotograph(codes):
+		return withReasons("An applicant does not fit a photograph from the bank’s archive, which may be wrong", codes)
 	case len(codes) > 0:
 		text = "Suspected of fraud"
 	default:

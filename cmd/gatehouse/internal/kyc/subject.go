@@ -152,6 +152,9 @@ func describeImportedFacts(all []api.ImportedFacts) string {
 	}
 	for _, f := range all {
 		w.Printf("\nImported %s, in %s\n", cli.FormatTime(f.At), cli.OneLine(f.Import))
+		w.Optional("status", f.Status)
+		day("ended", f.Ended)
+		w.FieldIf(cli.ValueOr(f.Pep, false), "PEP", "yes")
 		w.Optional("face from", f.Face)
 		w.Optional("legal basis", f.LegalBasis)
 		w.Optional("risk", f.Risk)
