@@ -36,6 +36,7 @@ var actions = []action{
 	{9, "NEW imports ROW under REFERENCE", (*world).importRow, "screenFile"},
 	{2, "the monitoring of IMPORTED ends", (*world).endMonitoring, "endMonitoring"},
 	{22, "NEW brings IDENTITY with PICTURES under REFERENCE at RISK risk, reviewed AGE days ago", (*world).bring, "changeCustomerImport importCustomer"},
+	{14, "NEW brings IDENTITY with PICTURES under REFERENCE as STATUS", (*world).bring, ""},
 	{4, "the import FILE is resumed", (*world).resume, ""},
 	{5, "the import FILE is undone", (*world).undo, ""},
 	{30, "imported FACES may re-authenticate", (*world).allowImportedFaces, ""},
@@ -112,7 +113,7 @@ var sessionWords = map[string]func(*model, *visit) bool{
 	"CASE":    func(_ *model, v *visit) bool { return v.state == state.InReview },
 	"ALERTED": func(_ *model, v *visit) bool { return v.state == state.InReview && v.hasAlertCase },
 	"DECIDED": func(_ *model, v *visit) bool {
-		return v.state == state.Approved || v.state == state.Rejected || v.isImportedFace()
+		return v.state == state.Approved || v.state == state.Rejected || v.isImportedFace() || v.application != nil
 	},
 	"VOTED":    func(_ *model, v *visit) bool { return v.queued && len(v.voters) > 0 },
 	"SUSPECT":  func(m *model, v *visit) bool { return len(m.dismissibleIn(v)) > 0 },
@@ -180,6 +181,7 @@ var choices = map[string]string{
 	"JUDGEMENT":    "false_positive false_positive true_match",
 	"RELATIONSHIP": "active ended",
 	"RISK":         "low low low medium high",
+	"STATUS":       "former former applicant rejected fraud perpetrator perpetrator",
 	"AGE":          "0 300 1090 1820 4000",
 	"DAYS":         "2 2 40 40 400 2000",
 }

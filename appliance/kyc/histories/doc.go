@@ -8,7 +8,7 @@
 //	E  Operators and customers learn nothing of a finding.
 //	F  Honest people are not punished.
 //	G  Erasure stays erasure.
-//	H  An import adds to what is on file, and can be repeated and undone.
+//	H  An import adds to what is on file, makes only customers active, and can be repeated and undone.
 //	I  Only the person whom the bank has last established for a reference is its customer.
 //	J  Honest customers are served, and staff can do their work.
 //	K  Two careful officers can put everything right.

@@ -258,6 +258,9 @@ func (w *world) displace(approved []*visit, by verdict) {
 		if by.earlierHolder != state.EarlierSamePerson {
 			w.displaced = append(w.displaced, o.person)
 			w.displaceUnapproved(o, by)
+			if o.faceFrom != nil {
+				w.withdrewPhotograph(o)
+			}
 		}
 		for _, v := range approved {
 			v.earlierHolders = append(slices.Clip(v.earlierHolders), o.id)

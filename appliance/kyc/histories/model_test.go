@@ -68,7 +68,7 @@ func cloneAll[T any](all []*T) (copies []*T) {
 // Kinds of visit, besides those of sessions.
 const (
 	imported = "imported" // from a customer file
-	kept     = "kept"     // what is left of a detached session
+	kept     = "kept"     // what is left of a detached session, or an imported application
 )
 
 // visit is a session or a monitoring record.
@@ -120,6 +120,7 @@ type visit struct {
 
 	files       []*importFile // the imports that have brought it, and stand
 	faceFrom    *importFile   // the one of them that its pictures are from
+	application *importFile   // the import that has brought it, if it is an application
 	wasPictured bool          // it has or had imported pictures
 	revoked     bool          // staff have rejected it as fraud or error
 	withdrawn   bool          // its person has withdrawn consent

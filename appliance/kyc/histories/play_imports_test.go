@@ -20,6 +20,7 @@ import (
 // importFile is an approved import of one row.
 type importFile struct {
 	name, id, reference, risk string
+	status                    string // as in banktest.Row
 	row                       identity
 	photograph, scan          string // names of passports; may be empty
 	carrier                   string // as in visit
@@ -52,17 +53,18 @@ func (m *model) mayVouchFor(v *visit) bool {
 	if some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" && f.face() != v.face }) {
 		return false
 	}
-	return m.allowsImportedFaces && v.isImportedFace() && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
+	return m.allowsImportedFaces && v.isImportedFace() && v.files[len(v.files)-1].status == "" && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
 }
 
 func (w *world) bring(s step) error {
 	f := &importFile{name: s.words["NEW"], reference: referenceOf(s), risk: s.words["RISK"], row: identityOf(s.words["IDENTITY"])}
-	if w.old || f.reference == "" {
+	f.status, f.risk = s.words["STATUS"], cmp.Or(f.risk, "low")
+	if w.old || f.reference == "" || (f.status != "" && !w.hasRecords()) || (f.isApplication() && w.hasApplied(f.reference)) {
 		return errImpossible
 	}
-	age, err := strconv.Atoi(s.words["AGE"])
+	age, err := strconv.Atoi(cmp.Or(s.words["AGE"], "0"))
 	require.NoError(w.t, err, "the number of days")
-	row := passports[s.words["IDENTITY"]].Row(f.reference)
+	row := passports[s.words["IDENTITY"]].Row(f.reference).As(f.status)
 	row.Risk, row.LastReview = f.risk, w.bank.Cluster.Now().AddDate(0, 0, -age).Format(time.DateOnly)
 	for picture := range strings.SplitSeq(s.words["PICTURES"], "+") {
 		switch kind, name, _ := strings.Cut(picture, ":"); kind {
@@ -103,6 +105,10 @@ func (w *world) send(f *importFile) error {
 		return err
 	}
 	w.observe()
+	if f.isApplication() {
+		w.applied(f, got)
+		return nil
+	}
 	v := first(w.visits, func(v *visit) bool { return v.kind == imported && isUnder(v) })
 	isStored := got.Result == imports.Created || got.Result == imports.Updated
 	switch {
@@ -136,6 +142,7 @@ func (w *world) send(f *importFile) error {
 	}
 	w.settle()
 	w.checkImportedRecord(v, f, before)
+	w.checkRelationship(v, f)
 	w.checkImportedFindings(v, got.Face != nil || !v.before.isCleared() || v.before.state == state.Unmonitored)
 	return nil
 }
@@ -169,7 +176,7 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0 || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
 	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.state == state.Approved })
-	mayMove := before.NextReview.IsZero() || isCorrection && !isApproved || exposes && ruleset.CompareRatings(r.Risk, before.Risk) < 0
+	mayMove := before.NextReview.IsZero() || r.NextReview.IsZero() || isCorrection && !isApproved || exposes && ruleset.CompareRatings(r.Risk, before.Risk) < 0
 	w.expect("H: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
 	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)
@@ -195,6 +202,9 @@ func (w *world) checkImportedFindings(v *visit, isNew bool) {
 
 // pictured gives a record the pictures of an import, or none if f is nil. Its findings follow them.
 func (w *world) pictured(v *visit, f *importFile) {
+	if v.faceFrom != nil {
+		w.withdrewPhotograph(v)
+	}
 	v.faceFrom, v.face, v.document = f, "", ""
 	if f != nil {
 		v.face, v.document, v.day, v.wasPictured, v.faceless = f.face(), passports[f.scan].Number, w.days, true, false
@@ -213,6 +223,10 @@ func (w *world) undo(s step) error {
 	f := w.fileOf(s)
 	if f == nil {
 		return errImpossible
+	}
+	if f.isApplication() {
+		w.undoApplication(f)
+		return nil
 	}
 	v := first(w.visits, func(v *visit) bool { return slices.Contains(v.files, f) && v.state != state.Erased })
 	wasCreated := some(w.files, func(o *importFile) bool { return o.created != 0 && (o == f || o.undone && o.reference == f.reference) })
@@ -238,6 +252,9 @@ func (w *world) forgetUndone() {
 		v.files = filter(v.files, func(f *importFile) bool { return !f.undone })
 		if v.faceFrom != nil && v.faceFrom.undone {
 			w.pictured(v, nil)
+		}
+		if v.application != nil && v.application.undone && v.state != state.Rejected {
+			w.endImportedFraud(v)
 		}
 	}
 }

@@ -270,6 +270,9 @@ func (w *world) observe() {
 			v := w.visit(row.Id)
 			if v == nil {
 				v = &visit{id: row.Id, kind: imported, live: true}
+				if state.IsApplication(row) {
+					v.kind = kept
+				}
 				if from := w.visit(row.AlertsOf); from != nil {
 					*v = *from
 					v.id, v.name, v.kind, from.successor = row.Id, from.name+"-kept", kept, row.Id

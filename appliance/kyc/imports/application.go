@@ -39,6 +39,9 @@ func findApplication(v *state.View, tenant, subject string) (*command.Session, e
 func (a *attempt) examineApplication(ctx context.Context) error {
 	isFraud := a.row.Status == state.ImportedFraud
 	hasThem, err := a.hasSamePictures()
+	if err == nil && a.record != nil {
+		a.bar, err = a.findApplicationBar()
+	}
 	var isProven bool
 	switch {
 	case err != nil:
@@ -47,7 +50,7 @@ func (a *attempt) examineApplication(ctx context.Context) error {
 	case len(a.row.Pictures) == 0 || a.areExpired:
 	case a.bar == state.BarWithdrawn:
 		a.pictures.leaveOut("the person has withdrawn their consent")
-	case a.bar == state.BarEvidence:
+	case a.bar == state.BarEvidence && a.record != nil:
 		a.pictures.leaveOut("a hold, a case or a finding needs the pictures of an earlier import")
 	case hasThem && (!isFraud || state.ImportedStatus(a.record) == state.ImportedFraud):
 		a.hasPictures = true
@@ -70,6 +73,20 @@ func (a *attempt) examineApplication(ctx context.Context) error {
 		return nil
 	}
 	return a.markFraud(ctx, isProven)
+}
+
+func (a *attempt) findApplicationBar() (state.PictureBar, error) {
+	var pictures [][]byte
+	for slot := range a.row.Pictures {
+		index, err := a.pictureIndex(a.record.Id, slot)
+		if err != nil {
+			return 0, err
+		}
+		pictures = append(pictures, index)
+	}
+	return state.Read(a.store.State, func(v *state.View) (state.PictureBar, error) {
+		return v.ApplicationBar(a.record.Tenant, a.record.Subject, a.record, pictures)
+	})
 }
 
 // examinePresenter keeps the pictures that were sent, unless one cannot be read. For a finding, it also takes the document and the

@@ -157,7 +157,8 @@ func (a *attempt) readFile(v *state.View) (err error) {
 		a.out.Result = Erased
 	default:
 		a.out.Result, a.basis = Updated, v.Basis(tenant, []string{subject}, nil)
-		err = cmp.Or(a.findBar(v), a.noteStatus(v))
+		a.bar, err = v.PictureBar(tenant, subject)
+		err = cmp.Or(err, a.noteStatus(v))
 		if was := a.found.Record(); was != nil {
 			if is, _ := v.Session(tenant, was.Id); is.GetRevision() != was.Revision { // so the basis would not cover what was read
 				return proposal.Refusal(state.SearchAgain)
@@ -165,24 +166,6 @@ func (a *attempt) readFile(v *state.View) (err error) {
 		}
 	}
 	a.out.Subject = opt.Of(subject)
-	return err
-}
-
-func (a *attempt) findBar(v *state.View) (err error) {
-	if !a.row.isApplication() {
-		a.bar, err = v.PictureBar(a.caller.Tenant, a.found.Subject())
-		return err
-	}
-
-	var pictures [][]byte
-	for slot := range a.row.Pictures {
-		index, err := a.pictureIndex(a.record.GetId(), slot)
-		if err != nil {
-			return err
-		}
-		pictures = append(pictures, index)
-	}
-	a.bar, err = v.ApplicationBar(a.caller.Tenant, a.found.Subject(), a.record, pictures)
 	return err
 }
 

@@ -2,6 +2,7 @@ package banktest
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,6 +19,18 @@ type Row struct {
 	Person           Person
 	Risk, LastReview string
 	Pictures         []Picture
+	Status           string // one of list.Statuses, Perpetrator, or empty for a customer
+	Ended            time.Time
+	PEP              bool
+}
+
+// Perpetrator is the status fraud for somebody who has committed it. A file has that for all such rows, or for none.
+const Perpetrator = "perpetrator"
+
+// As returns the line with a status.
+func (r Row) As(status string) Row {
+	r.Status = status
+	return r
 }
 
 // Row returns a line with the person's data.
@@ -40,6 +53,17 @@ func (b *Bank) Plan(rows ...Row) *imports.Plan {
 	}
 	file, err := list.ReadCustomers(b.t.Context(), "customers.csv", content, list.CustomerOptions{History: true, Unique: true}, b.Cluster.Now())
 	require.NoError(b.t, err, "reading the file of customers")
+	fraud := 0
+	for i, r := range rows {
+		h := file.Customers[i].History
+		h.Status, h.Ended, h.PEP = r.Status, r.Ended, r.PEP
+		if h.Perpetrator = r.Status == Perpetrator; h.Perpetrator {
+			h.Status = list.StatusFraud
+		}
+		if h.Status == list.StatusFraud {
+			fraud++
+		}
+	}
 	read := func(path string) ([]byte, error) {
 		var i int
 		_, err := fmt.Sscanf(path, "%d.jpg", &i)
@@ -48,6 +72,7 @@ func (b *Bank) Plan(rows ...Row) *imports.Plan {
 	plan, err := imports.NewPlan(b.t.Context(), content, file, read, b.Cluster.Now(), func(int, int) {})
 	require.NoError(b.t, err, "planning the import")
 	require.Empty(b.t, plan.Bad, "bad rows")
+	plan.Files.Fraud = fraud
 	return plan
 }
 
