@@ -9240,14 +9240,16 @@ func (x *MonitorCustomers) GetReason() string {
 }
 
 type MonitoredCustomer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Subject       *Subject               `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`   // only the id, if it is on file
-	Session       string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"`   // its monitoring record
-	Identity      []byte                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"` // sealed, as Complete.identity
-	Raised        []*Raised              `protobuf:"bytes,4,rep,name=raised,proto3" json:"raised,omitempty"`
-	Numbers       [][]byte               `protobuf:"bytes,330,rep,name=numbers,proto3" json:"numbers,omitempty"` // as in PersonEntry
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Subject  *Subject               `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`   // only the id, if it is on file
+	Session  string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"`   // its monitoring record
+	Identity []byte                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"` // sealed, as Complete.identity
+	Raised   []*Raised              `protobuf:"bytes,4,rep,name=raised,proto3" json:"raised,omitempty"`
+	Numbers  [][]byte               `protobuf:"bytes,330,rep,name=numbers,proto3" json:"numbers,omitempty"` // as in PersonEntry
+	// The blind index of one more reference for a subject on file. If subject.sealed is set, it replaces the reference that is shown.
+	OtherReference []byte `protobuf:"bytes,420,opt,name=other_reference,json=otherReference,proto3" json:"other_reference,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *MonitoredCustomer) Reset() {
@@ -9311,6 +9313,13 @@ func (x *MonitoredCustomer) GetRaised() []*Raised {
 func (x *MonitoredCustomer) GetNumbers() [][]byte {
 	if x != nil {
 		return x.Numbers
+	}
+	return nil
+}
+
+func (x *MonitoredCustomer) GetOtherReference() []byte {
+	if x != nil {
+		return x.OtherReference
 	}
 	return nil
 }
@@ -11072,16 +11081,17 @@ func (x *Issuer) GetAtNs() int64 {
 }
 
 type Subject struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Tenant    string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Key       []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`             // wrapped; empty once erased
-	Reference []byte                 `protobuf:"bytes,4,opt,name=reference,proto3" json:"reference,omitempty"` // blind index of the bank's reference
-	Sealed    []byte                 `protobuf:"bytes,5,opt,name=sealed,proto3" json:"sealed,omitempty"`       // the reference
-	CreatedNs int64                  `protobuf:"varint,6,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
-	ErasedNs  int64                  `protobuf:"varint,7,opt,name=erased_ns,json=erasedNs,proto3" json:"erased_ns,omitempty"`
-	Blocked   string                 `protobuf:"bytes,8,opt,name=blocked,proto3" json:"blocked,omitempty"` // of a blocklist entry: it has no sessions
-	Person    string                 `protobuf:"bytes,12,opt,name=person,proto3" json:"person,omitempty"`  // the subject that this person was first; empty: this one
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Tenant          string                 `protobuf:"bytes,2,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Key             []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                                                  // wrapped; empty once erased
+	Reference       []byte                 `protobuf:"bytes,4,opt,name=reference,proto3" json:"reference,omitempty"`                                      // blind index of the bank's reference
+	Sealed          []byte                 `protobuf:"bytes,5,opt,name=sealed,proto3" json:"sealed,omitempty"`                                            // the reference
+	OtherReferences [][]byte               `protobuf:"bytes,420,rep,name=other_references,json=otherReferences,proto3" json:"other_references,omitempty"` // blind indexes that were added later, and find it too
+	CreatedNs       int64                  `protobuf:"varint,6,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
+	ErasedNs        int64                  `protobuf:"varint,7,opt,name=erased_ns,json=erasedNs,proto3" json:"erased_ns,omitempty"`
+	Blocked         string                 `protobuf:"bytes,8,opt,name=blocked,proto3" json:"blocked,omitempty"` // of a blocklist entry: it has no sessions
+	Person          string                 `protobuf:"bytes,12,opt,name=person,proto3" json:"person,omitempty"`  // the subject that this person was first; empty: this one
 	// Of the person, as the bank says: active, ended; empty: it has never said. And since when.
 	Relationship            string  `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
 	RelationshipNs          int64   `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
@@ -11159,6 +11169,13 @@ func (x *Subject) GetReference() []byte {
 func (x *Subject) GetSealed() []byte {
 	if x != nil {
 		return x.Sealed
+	}
+	return nil
+}
+
+func (x *Subject) GetOtherReferences() [][]byte {
+	if x != nil {
+		return x.OtherReferences
 	}
 	return nil
 }
@@ -22461,13 +22478,14 @@ const file_command_proto_rawDesc = "" +
 	"\tcustomers\x18\x01 \x03(\v2$.gatehouse.command.MonitoredCustomerR\tcustomers\x127\n" +
 	"\bscreened\x18\x02 \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\x121\n" +
 	"\x06triage\x18\x03 \x01(\v2\x19.gatehouse.command.TriageR\x06triage\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xcd\x01\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xf7\x01\n" +
 	"\x11MonitoredCustomer\x124\n" +
 	"\asubject\x18\x01 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x03 \x01(\fR\bidentity\x121\n" +
 	"\x06raised\x18\x04 \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\x12\x19\n" +
-	"\anumbers\x18\xca\x02 \x03(\fR\anumbers\"\xb8\x03\n" +
+	"\anumbers\x18\xca\x02 \x03(\fR\anumbers\x12(\n" +
+	"\x0fother_reference\x18\xa4\x03 \x01(\fR\x0eotherReference\"\xb8\x03\n" +
 	"\x0eCustomerImport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x1f\n" +
@@ -22623,13 +22641,14 @@ const file_command_proto_rawDesc = "" +
 	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\x83\x06\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xb5\x06\n" +
 	"\aSubject\x12\x14\n" +
 	"\x02id\x18\x01 \x01(\tB\x04\xa8\xb5\x18\x01R\x02id\x12\x1c\n" +
 	"\x06tenant\x18\x02 \x01(\tB\x04\xa8\xb5\x18\x01R\x06tenant\x12\x16\n" +
 	"\x03key\x18\x03 \x01(\fB\x04\xa8\xb5\x18\x02R\x03key\x12\"\n" +
 	"\treference\x18\x04 \x01(\fB\x04\xa8\xb5\x18\x01R\treference\x12\x1c\n" +
-	"\x06sealed\x18\x05 \x01(\fB\x04\xa8\xb5\x18\x01R\x06sealed\x12#\n" +
+	"\x06sealed\x18\x05 \x01(\fB\x04\xa8\xb5\x18\x01R\x06sealed\x120\n" +
+	"\x10other_references\x18\xa4\x03 \x03(\fB\x04\xa8\xb5\x18\x01R\x0fotherReferences\x12#\n" +
 	"\n" +
 	"created_ns\x18\x06 \x01(\x03B\x04\xa8\xb5\x18\x01R\tcreatedNs\x12!\n" +
 	"\terased_ns\x18\a \x01(\x03B\x04\xa8\xb5\x18\x03R\berasedNs\x12\x1e\n" +

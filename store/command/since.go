@@ -243,6 +243,9 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Session.imported":          7,
 	"Tenant.importing_until_ns": 7,
 
+	"MonitoredCustomer.other_reference": 8,
+	"Subject.other_references":          8,
+
 	"Complete.change":           8,
 	"DecideCase.changes":        8,
 	"DecideCase.change_sum":     8,

@@ -61,7 +61,7 @@ func (c *checker) checkSubjects(tenant string) error {
 			return err
 		}
 		if r.ErasedNs != 0 {
-			return c.expect(len(r.Key)+len(r.Reference)+len(r.Sealed)+len(r.Notes)+len(r.Due) == 0, "subject", at, "the subject was erased but still has data")
+			return c.expect(len(r.Key)+len(referencesOf(r))+len(r.Sealed)+len(r.Notes)+len(r.Due) == 0, "subject", at, "the subject was erased but still has data")
 		}
 		if r.Blocked != "" {
 			b := loadOrNil[command.Blocked](c, blocked, tenant, r.Blocked)
@@ -72,18 +72,16 @@ func (c *checker) checkSubjects(tenant string) error {
 				func(v *command.ListVersion) bool { return v.Subject == r.Id })
 			return c.expect(of || c.isTrustPart(tenant, r.Id), "subject", at, "the subject's list is missing or belongs to another subject")
 		}
-		if len(r.Reference) == 0 {
-			return nil
-		}
-		return c.expect(string(c.get(references, key(tenant, string(r.Reference)))) == r.Id, "subject", at, "the subject is missing from the reference index")
+		isMissing := func(index []byte) bool { return string(c.get(references, key(tenant, string(index)))) != r.Id }
+		return c.expect(!slices.ContainsFunc(referencesOf(r), isMissing), "subject", at, "the subject is missing from the reference index")
 	})
 }
 
 func (c *checker) checkReferences(tenant string) error {
 	return c.eachRow(references, tenantPrefix(tenant), func(k, v []byte) error {
 		r := loadOrNil[command.Subject](c, subjects, tenant, string(v))
-		return c.expect(r != nil && string(key(tenant, string(r.Reference))) == string(k), "subject", describeRow(references, k),
-			"no subject has that reference")
+		isRow := func(index []byte) bool { return string(key(tenant, string(index))) == string(k) }
+		return c.expect(slices.ContainsFunc(referencesOf(r), isRow), "subject", describeRow(references, k), "no subject has that reference")
 	})
 }
 

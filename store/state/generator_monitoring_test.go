@@ -33,6 +33,9 @@ func (g *generator) someCustomers(n int) (p *command.MonitorCustomers, added []s
 		if g.oneIn(2) {
 			m.Subject = &command.Subject{Id: s.Subject}
 		}
+		if g.oneIn(4) {
+			m.OtherReference = hash(oneOf(g, "other "+id, "other "+id, s.Id))
+		}
 		if m.Subject.Id == s.Subject && state.IsMonitoring(s) {
 			m.Session = s.Id
 		} else {

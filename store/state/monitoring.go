@@ -102,6 +102,9 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	if err := a.ensureMonitoredSubject(m.Subject); err != nil {
 		return err
 	}
+	if err := a.addReference(m); err != nil {
+		return err
+	}
 	s, err := findMonitoringRecord(a, a.Tenant, m.Subject.Id)
 	action := audit.MonitoringStart
 	switch {

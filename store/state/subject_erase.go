@@ -72,9 +72,9 @@ func (a *applier) eraseLinkedSubject(tenant, id string, outlived bool) error {
 // eraseSubjectData makes the subject's rows inaccessible at once and deletes its key. Data sealed under that
 // key becomes unrecoverable when the erasure key's epoch ends.
 func (a *applier) eraseSubjectData(u *command.Subject) error {
-	if len(u.Reference) > 0 {
-		a.del(references, key(u.Tenant, string(u.Reference)))
-		if err := a.rememberErasedReference(u); err != nil {
+	for _, index := range referencesOf(u) {
+		a.del(references, key(u.Tenant, string(index)))
+		if err := a.rememberErasedReference(&command.Subject{Tenant: u.Tenant, Reference: index}); err != nil {
 			return err
 		}
 	}
@@ -82,7 +82,7 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 		return err
 	}
 	u.Notes, u.Due, u.ConsentWithdrawnNs, u.ConsentWithdrawnThrough = nil, nil, 0, ""
-	u.Key, u.Reference, u.Sealed, u.ErasedNs = nil, nil, nil, max(a.ProposedAtNs, 1)
+	u.Key, u.Reference, u.OtherReferences, u.Sealed, u.ErasedNs = nil, nil, nil, nil, max(a.ProposedAtNs, 1)
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}

@@ -161,8 +161,8 @@ func (a *applier) deleteUnusedSubject(tenant, id string) error {
 	if err != nil {
 		return corruptRowError(subjects, key(tenant, id), err)
 	}
-	if len(u.Reference) > 0 {
-		a.del(references, key(tenant, string(u.Reference)))
+	for _, index := range referencesOf(u) {
+		a.del(references, key(tenant, string(index)))
 	}
 	a.scan(openings, prefix, nil, func(k, _ []byte) bool {
 		a.del(openings, slices.Clone(k))

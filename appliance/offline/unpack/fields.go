@@ -113,7 +113,7 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 		// These are secret until a liveness challenge or a second review ends.
 		"Challenge.running", "Step.openings",
 		// Blind indexes mean nothing without their key.
-		"Subject.reference", "Session.pairs", "Evidence.request", "Marks.documents", "Template.document",
+		"Subject.reference", "Subject.other_references", "Session.pairs", "Evidence.request", "Marks.documents", "Template.document",
 		"User.login", "User.external", "ListVersion.sum", "ListContent.sum", "PersonEntry.documents", "PersonEntry.numbers", "Step.change_sum",
 		// These only tell the cluster what has changed, or where to go on.
 		"Raised.sum", "Judgement.sum", "ScreeningRecord.sum", "Policy.sum", "Policy.proofs_sum", "Policy.risk_sum",

@@ -3,6 +3,8 @@
 // The file stays in memory and is checked completely before anything is stored. Its rows are then screened,
 // enrolled and answered page by page. Enrolment can be repeated without effect, so sending a file again
 // resumes an interrupted run.
+//
+// Package imports takes each of its rows through the same steps, and commits the enrolment together with the row's pictures.
 package batch
 
 import (
@@ -69,7 +71,7 @@ func (s *Service) Read(ctx context.Context, c access.Caller, name string, file i
 		return nil, problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", MaxFile)).
 			WithAdvice("remove the columns that screening does not need, or split the file")
 	}
-	return &Run{s: s, caller: c, name: name, content: content}, nil
+	return &Run{intake: intake{s: s, caller: c}, name: name, content: content}, nil
 }
 
 // Parse checks the whole file, and sets the run's options.
@@ -78,8 +80,8 @@ func (r *Run) Parse(ctx context.Context, o Options) error {
 	if err != nil {
 		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}
-	r.options, r.customers, r.columns, r.content = o, read.Customers, read.Columns, nil
-	r.totals = read.Totals
+	r.monitor, r.semicolon = o.Monitor, o.Semicolon
+	r.customers, r.columns, r.totals, r.content = read.Customers, read.Columns, read.Totals, nil
 	return nil
 }
 

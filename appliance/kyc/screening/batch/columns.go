@@ -2,6 +2,7 @@ package batch
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +14,12 @@ const (
 	maxHeader = 40
 	// maxReportedBytes limits the reported headers, which must fit into a response's header when escaped.
 	maxReportedBytes = 1000
+)
+
+var (
+	// statusHeader matches the header of a column that may say who is no customer, and personalHeader those that say something else.
+	statusHeader   = regexp.MustCompile(`(?i)status|statut|estado|outcome|decisi[oó]n|décision|r[eé]sult|ergebnis|entscheid|fraud|betrug|reject|closed|closure`)
+	personalHeader = regexp.MustCompile(`(?i)marital|civil|famil|employ|residen|tax`)
 )
 
 // Columns returns how the file's columns were understood. Of very many, the last element counts the rest.
@@ -36,6 +43,10 @@ func hasField(columns []list.Column, field string) bool {
 	return slices.ContainsFunc(columns, func(c list.Column) bool { return c.Field == field })
 }
 
+func isIgnoredStatus(c list.Column) bool {
+	return c.Field == "" && statusHeader.MatchString(c.Header) && !personalHeader.MatchString(c.Header)
+}
+
 // Warnings returns the signs that the file was not read as its author meant. Call it after Start.
 func (r *Run) Warnings() (all []string) {
 	unreferenced, short := 0, 0
@@ -51,6 +62,10 @@ func (r *Run) Warnings() (all []string) {
 			short++
 		}
 	}
+	if i := slices.IndexFunc(r.columns, isIgnoredStatus); i >= 0 && r.monitor {
+		all = append(all, fmt.Sprintf("the column %q is ignored, so every row is monitored as a customer: "+
+			"if some are former customers, rejected or fraud, use 'gatehouse customers import'", fmt.Sprintf("%.*s", maxHeader, r.columns[i].Header)))
+	}
 	if len(r.totals) > 0 {
 		all = append(all, fmt.Sprintf("rows that were skipped as totals: %d, the first in line %d", len(r.totals), r.totals[0]))
 	}
@@ -60,9 +75,9 @@ func (r *Run) Warnings() (all []string) {
 	}
 	const consequence = ", so a corrected row or a later verification becomes another customer"
 	switch {
-	case r.options.Monitor && !hasField(r.columns, "reference"):
+	case r.monitor && !hasField(r.columns, "reference"):
 		all = append(all, "the file has no column reference"+consequence)
-	case r.options.Monitor && unreferenced > 0:
+	case r.monitor && unreferenced > 0:
 		all = append(all, fmt.Sprintf("the reference is empty in %d of the rows%s", unreferenced, consequence))
 	}
 	if 2*short > r.Rows() && hasField(r.columns, "") {

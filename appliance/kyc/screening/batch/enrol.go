@@ -28,7 +28,7 @@ const (
 
 // enrolment collects customers into commands.
 type enrolment struct {
-	*Run
+	*intake
 	lists     []screening.Source
 	screened  *command.Screened
 	customers []*command.MonitoredCustomer
@@ -38,12 +38,15 @@ type enrolment struct {
 	spareEvents int
 }
 
+func newEnrolment(first *Row, spareEvents int) *enrolment {
+	return &enrolment{intake: first.in, lists: first.result.Lists, screened: first.result.Versions(), spareEvents: spareEvents}
+}
+
 // enrol puts the customers of a screened page under monitoring, and raises their new alerts.
-func (r *Run) enrol(ctx context.Context, page []row) error {
-	e := &enrolment{Run: r, lists: page[0].result.Lists, screened: page[0].result.Versions()}
-	seen := map[string]*row{}
-	for i := range page {
-		c := &page[i]
+func (in *intake) enrol(ctx context.Context, page []*Row) error {
+	e := newEnrolment(page[0], 0)
+	seen := map[string]*Row{}
+	for _, c := range page {
 		if !slices.Equal(c.result.Lists, e.lists) {
 			return proposal.Refusal(state.ScreenAgain)
 		}
@@ -52,30 +55,60 @@ func (r *Run) enrol(ctx context.Context, page []row) error {
 			continue
 		}
 		seen[string(c.index)] = c
-		if err := e.addRow(ctx, c); err != nil {
+		if _, err := e.addRow(ctx, c, false); err != nil {
 			return err
 		}
 	}
-	return e.commit(ctx)
+	if err := e.commit(ctx); err != nil {
+		return err
+	}
+	for _, c := range page {
+		if c.hasFinding {
+			in.s.standing.FollowUp(ctx, in.caller.Tenant, c.subject.Id)
+		}
+	}
+	return nil
 }
 
-func (e *enrolment) addRow(ctx context.Context, c *row) error {
+// Enrol returns the command that puts a screened customer under monitoring, their key, and the events of their alerts, which leave
+// room for spare others. It names the lists in first. Alerts that fit into no single command are committed at once.
+func (c *Row) Enrol(ctx context.Context, first *command.Event, spare int) (*command.MonitorCustomers, *keys.Subject, []*command.Event, error) {
+	e := newEnrolment(c, spare)
+	u, err := e.addRow(ctx, c, true)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	e.nameLists(first, e.lists)
+	p, events, err := e.take()
+	return p, u, events, err
+}
+
+// addRow adds a customer with their new alerts, and returns their key. Unless always is set, it leaves out one who brings nothing new.
+func (e *enrolment) addRow(ctx context.Context, c *Row, always bool) (*keys.Subject, error) {
 	u, subject, err := e.openSubject(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := e.sealIdentity(u, c); err != nil {
-		return err
+		return nil, err
 	}
 	alerts, err := e.s.screening.SealNewAlerts(e.caller, u, subject.Id, c.record.Id, c.result)
-	if err != nil || c.change == unchanged && len(alerts) == 0 {
-		return err
+	if err != nil || !always && c.change == unchanged && len(alerts) == 0 && !c.earlier.addsReference {
+		return u, err
 	}
-	// A customer stays in one command with the alerts, unless they are too large for any.
 	m := &command.MonitoredCustomer{Subject: subject, Session: c.record.Id, Identity: c.sealed}
-	if m.Numbers, err = records.NumberIndexes(e.tenant, c.stored()[0].Documents); err != nil {
-		return err
+	if c.earlier.addsReference {
+		m.OtherReference = c.index
+		c.earlier.note += "; both now find them"
 	}
+	if m.Numbers, err = records.NumberIndexes(e.tenant, c.stored()[0].Documents); err != nil {
+		return nil, err
+	}
+	return u, e.add(ctx, m, alerts)
+}
+
+// add keeps a customer in one command with the alerts, unless they are too large for any.
+func (e *enrolment) add(ctx context.Context, m *command.MonitoredCustomer, alerts []screening.SealedAlert) error {
 	size := proto.Size(m)
 	for _, a := range alerts {
 		size += proto.Size(a.Raised) + proto.Size(a.Event)
@@ -92,7 +125,7 @@ func (e *enrolment) addRow(ctx context.Context, c *row) error {
 			if err := e.commit(ctx); err != nil {
 				return err
 			}
-			m = &command.MonitoredCustomer{Subject: subject, Session: m.Session, Identity: m.Identity}
+			m = &command.MonitoredCustomer{Subject: m.Subject, Session: m.Session, Identity: m.Identity}
 			e.customers, e.size = append(e.customers, m), proto.Size(m)
 		}
 		m.Raised, e.events, e.size = append(m.Raised, a.Raised), append(e.events, a.Event), e.size+size
@@ -105,22 +138,24 @@ func (e *enrolment) hasRoom(size, events int) bool {
 }
 
 // openSubject returns a customer's key, and the subject as a command names it. It creates both for a new customer.
-func (e *enrolment) openSubject(c *row) (u *keys.Subject, subject *command.Subject, err error) {
-	if c.subject != nil {
+func (e *enrolment) openSubject(c *Row) (u *keys.Subject, subject *command.Subject, err error) {
+	if c.isNew = c.subject == nil; c.isNew {
+		c.subject = &command.Subject{Id: e.s.store.NewID(id.Subject), Reference: c.index, CreatedNs: e.s.store.Now().UnixNano()}
+		subject = c.subject
+		u, subject.Key, err = e.tenant.NewSubject(subject.Id)
+	} else {
+		subject = &command.Subject{Id: c.subject.Id}
 		u, err = e.tenant.Subject(c.subject.Id, c.subject.Key)
-		return u, &command.Subject{Id: c.subject.Id}, err
 	}
-	c.subject = &command.Subject{Id: e.s.store.NewID(id.Subject), Reference: c.index, CreatedNs: e.s.store.Now().UnixNano()}
-	if u, c.subject.Key, err = e.tenant.NewSubject(c.subject.Id); err != nil || c.Reference == "" {
-		return u, c.subject, err
+	if err == nil && (c.isNew && c.Reference != "" || c.earlier.isReplaced) {
+		subject.Sealed, err = u.Seal(records.Place("subjects", "reference", subject.Id), []byte(c.Reference))
 	}
-	c.subject.Sealed, err = u.Seal(records.Place("subjects", "reference", c.subject.Id), []byte(c.Reference))
-	return u, c.subject, err
+	return u, subject, err
 }
 
 // sealIdentity sets a row's record, identity and change. An identity that is unchanged keeps its ciphertext,
 // by which the state recognises it. One that cannot be read is replaced.
-func (e *enrolment) sealIdentity(u *keys.Subject, c *row) (err error) {
+func (e *enrolment) sealIdentity(u *keys.Subject, c *Row) (err error) {
 	switch {
 	case c.record == nil:
 		c.record, c.change = &command.Session{}, started

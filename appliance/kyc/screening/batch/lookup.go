@@ -1,74 +1,142 @@
 package batch
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/subjectref"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// lookUp finds the subjects and monitoring records of the customers who are on file.
-func (r *Run) lookUp(page []row) error {
-	return r.s.store.State.View(func(v *state.View) error {
-		for i := range page {
-			if err := r.lookUpRow(v, &page[i]); err != nil && !errors.Is(err, state.ErrNotFound) {
+// onFile is what a reference finds.
+type onFile struct {
+	index   []byte           // blind index under which a new subject is stored
+	subject *command.Subject // nil if the customer is not on file
+	record  *command.Session // nil if the customer was never monitored
+	sealed  []byte           // the record's identity
+}
+
+// earlierReference is what follows for a row from the reference that release 0.6.0 read in its cell.
+type earlierReference struct {
+	addsReference bool // the customer was found by it, and gets the row's reference too
+	isReplaced    bool // and the row's is shown from now on
+	note          string
+}
+
+// lookUp returns rows with the subjects and monitoring records of the customers who are on file.
+func (in *intake) lookUp(customers ...list.Customer) (page []*Row, err error) {
+	err = in.s.store.State.View(func(v *state.View) error {
+		for i := range customers {
+			c := &Row{Customer: &customers[i], in: in}
+			if err := in.lookUpRow(v, c); err != nil {
 				return err
 			}
+			page = append(page, c)
 		}
 		return nil
 	})
+	return page, err
 }
 
-func (r *Run) lookUpRow(v *state.View, c *row) error {
-	indexes, err := r.blindIndexes(v, c.Customer)
+func (in *intake) lookUpRow(v *state.View, c *Row) error {
+	indexes, err := in.blindIndexes(v, c.Customer)
 	if err != nil {
 		return err
 	}
-	c.index = indexes[0]
-	known, err := subjectref.Find(v, r.caller.Tenant, indexes)
+	if c.onFile, err = in.findByIndexes(v, indexes); err != nil {
+		return err
+	}
+	in.noteErasure(v, c, c.index)
+	if c.Reference == "" || c.EarlierReference == "" {
+		return nil
+	}
+	if indexes, err = subjectref.BlindIndexes(v, in.tenant, c.EarlierReference); err != nil {
+		return err
+	}
+	earlier, err := in.findByIndexes(v, indexes)
+	if err != nil {
+		return err
+	}
+	in.noteErasure(v, c, earlier.index)
+	if earlier.record == nil || earlier.subject.Id == c.subject.GetId() {
+		return nil
+	}
+	return in.followEarlier(v, c, earlier)
+}
+
+func (in *intake) findByIndexes(v *state.View, indexes [][]byte) (f onFile, _ error) {
+	f.index = indexes[0]
+	known, err := subjectref.Find(v, in.caller.Tenant, indexes)
 	if err != nil || len(known) == 0 {
-		return err
+		return f, err
 	}
-	c.subject = known[0]
-	if c.record, err = v.MonitoringRecord(r.caller.Tenant, c.subject.Id); err != nil {
-		return err
+	f.subject = known[0]
+	if f.record, err = v.MonitoringRecord(in.caller.Tenant, f.subject.Id); err == nil {
+		var kept *command.Identity
+		kept, err = v.Identity(in.caller.Tenant, f.record.Id)
+		f.sealed = kept.GetSealed()
 	}
-	kept, err := v.Identity(r.caller.Tenant, c.record.Id)
-	c.sealed = kept.GetSealed()
-	return err
+	if errors.Is(err, state.ErrNotFound) {
+		return f, nil
+	}
+	return f, err
 }
 
 // blindIndexes returns the indexes under which a customer may be stored. A row without a reference is
 // recognised by all of its data. No reference can equal that text, because it is not UTF-8.
-func (r *Run) blindIndexes(v *state.View, c *list.Customer) ([][]byte, error) {
+func (in *intake) blindIndexes(v *state.View, c *list.Customer) ([][]byte, error) {
 	if c.Reference != "" {
-		return subjectref.BlindIndexes(v, r.tenant, c.Reference)
+		return subjectref.BlindIndexes(v, in.tenant, c.Reference)
 	}
-	index, err := r.tenant.BlindIndex("subject_ref",
+	index, err := in.tenant.BlindIndex("subject_ref",
 		fmt.Appendf(nil, "\xff%q%q%q%q%q%s", c.Kind, c.Names, births(c), c.Nationalities, c.Documents, strings.Join(c.Parties, "\n")))
 	return [][]byte{index}, err
 }
 
-// findCases sets the open cases of the customers on file.
-func (r *Run) findCases(page []row) error {
-	return r.s.store.State.View(func(v *state.View) error {
-		for i := range page {
-			session := cmp.Or(page[i].openIn, page[i].record.GetId())
-			if session == "" {
-				continue
-			}
-			c, err := v.Case(r.caller.Tenant, session)
-			if err != nil && !errors.Is(err, state.ErrNotFound) {
-				return err
-			}
-			if err == nil && c.State != state.CaseDecided {
-				page[i].caseID = state.DecidingCaseID(c)
-			}
-		}
+func (in *intake) noteErasure(v *state.View, c *Row, index []byte) {
+	if in.monitor && c.erased == nil && v.WasErased(in.caller.Tenant, index) {
+		c.erased = index
+	}
+}
+
+// followEarlier makes a row the customer who is monitored under its earlier reference, unless that is somebody else, or the row's
+// own reference has a customer. Two subjects are never joined on the word of a file.
+func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile) error {
+	u, err := in.tenant.Subject(earlier.subject.Id, earlier.subject.Key)
+	if err != nil {
+		return err
+	}
+	kept, err := screening.OpenIdentities(u, earlier.record.Id, earlier.sealed)
+	isReadable := err == nil
+	if isReadable && person.Differ(measurement.IdentitiesOf(queryOf(c.Customer)), measurement.IdentitiesOf(records.FirstRow(kept))) == person.OtherIdentity {
 		return nil
-	})
+	}
+
+	read := fmt.Sprintf("release 0.6.0 read this reference as %q", c.EarlierReference)
+	switch isLinked := c.subject != nil && slices.Contains(v.LinkedSubjects(in.caller.Tenant, c.subject.Id), earlier.subject.Id); {
+	case isLinked && c.record != nil:
+		return nil
+	case isLinked:
+	case c.subject != nil || !isReadable:
+		c.earlier.note = fmt.Sprintf("%s, which is on file too, as %s: if that is the same person, end its monitoring", read, earlier.subject.Id)
+		return nil
+	default:
+		c.earlier.note = read + ", under which the customer is on file"
+		c.earlier.addsReference = v.CanAddReference(earlier.subject)
+		// A bank that has sessions under the earlier reference expects it in answers and webhooks.
+		c.earlier.isReplaced = c.earlier.addsReference && len(v.SubjectSessionIDs(in.caller.Tenant, earlier.subject.Id, 2)) == 1
+		if !c.earlier.addsReference {
+			c.earlier.note += ": sessions must use that until the upgrade is finalised, and the file is sent to 'customers screen --monitor'"
+		}
+	}
+	c.subject, c.record, c.sealed = earlier.subject, earlier.record, earlier.sealed
+	return nil
 }

@@ -141,13 +141,13 @@ func nameWords(names []string) []string {
 
 // checkUnread screens the cells of ignored columns that look like names, so that no row is clear although one of them
 // is listed. It raises no alert, because the column may name anybody, such as a bank or a member of staff.
-func (r *Run) checkUnread(ctx context.Context, c *row) error {
+func (in *intake) checkUnread(ctx context.Context, c *Row) error {
 	for _, cell := range c.Unread {
 		var queries []match.Query
 		for _, name := range append([]string{cell.Text}, splitName(cell.Text, "")...) {
 			queries = append(queries, match.Query{Names: []string{name}})
 		}
-		found, err := r.s.screening.Search(ctx, r.caller.Tenant, "", queries...)
+		found, err := in.s.screening.Search(ctx, in.caller.Tenant, "", queries...)
 		if err != nil || found == nil {
 			return err
 		}

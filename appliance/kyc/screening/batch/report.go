@@ -23,7 +23,7 @@ const (
 )
 
 // verdict returns a row's result. An incomplete screening can raise an alert, but clears nobody.
-func (c *row) verdict() string {
+func (c *Row) verdict() string {
 	switch {
 	case c.result.Alerts() > 0:
 		return resultAlert
@@ -58,7 +58,7 @@ func (r *Run) ResultName() string {
 // Summary returns what Write has found.
 func (r *Run) Summary() Summary { return r.summary }
 
-func (s *Summary) add(c *row) {
+func (s *Summary) add(c *Row) {
 	switch c.verdict() {
 	case resultClear:
 		s.Clear++
@@ -93,7 +93,7 @@ func newReport(w io.Writer, rows int, semicolon bool, fileNote string) *report {
 	return &report{csv: usertext.NewCSVWriter(buffered, separator), remaining: rows, fileNote: fileNote}
 }
 
-func (r *report) write(page []row) error {
+func (r *report) write(page []*Row) error {
 	var lines [][]string
 	if !r.started {
 		r.started = true
@@ -110,7 +110,7 @@ func (r *report) write(page []row) error {
 	return r.csv.WriteAll(lines)
 }
 
-func (c *row) cells() []string {
+func (c *Row) cells() []string {
 	alerts := c.result.OpenAlerts()
 	var best screening.Hit
 	var further, versions []string
@@ -145,7 +145,7 @@ func formatScore(h *screening.Hit) string {
 	return fmt.Sprintf("%.0f", 100*h.Score)
 }
 
-func (c *row) note() string {
+func (c *Row) note() string {
 	var notes []string
 	add := func(applies bool, text string) {
 		if applies {
@@ -156,6 +156,8 @@ func (c *row) note() string {
 	add(c.listedIn != "", fmt.Sprintf("the ignored column %q may have a listed name: call it related party, and send the file again", c.listedIn))
 	add(c.renamed, "the name is wholly different from the one that an earlier file had for this reference")
 	add(c.keepsIdentity, "the customer keeps the identity on file; if that is wrong, end their monitoring and import the row with a picture")
+	add(c.earlier.note != "", c.earlier.note)
+	add(c.erased != nil && c.isNew, "a customer with this reference was erased during an import: check that you may keep this one")
 	add(c.hasFinding && c.result.Alerts() == 0, "a finding stands against this customer")
 	add(c.unlikeVerified, "the name is wholly different from the one in this customer's verification")
 	add(c.PlaceholderBirth, "the date of birth is a placeholder, and was treated as unknown")

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -12,17 +11,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -47,50 +40,16 @@ type Options struct {
 
 // Run is the screening of one file.
 type Run struct {
-	s         *Service
-	caller    access.Caller
+	intake
 	name      string
 	content   []byte // until it is parsed
 	customers []list.Customer
 	columns   []list.Column
 	totals    []int // lines that were skipped
-	options   Options
-	isVouched bool // two people have approved its rows
-	tenant    *keys.Tenant
+	semicolon bool
 
 	audited []screening.Source // the lists that the latest audit event names
 	summary Summary
-}
-
-// row is a customer with what a run has found and done.
-type row struct {
-	*list.Customer
-	index   []byte           // blind index under which a new subject is stored
-	subject *command.Subject // nil if the customer is not on file
-	record  *command.Session // nil if the customer was never monitored
-	sealed  []byte           // the record's identity
-	result  *screening.Result
-	change  string // what enrolment did
-	caseID  string // of the open case
-
-	kept       []match.Query // the record's identities
-	queries    []match.Query // what is screened: the row's own, and then those on file
-	ownQueries int
-	scanned    []match.Query // what an import has read from the row's document, if that differs
-	lostName   bool          // there was no room for all that is on file
-	damaged    bool          // something on file cannot be read
-
-	standing   []screening.Hit // the customer's open alerts before this run
-	openIn     string          // a session that has some of them
-	onlyOnFile int             // how many of them the queries did not find
-
-	first          match.Query // the row with which the files about the customer began
-	keepsIdentity  bool        // the row has a wholly different identity, which does not replace the record's
-	hasFinding     bool
-	renamed        bool // the name shares no word with the record's
-	unlikeVerified bool // or with that of the customer's verifications
-	// listedIn is the header of an ignored column in which the row seems to name somebody who is listed.
-	listedIn string
 }
 
 // Rows returns the number of customers in the file, which is the number of rows in the result.
@@ -116,8 +75,9 @@ func (r *Run) Start(ctx context.Context) (err error) {
 	if r.tenant, err = r.s.store.TenantKey(r.caller.Tenant); err != nil {
 		return err
 	}
-	first := row{Customer: &r.customers[0]}
-	if err := r.screen(ctx, &first); err != nil {
+	first := &Row{Customer: &r.customers[0], in: &r.intake}
+	first.setQueries(rowQueries(first.Customer))
+	if err := first.Screen(ctx); err != nil {
 		return err
 	}
 	r.audited = first.result.Lists
@@ -137,7 +97,7 @@ func (r *Run) Write(ctx context.Context, w io.Writer) error {
 }
 
 func (r *Run) writePages(ctx context.Context, w io.Writer) error {
-	out := newReport(w, r.Rows(), r.options.Semicolon, r.describeFile())
+	out := newReport(w, r.Rows(), r.semicolon, r.describeFile())
 	for customers := range slices.Chunk(r.customers, pageSize) {
 		page, err := r.processPage(ctx, customers)
 		for try := 1; try < maxTries && (records.IsListsChanged(err) || records.ShouldRetry(ctx, err)); try++ {
@@ -159,19 +119,16 @@ func (r *Run) writePages(ctx context.Context, w io.Writer) error {
 		if err := out.write(page); err != nil {
 			return err
 		}
-		for i := range page {
-			r.summary.add(&page[i])
+		for _, c := range page {
+			r.summary.add(c)
 		}
 	}
 	return nil
 }
 
-func (r *Run) processPage(ctx context.Context, customers []list.Customer) ([]row, error) {
-	page := make([]row, len(customers))
-	for i := range page {
-		page[i].Customer = &customers[i]
-	}
-	if err := r.lookUp(page); err != nil {
+func (r *Run) processPage(ctx context.Context, customers []list.Customer) ([]*Row, error) {
+	page, err := r.lookUp(customers...)
+	if err != nil {
 		return nil, err
 	}
 	group, inGroup := errgroup.WithContext(ctx)
@@ -181,8 +138,11 @@ func (r *Run) processPage(ctx context.Context, customers []list.Customer) ([]row
 				return err
 			}
 			defer r.s.cores.Release(1)
-			for i := range part {
-				if err := r.screen(inGroup, &part[i]); err != nil {
+			for _, c := range part {
+				if err := r.openIdentities(c); err != nil {
+					return err
+				}
+				if err := c.Screen(inGroup); err != nil {
 					return err
 				}
 			}
@@ -192,66 +152,10 @@ func (r *Run) processPage(ctx context.Context, customers []list.Customer) ([]row
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	if r.options.Monitor {
+	if r.monitor {
 		if err := r.enrol(ctx, page); err != nil {
 			return nil, err
 		}
 	}
-	for i := range page {
-		page[i].mergeStanding()
-		if r.options.Monitor && page[i].hasFinding {
-			r.s.standing.FollowUp(ctx, r.caller.Tenant, page[i].subject.Id)
-		}
-	}
-	return page, r.findCases(page)
-}
-
-// screen sets a row's result. It waits for lists that are being loaded.
-func (r *Run) screen(ctx context.Context, c *row) (err error) {
-	if err := r.openIdentities(c); err != nil {
-		return err
-	}
-	for {
-		if c.result, err = r.s.screening.Search(ctx, r.caller.Tenant, c.subject.GetId(), c.queries...); err == nil {
-			c.result = cmp.Or(c.result, &screening.Result{Missing: screening.NoList})
-			err = cmp.Or(r.findStanding(ctx, c), r.checkUnread(ctx, c))
-		}
-		if !errors.Is(err, screening.ErrLoading) {
-			break
-		}
-		if err := task.Sleep(ctx, loadingPause); err != nil {
-			return err
-		}
-	}
-	switch {
-	case err != nil:
-		return err
-	case c.result.Missing == screening.Unloaded && r.options.Monitor: // rescreening would compare only later changes
-		return problem.New(problem.Unavailable, "the screening lists could not be loaded, so nobody can be put under monitoring now").
-			WithAdvice("send the file again in a minute; the node's log has the cause")
-	}
-	return nil
-}
-
-// isTransient reports whether an error says nothing about the data that was being read.
-func isTransient(ctx context.Context, err error) bool {
-	return err != nil && (ctx.Err() != nil || errors.Is(err, screening.ErrLoading) || errors.Is(err, keys.ErrSealed))
-}
-
-// event returns an audit event about a number of rows. It has neither a name nor the file's name, which may be one.
-func (r *Run) event(reason string, lists []screening.Source, rows int) *command.Event {
-	e := proposal.Event(r.caller, audit.ScreeningFile, "request", r.caller.Request)
-	e.Reason, e.Models = reason, []string{"matcher@" + match.Version}
-	e.Facts = map[string]string{"rows": strconv.Itoa(rows), "monitor": strconv.FormatBool(r.options.Monitor)}
-	r.s.screening.IdentifyLists(e, lists)
-	return e
-}
-
-func queryOf(c *list.Customer) match.Query {
-	return match.Query{Names: c.Names, Kind: c.Kind, Births: c.Births, Nationalities: c.Nationalities, Documents: c.Documents}
-}
-
-func sameQuery(a, b match.Query) bool {
-	return a.Kind == b.Kind && slices.Equal(a.Names, b.Names) && slices.Equal(a.Births, b.Births) &&
-		slices.Equal(a.Nationalities, b.Nationalities) && slices.Equal(a.Documents, b.Documents)
+	return page, r.conclude(page...)
 }

@@ -18,10 +18,9 @@ import (
 const unreadable = "what is on file about this customer cannot be read"
 
 // openIdentities sets what a row is screened as: its own data, and what earlier files said about the customer.
-func (r *Run) openIdentities(c *row) error {
-	c.kept, c.damaged = nil, false
+func (in *intake) openIdentities(c *Row) error {
 	if c.record != nil {
-		u, err := r.tenant.Subject(c.subject.Id, c.subject.Key)
+		u, err := in.tenant.Subject(c.subject.Id, c.subject.Key)
 		if err != nil {
 			return err
 		}
@@ -30,14 +29,13 @@ func (r *Run) openIdentities(c *row) error {
 			c.renamed = areUnrelated(c.Names, c.kept[0].Names)
 		}
 	}
-	own := addQueries(rowQueries(c.Customer), c.scanned...)
-	c.queries, c.lostName = keepEarlier(own, c.kept)
-	c.ownQueries = len(own)
+	own := rowQueries(c.Customer)
+	c.setQueries(own)
 	c.first = own[0]
 	if len(c.kept) == 0 {
 		return nil
 	}
-	if !r.mayReplace(c) {
+	if !in.mayReplace(c) {
 		c.first = records.FirstRow(c.kept)
 	}
 	if slices.Equal(own[0].Names, c.kept[0].Names) && slices.Equal(own[0].Births, c.kept[0].Births) {
@@ -45,7 +43,7 @@ func (r *Run) openIdentities(c *row) error {
 	}
 
 	var err error
-	c.keepsIdentity, err = r.isOtherPerson(c, own[0])
+	c.keepsIdentity, err = in.isOtherPerson(c, own[0])
 	if records.IsUnreadable(err) {
 		c.damaged = true
 		return nil
@@ -54,22 +52,22 @@ func (r *Run) openIdentities(c *row) error {
 }
 
 // mayReplace reports whether a row takes the place of the earlier ones, whatever they said. So two people correct a wrong row.
-func (r *Run) mayReplace(c *row) bool {
-	return r.isVouched && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record)
+func (in *intake) mayReplace(c *Row) bool {
+	return in.isVouched && c.record.MonitoringEndedNs != 0 && !state.HasImportedFace(c.record)
 }
 
 // isOtherPerson reports whether a row would change the customer's record more than the one person who sends a file may.
-func (r *Run) isOtherPerson(c *row, own match.Query) (bool, error) {
-	isChecked, err := state.Read(r.s.store.State, func(v *state.View) (bool, error) { return v.SupportsFindings(), nil })
+func (in *intake) isOtherPerson(c *Row, own match.Query) (bool, error) {
+	isChecked, err := state.Read(in.s.store.State, func(v *state.View) (bool, error) { return v.SupportsFindings(), nil })
 	if !isChecked {
 		return false, err
 	}
-	record, err := r.s.store.Person(r.caller.Tenant, c.subject.Id)
+	record, err := in.s.store.Person(in.caller.Tenant, c.subject.Id)
 	if err != nil {
 		return false, err
 	}
 
-	if r.mayReplace(c) {
+	if in.mayReplace(c) {
 		record = record.Without(c.record.Id)
 	}
 	p := &person.Proposal{Entry: person.Entry{FromFile: true}, Claims: [][]person.Identity{measurement.IdentitiesOf(own)}}
@@ -78,7 +76,7 @@ func (r *Run) isOtherPerson(c *row, own match.Query) (bool, error) {
 
 // stored returns the identities that a row leaves on file. The first one names the customer, and the one with which the files began
 // is marked.
-func (c *row) stored() (all []match.Query) {
+func (c *Row) stored() (all []match.Query) {
 	if c.keepsIdentity {
 		all = append(all, c.kept[0])
 	}
@@ -91,26 +89,26 @@ func (c *row) stored() (all []match.Query) {
 
 // findStanding sets the alerts that stand against a customer on file, whatever name the row has: true matches
 // that were not accepted, and the alerts of open cases. It also compares the name with the verified ones.
-func (r *Run) findStanding(ctx context.Context, c *row) error {
+func (in *intake) findStanding(ctx context.Context, c *Row) error {
 	if c.subject == nil {
 		return nil
 	}
-	matches, err := r.s.screening.AddTrueMatches(ctx, r.caller.Tenant, c.subject.Id, &screening.Result{Missing: c.result.Missing})
+	matches, err := in.s.screening.AddTrueMatches(ctx, in.caller.Tenant, c.subject.Id, &screening.Result{Missing: c.result.Missing})
 	if err != nil {
 		return err
 	}
-	if err := r.s.screening.ApplyJudgements(r.caller.Tenant, c.subject.Id, matches); err != nil {
+	if err := in.s.screening.ApplyJudgements(in.caller.Tenant, c.subject.Id, matches); err != nil {
 		return err
 	}
 	c.standing = matches.OpenAlerts()
-	known, err := r.s.standing.Of(r.caller.Tenant, c.subject.Id)
+	known, err := in.s.standing.Of(in.caller.Tenant, c.subject.Id)
 	if err != nil {
 		return err
 	}
 	var verified []string
 	c.hasFinding = known.MinRisk != ruleset.LowRisk
 	for _, s := range slices.Backward(known.Sessions) {
-		names, err := r.inspectSession(ctx, c, s)
+		names, err := in.inspectSession(ctx, c, s)
 		if isTransient(ctx, err) {
 			return err
 		}
@@ -121,16 +119,16 @@ func (r *Run) findStanding(ctx context.Context, c *row) error {
 }
 
 // inspectSession adds the alerts of an open session to a row. It returns the names in an open or approved verification.
-func (r *Run) inspectSession(ctx context.Context, c *row, s *command.Session) (verified []string, err error) {
+func (in *intake) inspectSession(ctx context.Context, c *Row, s *command.Session) (verified []string, err error) {
 	if s.State != state.Approved && s.State != state.InReview && !state.AwaitsRetake(s) {
 		return nil, nil
 	}
-	u, err := r.s.store.SubjectKey(s.Tenant, s.Subject)
+	u, err := in.s.store.SubjectKey(s.Tenant, s.Subject)
 	if err != nil {
 		return nil, err
 	}
 	if s.State != state.Approved {
-		hits, err := r.s.store.Hits(ctx, r.s.screening, s, u)
+		hits, err := in.s.store.Hits(ctx, in.s.screening, s, u)
 		if err != nil {
 			return nil, err
 		}
@@ -141,7 +139,7 @@ func (r *Run) inspectSession(ctx context.Context, c *row, s *command.Session) (v
 	if !state.VerifiesPerson(s) {
 		return nil, nil
 	}
-	h, err := r.s.store.History(u, s.Tenant, s.Id)
+	h, err := in.s.store.History(u, s.Tenant, s.Id)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +151,7 @@ func (r *Run) inspectSession(ctx context.Context, c *row, s *command.Session) (v
 
 // mergeStanding adds to a row's result what is on file. It follows enrolment, because those alerts have their
 // cases already.
-func (c *row) mergeStanding() {
+func (c *Row) mergeStanding() {
 	found := c.result.Alerts()
 	c.result.MergeEarlier(c.standing...)
 	if c.result.Alerts() == 0 { // a false positive on the entry as it is now must not hide them
