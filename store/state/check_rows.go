@@ -61,7 +61,8 @@ func (c *checker) checkSubjects(tenant string) error {
 			return err
 		}
 		if r.ErasedNs != 0 {
-			return c.expect(len(r.Key)+len(referencesOf(r))+len(r.Sealed)+len(r.Notes)+len(r.Due) == 0, "subject", at, "the subject was erased but still has data")
+			left := len(r.Key) + len(referencesOf(r)) + len(r.Sealed) + len(r.Notes) + len(r.Due)
+			return c.expect(left == 0, "subject", at, "the subject was erased but still has data")
 		}
 		if r.Blocked != "" {
 			b := loadOrNil[command.Blocked](c, blocked, tenant, r.Blocked)

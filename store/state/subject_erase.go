@@ -82,7 +82,8 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 		return err
 	}
 	u.Notes, u.Due, u.ConsentWithdrawnNs, u.ConsentWithdrawnThrough = nil, nil, 0, ""
-	u.Key, u.Reference, u.OtherReferences, u.Sealed, u.ErasedNs = nil, nil, nil, nil, max(a.ProposedAtNs, 1)
+	u.Key, u.Reference, u.Sealed, u.ErasedNs = nil, nil, nil, max(a.ProposedAtNs, 1)
+	u.OtherReferences = nil
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}

@@ -81,7 +81,8 @@ func (r *Run) Parse(ctx context.Context, o Options) error {
 		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}
 	r.monitor, r.semicolon = o.Monitor, o.Semicolon
-	r.customers, r.columns, r.totals, r.content = read.Customers, read.Columns, read.Totals, nil
+	r.customers, r.columns = read.Customers, read.Columns
+	r.totals, r.content = read.Totals, nil
 	return nil
 }
 

@@ -93,7 +93,8 @@ func (e *enrolment) addRow(ctx context.Context, c *Row, always bool) (*keys.Subj
 		return nil, err
 	}
 	alerts, err := e.s.screening.SealNewAlerts(e.caller, u, subject.Id, c.record.Id, c.result)
-	if err != nil || !always && c.change == unchanged && len(alerts) == 0 && !c.earlier.addsReference {
+	isNeeded := always || c.change != unchanged || len(alerts) > 0 || c.earlier.addsReference
+	if err != nil || !isNeeded {
 		return u, err
 	}
 	m := &command.MonitoredCustomer{Subject: subject, Session: c.record.Id, Identity: c.sealed}
@@ -147,7 +148,7 @@ func (e *enrolment) openSubject(c *Row) (u *keys.Subject, subject *command.Subje
 		subject = &command.Subject{Id: c.subject.Id}
 		u, err = e.tenant.Subject(c.subject.Id, c.subject.Key)
 	}
-	if err == nil && (c.isNew && c.Reference != "" || c.earlier.isReplaced) {
+	if err == nil && c.Reference != "" && (c.isNew || c.earlier.isReplaced) {
 		subject.Sealed, err = u.Seal(records.Place("subjects", "reference", subject.Id), []byte(c.Reference))
 	}
 	return u, subject, err

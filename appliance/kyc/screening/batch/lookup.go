@@ -137,6 +137,7 @@ func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile) error {
 			c.earlier.note += ": sessions must use that until the upgrade is finalised, and the file is sent to 'customers screen --monitor'"
 		}
 	}
-	c.subject, c.record, c.sealed = earlier.subject, earlier.record, earlier.sealed
+	earlier.index = c.index
+	c.onFile = earlier
 	return nil
 }
