@@ -41,6 +41,8 @@ type Bank struct {
 
 	// OnStage, if not nil, gets the duration of each stage of the pipeline.
 	OnStage func(stage string, seconds float64)
+	// Vector, if not nil, returns the unit vector of a picture's face, in place of white noise.
+	Vector func(Picture) []float32
 
 	t         testing.TB
 	pipeline  *verification.Pipeline
@@ -94,7 +96,7 @@ func (b *Bank) stop() {
 func (b *Bank) start() {
 	t, store, policies := b.t, b.Cluster.Store, b.Policies
 	engine := enginetest.Shared(t) // It supplies the calibration, and loads no model.
-	reader := pictureReader{t, packs.Fixed(engine), store}
+	reader := pictureReader{b, packs.Fixed(engine), store}
 	rules, err := ruleset.Default()
 	require.NoError(t, err, "compiling the default rules")
 	pool, err := jobs.New(jobs.Config{Dir: filepath.Join(b.Cluster.Dir, "jobs"), Workers: 1, Limit: 100})

@@ -9,7 +9,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -100,7 +99,7 @@ func (b *Bank) File(p Picture) []byte {
 
 // pictureReader stands in for the models.
 type pictureReader struct {
-	t     testing.TB
+	*Bank
 	packs *packs.Set
 	store *records.Store
 }
@@ -161,6 +160,9 @@ func (r pictureReader) loadFace(ctx context.Context, row *command.Session) (*fac
 
 // template returns a template whose similarity is about 0.8 to other shots of its face, and about 0 to other faces.
 func (r pictureReader) template(p Picture) face.Template {
+	if r.Vector != nil {
+		return face.Template{Model: r.packs.Active.Model(), Vector: r.Vector(p)}
+	}
 	ofFace, ofShot := randomSource(p.Person.Face), randomSource(fmt.Sprint(p.Person.Face, "/", p.Shot))
 	vector := make([]float32, r.packs.Active.Faces.Dimension())
 	var squares float64
