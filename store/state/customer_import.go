@@ -28,9 +28,10 @@ const (
 const (
 	// ImportDays is how long an import accepts rows, and so how long an erased reference is remembered. The largest file takes a few days.
 	ImportDays = 30
-	// IndexedImport is the number of pictures from which an import enables the tenant's HNSW index. Without it, looking for the
-	// duplicates takes quadratic time.
+	// IndexedImport is the number of pictures from which an import enables the tenant's HNSW index, before sinceExactImports.
 	IndexedImport = 5000
+	// sinceExactImports is the version from which no node searches that index for an import.
+	sinceExactImports = 8
 )
 
 // SupportsCustomerImports reports whether every node knows imported customers.
@@ -163,7 +164,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
 	m.State, m.ApprovedBy = ImportApproved, a.Actor
 	describeImport(a.Events[0], m)
-	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport {
+	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport || a.isVersionActive(sinceExactImports) {
 		return err
 	}
 	return a.setFaceIndex(&command.SetFaceIndex{Enabled: true})

@@ -31,6 +31,9 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 	if err := a.ensureMonitoredSubject(m.Subject); err != nil {
 		return err
 	}
+	if err := a.addReference(m); err != nil {
+		return err
+	}
 
 	s, err := findSessionOf(a, a.Tenant, m.Subject.Id, IsApplication)
 	switch {

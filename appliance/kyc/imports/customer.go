@@ -46,7 +46,7 @@ type attempt struct {
 	row    *row
 	sent   map[string][]byte
 
-	found     *batch.Single
+	found     *batch.Row
 	record    *command.Session // the monitoring record or the application that the row goes into; nil if there is none yet
 	basis     *command.Basis   // of the customer's own rows
 	bar       state.PictureBar

@@ -13,7 +13,6 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/engine/gallery"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -174,15 +173,15 @@ func (a *attempt) commit(ctx context.Context, p *command.ImportCustomer, events 
 	return a.cleanUp(a.caller.Tenant, answer)
 }
 
-// search looks for a face, and reports the customers who have it. The HNSW index may miss one of those, but the blocklist and the
-// applicants, who have the faces of findings, are always searched exactly.
+// search looks for a face, and reports the customers who have it. It compares every face: that misses none, and at 100,000
+// costs less than to insert the face into the HNSW index and to search that.
 func (a *attempt) search(ctx context.Context, probe *faces.Probe) (*faces.Result, error) {
 	tenant := a.caller.Tenant
 	fpir, err := a.Standing.Policies.FPIR(tenant)
 	if err != nil {
 		return nil, err
 	}
-	query := faces.Query{K: faces.MaxAttempts, FPIR: fpir, Engine: gallery.Graph, Subject: a.found.Subject()}
+	query := faces.Query{K: faces.MaxAttempts, FPIR: fpir, Subject: a.found.Subject()}
 	found, err := a.Standing.Galleries.Search(ctx, tenant, *probe, query)
 	if err != nil {
 		return nil, err
