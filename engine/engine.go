@@ -212,6 +212,17 @@ func (e *Engine) DecodePages(ctx context.Context, data []byte) (all []*picture.P
 	return all, err
 }
 
+// DecodePage decodes one page of a file that may have many. It returns picture.ErrNoPage after the last.
+func (e *Engine) DecodePage(ctx context.Context, data []byte, index int) (p *picture.Picture, err error) {
+	err = e.runtime.Do(ctx, func() error {
+		if p, err = picture.DecodePage(ctx, data, index, e.decodeLimits()); err == nil {
+			err = rejectSpecimens(p)
+		}
+		return err
+	})
+	return p, err
+}
+
 // rejectSpecimens returns picture.ErrSpecimen if any picture is a test specimen that encodes an outcome.
 func rejectSpecimens(all ...*picture.Picture) error {
 	for _, p := range all {

@@ -34,6 +34,8 @@ type Limits struct {
 	JPEG *sandbox.JPEG
 	// Spare is the number of extra cores that may decode tiles.
 	Spare int
+
+	tiffPage int // the index of the page that is decoded; see DecodePage
 }
 
 // DefaultLimits returns limits that fit the largest output of phones and scanners: 16,384 × 12,288 pixels,
@@ -113,7 +115,7 @@ func codecs(lim Limits) map[format.Format]codec {
 		format.JPEG: {jpegHeader, lim.decodeJPEG},
 		format.PNG:  {pngHeader, goDecoder(png.Decode)},
 		format.WebP: {webpHeader, goDecoder(webp.Decode)},
-		format.TIFF: {tiffHeader, lim.decodeTIFF},
+		format.TIFF: {lim.tiffHeader, lim.decodeTIFF},
 		format.BMP:  {bmpHeader, decodeBMP},
 		format.HEIC: {heifHeader, heifDecoder(lim)},
 		format.AVIF: {heifHeader, heifDecoder(lim)},

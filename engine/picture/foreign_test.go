@@ -2,6 +2,7 @@ package picture_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -175,6 +176,24 @@ func TestPDFPages(t *testing.T) {
 	if _, err := decode(file(t, "two.pdf"), lim); !errors.Is(err, picture.ErrPages) {
 		t.Errorf("two pages as one picture: %v", err)
 	}
+}
+
+func TestOnePageAtATime(t *testing.T) {
+	lim := picture.DefaultLimits()
+	lim.Decoders = decoders
+	for name, want := range map[string]int{"three.pdf": 3, "eleven.pdf": 11, "pages.tif": 2, "lzw.tif": 1, "restarts.jpg": 1} {
+		data := file(t, name)
+		_, err := picture.DecodePage(t.Context(), data, want-1, lim)
+		assert.NoError(t, err, "the last page of %s", name)
+		_, err = picture.DecodePage(t.Context(), data, want, lim)
+		assert.ErrorIs(t, err, picture.ErrNoPage, name)
+		assert.Equal(t, name == "pages.tif", picture.HidesPages(data), "whether %s hides pages", name)
+	}
+	endless := slices.Clone(file(t, "g4.tif"))
+	first := binary.LittleEndian.Uint32(endless[4:])
+	binary.LittleEndian.PutUint32(endless[first+2+12*uint32(binary.LittleEndian.Uint16(endless[first:])):], first)
+	_, err := picture.DecodePage(t.Context(), endless, 0, lim)
+	assert.ErrorIs(t, err, picture.ErrTooLarge, "a TIFF whose page follows itself")
 }
 
 // decoders reads a built decoder.

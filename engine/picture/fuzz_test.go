@@ -1,6 +1,7 @@
 package picture_test
 
 import (
+	"errors"
 	"image/color"
 	"slices"
 	"testing"
@@ -36,6 +37,9 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte, longSide uint16) {
 		lim := picture.Limits{Bytes: 1 << 20, Pixels: 1 << 20, LongSide: int(longSide)}
+		if _, err := picture.DecodePage(t.Context(), data, 1, lim); err != nil && !errors.Is(err, picture.ErrNoPage) && !picture.IsRefusal(err) {
+			t.Fatalf("the second page: %v, want a refusal", err)
+		}
 		p, err := decode(data, lim)
 		if err != nil {
 			if p != nil || !picture.IsRefusal(err) {

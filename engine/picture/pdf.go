@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"gatehouse/engine/picture/format"
 	"gatehouse/engine/picture/sandbox"
@@ -32,27 +33,34 @@ func DecodePages(ctx context.Context, data []byte, lim Limits) ([]*Picture, erro
 	return pages, nil
 }
 
-func (l Limits) decodePDFPages(ctx context.Context, data []byte) ([]*Picture, error) {
+// renderPDF returns the page with a number, or sandbox.AllPages, of a file that has no more than most.
+func (l Limits) renderPDF(ctx context.Context, data []byte, number, most int) (pages []*Picture, err error) {
 	if len(data) > l.Bytes {
 		return nil, fmt.Errorf("%w: %d bytes, more than the limit of %d", ErrTooLarge, len(data), l.Bytes)
 	}
 	if l.Decoders == nil {
 		return nil, errNoDecoder
 	}
-	all, err := sandbox.RenderPDF(ctx, l.Decoders, data, maxPDFPages, l.Pixels, l.LongSide)
+	all, err := sandbox.RenderPDF(ctx, l.Decoders, data, number, most, l.Pixels, l.LongSide)
 	if errors.Is(err, sandbox.ErrUnsupported) { // encrypted
 		return nil, fmt.Errorf("%w: %w", ErrPages, err)
 	}
 	if err != nil {
 		return nil, sandboxError(err)
 	}
-	var shown []*Picture
 	for _, s := range all {
 		p := &Picture{Width: int(s.Width), Height: int(s.Height), FullWidth: int(s.FullWidth), FullHeight: int(s.FullHeight), Pix: s.Pix, Format: format.PDF}
-		if !p.isBlank() {
-			shown = append(shown, p)
-		}
+		pages = append(pages, p)
 	}
+	return pages, nil
+}
+
+func (l Limits) decodePDFPages(ctx context.Context, data []byte) ([]*Picture, error) {
+	all, err := l.renderPDF(ctx, data, sandbox.AllPages, maxPDFPages)
+	if err != nil {
+		return nil, err
+	}
+	shown := slices.DeleteFunc(all, (*Picture).IsBlank)
 	switch {
 	case len(shown) == 0:
 		return nil, fmt.Errorf("%w: the pages are all blank; scan the document again", ErrPages)
@@ -74,10 +82,10 @@ func decodeSinglePage(ctx context.Context, data []byte, lim Limits) (*Picture, e
 	return pages[0], nil
 }
 
-// isBlank reports whether a page shows only paper, grain, shadows and dust. It does if it is nearly uniform,
+// IsBlank reports whether a page shows only paper, grain, shadows and dust. It does if it is nearly uniform,
 // and fewer than one in 2,000 grid cells differ from their neighbour (a square centimetre is one in 600 of an
 // A4 page).
-func (p *Picture) isBlank() bool {
+func (p *Picture) IsBlank() bool {
 	const grid, contrast = 128, 24
 	small := p.Resize(min(grid, p.Width), min(grid, p.Height))
 	edges, sum, spread := 0, 0, 0

@@ -90,8 +90,8 @@ type tiffValue struct {
 	at          []byte // the inline value, or the file from the value's offset on
 }
 
-// parseTIFF parses the first page that is neither a thumbnail nor a mask.
-func parseTIFF(data []byte) (*tiffPage, error) {
+// parseTIFF parses the page with an index. Thumbnails and masks are no pages.
+func parseTIFF(data []byte, index int) (*tiffPage, error) {
 	t := &tiffPage{data: data, order: binary.LittleEndian}
 	if data[0] == 'M' {
 		t.order = binary.BigEndian
@@ -105,7 +105,10 @@ func parseTIFF(data []byte) (*tiffPage, error) {
 	}
 	const reduced, mask = 1, 4
 	next := t.readOffset(data[header/2:])
-	for range maxPages {
+	for passed, previews := 0, 0; previews < maxPages; {
+		if next == 0 && passed > 0 {
+			return nil, ErrNoPage
+		}
 		if next == 0 {
 			return nil, fmt.Errorf("%w that can be read: the file contains only a preview, like a camera's raw file", ErrUnsupported)
 		}
@@ -113,8 +116,13 @@ func parseTIFF(data []byte) (*tiffPage, error) {
 		if next, err = t.readIFD(next); err != nil {
 			return nil, err
 		}
-		if t.tagValue(tagKind, 0)&(reduced|mask) == 0 {
+		switch {
+		case t.tagValue(tagKind, 0)&(reduced|mask) != 0:
+			previews++
+		case passed == index:
 			return t, t.parseLayout()
+		default:
+			passed, previews = passed+1, 0
 		}
 	}
 	return nil, fmt.Errorf("%w: no full-size page among the first %d pages", ErrCorrupt, maxPages)
@@ -304,8 +312,8 @@ func (t *tiffPage) locateBlocks() error {
 	return nil
 }
 
-func tiffHeader(data []byte) (imageHeader, error) {
-	t, err := parseTIFF(data)
+func (l Limits) tiffHeader(data []byte) (imageHeader, error) {
+	t, err := parseTIFF(data, l.tiffPage)
 	if err != nil {
 		return imageHeader{}, err
 	}

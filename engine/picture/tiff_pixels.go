@@ -31,7 +31,7 @@ func (t *tiffPage) blockData(i int) []byte {
 }
 
 func (l Limits) decodeTIFF(ctx context.Context, data []byte, h imageHeader, reduce int) (*Picture, error) {
-	t, err := parseTIFF(data)
+	t, err := parseTIFF(data, l.tiffPage)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 		return ruleset.Attributes{}
 	}
 	a := ruleset.Attributes{
-		Age:         age(f.Birth.ISO, day),
+		Age:         Age(f.Birth.ISO, day),
 		Nationality: string(country.FromDocument(f.Nationality)),
 		Issuer:      string(country.FromDocument(f.Issuer)),
 	}
@@ -26,9 +26,9 @@ func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 	return a
 }
 
-// age returns the full years between a date of birth and a day, or nil if the year is unknown.
+// Age returns the full years between a date of birth and a day, or nil if the year is unknown.
 // An unknown month or day counts as the latest possible one, so that nobody passes as older.
-func age(birth string, day time.Time) *int {
+func Age(birth string, day time.Time) *int {
 	const yearLength = len("2006")
 	year, err := time.Parse("2006", birth[:min(len(birth), yearLength)])
 	if err != nil {

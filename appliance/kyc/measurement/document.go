@@ -14,7 +14,11 @@ import (
 )
 
 func (v *verification) measureDocument(ctx context.Context, in Evidence) error {
-	pages, err := v.decodePages(ctx, in)
+	open := v.decodePages
+	if in.Filed {
+		open = v.findFiledPages
+	}
+	pages, err := open(ctx, in)
 	if err != nil {
 		return err
 	}

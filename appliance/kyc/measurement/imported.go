@@ -2,6 +2,7 @@ package measurement
 
 import (
 	"context"
+	"errors"
 
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
@@ -47,7 +48,11 @@ func (v *Verifier) findScannedFace(ctx context.Context, in Evidence) (FiledFace,
 	if in.Document == nil {
 		in.Document, in.DocumentBack = in.DocumentBack, nil
 	}
+	in.Filed = true
 	m, err := v.WithScope(Scope{Kind: state.KindDocument}).Measure(ctx, in)
+	if unclear, ok := errors.AsType[*PagesError](err); ok {
+		return FiledFace{Fault: "is in a file that " + unclear.Fault}, nil
+	}
 	if err != nil {
 		return FiledFace{}, err
 	}

@@ -61,6 +61,9 @@ type Evidence struct {
 	ChallengeFace                  []byte      // a frame of a passed challenge, to compare with the selfie; may be nil
 	// Partial means that Document or Selfie may be nil, and then counts as a blank picture.
 	Partial bool
+	// Filed means that the document comes from the bank's archive, and is searched among the pages of its file. A session must
+	// never set it, because whatever is on the other pages would escape the checks.
+	Filed bool
 }
 
 // LeaveOut removes a picture, or all frames, and makes the evidence partial. It reports whether there was anything to remove.

@@ -69,7 +69,9 @@ void gh_pdf(const struct gh_job *job) {
 	int pages = count(document);
 	if (pages > job->height)
 		gh_fail(GH_TOO_LARGE, "it has %d pages, at most %d are looked at; send those of the document", pages, job->height);
-	for (int i = 0; i < pages; i++) {
+	if (job->skip > 0) // only the page with this number, if there is one
+		pages = min(pages, job->skip);
+	for (int i = job->skip > 0 ? job->skip - 1 : 0; i < pages; i++) {
 		void *page = load(document, i);
 		if (!page)
 			gh_fail(GH_DAMAGED, "page %d cannot be opened", i + 1);

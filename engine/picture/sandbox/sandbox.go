@@ -236,11 +236,17 @@ type Page struct {
 	Pix                   []byte
 }
 
-// RenderPDF renders the pages of a PDF. most limits the number of pages, and pixels the size of each page. A
-// page is downscaled by 2, 4 or 8 as long as its longer side keeps longSide pixels.
-func RenderPDF(ctx context.Context, open Libraries, data []byte, most, pixels, longSide int) (all []Page, err error) {
+// AllPages is the page number with which RenderPDF renders the whole file.
+const AllPages = 0
+
+// RenderPDF renders the page of a PDF that has a number, counted from 1, or AllPages. most limits the pages that the file may have,
+// and pixels the size of each. A page is downscaled by 2, 4 or 8 as long as its longer side keeps longSide pixels.
+func RenderPDF(ctx context.Context, open Libraries, data []byte, number, most, pixels, longSide int) (all []Page, err error) {
 	// A PDF has no size of its own: the fields hold the limits (pdf.c).
-	limits := Job{Width: int32(pixels), Height: int32(most), Reduce: int32(longSide)}
+	limits := Job{Width: int32(pixels), Height: int32(most), Reduce: int32(longSide), Skip: int32(number)}
+	if number != AllPages {
+		most = 1
+	}
 	err = runDecoder(ctx, open, PDF, limits, [][][]byte{{data}}, func(r io.Reader) error {
 		for {
 			var size [4]int32

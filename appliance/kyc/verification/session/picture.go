@@ -2,10 +2,12 @@ package session
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/analysis"
 	"gatehouse/engine/document"
@@ -110,8 +112,29 @@ func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slo
 	if _, err := io.ReadFull(r, b); err != nil {
 		return nil, records.BlobProblem(err, slot)
 	}
-	pages, err := s.engine.DecodePagesForDisplay(ctx, b)
+	pages, err := s.findImportedPages(ctx, c.Tenant, session, slot, b)
+	if pages == nil && err == nil {
+		pages, err = s.engine.DecodePagesForDisplay(ctx, b)
+	}
 	return pages, analysis.PictureProblem(err, slot)
+}
+
+// findImportedPages returns the pages of an imported scan that show its document, because the others may be forms with other
+// faces. It returns none for any other picture, and for a scan in which it finds no document.
+func (s *Service) findImportedPages(ctx context.Context, tenant, session, slot string, file []byte) ([]*picture.Picture, error) {
+	row, err := s.store.Session(tenant, session)
+	if err != nil || !state.IsMonitoring(row) || slot != state.SlotFront && slot != state.SlotBack {
+		return nil, err
+	}
+	v, err := s.activeVerifier(ctx, tenant)
+	if err != nil {
+		return nil, err
+	}
+	pages, err := v.FiledPages(ctx, file)
+	if errors.As(err, new(*measurement.InputError)) {
+		return nil, nil
+	}
+	return pages, err
 }
 
 // storedPlaces holds what a result says about where things are in the pictures.
