@@ -109,8 +109,7 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	switch kind {
 	case state.Rules:
 		var rules *ruleset.Rules
-		thresholds, _ := now.Settings.thresholds(packs[0].Calibration)
-		if rules, read, err = ruleset.Check(ctx, text, thresholds, now.policy(packs[0].Calibration).Admission); err == nil {
+		if rules, read, err = now.Settings.CheckRules(ctx, text, packs[0].Calibration); err == nil {
 			out.Policy, out.Examples = newDocuments(rules, now.Settings).policyForAll(packs), rules.NumExamples()
 			recent = rules.FindRecentFeature(read.JSON)
 		}

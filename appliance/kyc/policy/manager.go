@@ -203,8 +203,7 @@ func (d *documents) policy(models *pack.Calibration) *Policy {
 	for _, c := range s.Connectors {
 		p.ConnectorScopes[c.Name] = c.Scope()
 	}
-	p.Admission = ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip),
-		RequiresFaceOnFile: s.ReturningCustomers.RequireFace}
+	p.Admission = s.admission()
 	p.Thresholds, p.Rates, p.Published, p.Model = ruleset.Thresholds{}, ruleset.Thresholds{}, ruleset.Thresholds{}, models.Match.EmbeddingID
 	p.Frozen = models.Match.Frozen != nil
 	var own ruleset.Thresholds

@@ -301,6 +301,11 @@ func checkDocuments(d *strictyaml.Document, member string, all []AcceptedDocumen
 	}
 }
 
+func (s *Settings) admission() ruleset.Admission {
+	return ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip),
+		RequiresFaceOnFile: s.ReturningCustomers.RequireFace}
+}
+
 // documentFilter returns a predicate for the listed documents, or nil for the default. Only a document without an
 // MRZ can lack an issuer, and a reviewer then judges it.
 func documentFilter(all []AcceptedDocument) func(kind, issuer string) bool {

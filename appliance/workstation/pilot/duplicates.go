@@ -7,7 +7,6 @@ import (
 
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/engine/gallery"
-	"gatehouse/engine/pack"
 )
 
 // searchBatch is the number of selfies that share a pass over the gallery.
@@ -33,7 +32,7 @@ type Duplicates struct {
 // findDuplicates searches each selfie among the earlier ones, at the threshold of a node with that many customers. Like a
 // node, it uses the exact search, which takes less time for 100,000 faces than building an index does.
 func (p *pilot) findDuplicates(ctx context.Context) error {
-	match, rows, d := &p.Engine.Pack().Calibration.Match, p.judged(), &p.report.Duplicates
+	match, rows, d := &p.Engine.Pack().Calibration.Match, judged(p.verifications), &p.report.Duplicates
 	g, err := gallery.New(gallery.Config{
 		Name:      "pilot",
 		Model:     match.EmbeddingID,
@@ -51,7 +50,7 @@ func (p *pilot) findDuplicates(ctx context.Context) error {
 		return err
 	}
 	defer g.Close()
-	d.Threshold, _ = match.DuplicateThreshold(pack.DefaultFPIR, max(1, len(rows)))
+	d.Threshold, _ = match.DuplicateThreshold(p.Rules.settings.searchFPIR(), max(1, len(rows)))
 	for done := 0; done < len(rows); done += searchBatch {
 		p.Progress("search for duplicates", done, len(rows), 0)
 		if err := p.search(ctx, g, rows[done:min(done+searchBatch, len(rows))]); err != nil {

@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/screening/list"
 )
 
 const (
@@ -17,6 +18,7 @@ const (
 	// maxGroups keeps a table readable.
 	maxGroups = 50
 	unknown   = "not known"
+	unread    = "document not read"
 )
 
 var (
@@ -43,9 +45,20 @@ func isLargeEnough(rows []*row) bool {
 	return len(people) == minGroup
 }
 
-// newBreakdown groups rows by a value. It merges groups until none is small, and none leaves a small one if it is
-// subtracted from the whole, or set against a breakdown that is already shown.
-func newBreakdown(rows []*row, value func(*row) string, shown []breakdown) breakdown {
+// withoutStragglers leaves out a few rows that the bank neither approved nor rejected, if there are enough of both. On the page to
+// pass on, the total would give their results away, so that one of the two questions would have to go instead.
+func withoutStragglers(rows []*row) []*row {
+	isDecided := func(r *row) bool { return r.banksOutcome() == list.Approved || r.isRejected() }
+	all := judged(rows)
+	if !isLargeEnough(withOutcome(all, list.Approved)) || !isLargeEnough(withOutcome(all, list.Rejected)) ||
+		isLargeEnough(filter(all, func(r *row) bool { return !isDecided(r) })) {
+		return rows
+	}
+	return filter(rows, func(r *row) bool { return isDecided(r) || r.Outcome == "" })
+}
+
+// groupRows groups rows by a value, and merges nothing.
+func groupRows(rows []*row, value func(*row) string) breakdown {
 	b, index := breakdown{{name: "all others"}}, map[string]int{}
 	for _, r := range rows {
 		name := cmp.Or(value(r), unknown)
@@ -56,6 +69,24 @@ func newBreakdown(rows []*row, value func(*row) string, shown []breakdown) break
 		}
 		b[index[key]].rows = append(b[index[key]].rows, r)
 	}
+	return b
+}
+
+func (b breakdown) sortByName() breakdown {
+	rank := func(g group) int { return slices.Index([]string{unknown, unread}, g.name) } // these come last
+	slices.SortFunc(b[1:], func(x, y group) int { return cmp.Or(rank(x)-rank(y), strings.Compare(x.name, y.name)) })
+	return b
+}
+
+// has reports whether a group is shown apart.
+func (b breakdown) has(name string) bool {
+	return slices.ContainsFunc(b[1:], func(g group) bool { return g.name == name })
+}
+
+// newBreakdown groups rows by a value. It merges groups until none is small, and none leaves a small one if it is
+// subtracted from the whole, or set against a breakdown that is already shown.
+func newBreakdown(rows []*row, value func(*row) string, shown []breakdown) breakdown {
+	b := groupRows(rows, value)
 	slices.SortStableFunc(b[1:], func(x, y group) int { return len(y.rows) - len(x.rows) })
 	for i := len(b) - 1; i > 0; i-- {
 		if i > maxGroups || !isLargeEnough(b[i].rows) {
@@ -69,8 +100,7 @@ func newBreakdown(rows []*row, value func(*row) string, shown []breakdown) break
 		}
 		b = b.merge(cmp.Or(i, len(b)-1)) // "all others" grows by the smallest group
 	}
-	slices.SortFunc(b[1:], func(x, y group) int { return strings.Compare(x.name, y.name) })
-	return b
+	return b.sortByName()
 }
 
 func (b breakdown) merge(i int) breakdown {

@@ -58,7 +58,7 @@ func (v vector) floats() []float32 {
 }
 
 // journal is the working file. It consists of frames: a length, a CRC-32, a digest and a record in JSON. The first has the
-// digest of the setup: program, rules and models. The file is never synced, because what is lost is measured again.
+// digest of the setup: program, rules, settings and models. The file is never synced, because what is lost is measured again.
 type journal struct {
 	file    *os.File
 	lock    io.Closer

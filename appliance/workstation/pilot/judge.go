@@ -14,10 +14,14 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
+	"gatehouse/store/state"
 )
 
 // askedAgain is the outcome of a retake. The others are those of a list.History.
 const askedAgain = "asked again"
+
+// noSingleDocument is the cause for which a row is not judged if its file has many pages.
+const noSingleDocument = "its pages hold no identity document, or several"
 
 func outcomes() []string { return []string{list.Approved, askedAgain, list.Review, list.Rejected} }
 
@@ -27,6 +31,7 @@ type verdict struct {
 	Reasons                []string // their codes
 	Day                    string
 	Type, Issuer, Age, Sex string
+	IsRead                 bool     // the holder's data could be read from the document
 	Similarity             *float64 // of portrait and selfie; nil if they were not fit to be compared
 	OnlyFace               bool     // nothing but a doubtful face match keeps the row from being approved
 	Milliseconds           float64
@@ -35,17 +40,22 @@ type verdict struct {
 // judge fills in a row's verdict, or why it has none. The verdict comes from the working file if nothing that it depends
 // on has changed. An error is not the row's fault.
 func (p *pilot) judge(ctx context.Context, r *row) (resumed bool, err error) {
-	in := p.loadEvidence(r)
+	in, day := p.loadEvidence(r), cmp.Or(r.past.Onboarded, p.Now().UTC())
+	defer func() { r.Age = cmp.Or(ageBand(measurement.Age(r.expected.Birth, day)), r.Age) }() // The file knows it also if nothing is read.
 	if r.skipped != "" {
 		return false, nil
 	}
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %d %x %x %x", in.Expected, r.past.Onboarded.Unix(),
+	key := sha256.Sum256(fmt.Appendf(nil, "%s %q %d %x %x %x", r.kind(), in.Expected, r.past.Onboarded.Unix(),
 		sha256.Sum256(in.Document), sha256.Sum256(in.DocumentBack), sha256.Sum256(in.Selfie)))
 	var rec *record
 	if r.at, resumed = p.journal.earlier[key]; resumed {
 		rec, err = p.journal.read(r.at)
-	} else if rec, err = p.verify(ctx, in, cmp.Or(r.past.Onboarded, p.Now().UTC())); err == nil {
+	} else if rec, err = p.verify(ctx, r.kind(), in, day); err == nil {
 		r.at, err = p.journal.append(key, rec)
+	}
+	if unclear, ok := errors.AsType[*measurement.PagesError](err); ok {
+		r.skipped, r.detail = noSingleDocument, unclear.Error()
+		return false, nil
 	}
 	if errors.As(err, new(*measurement.InputError)) {
 		r.skipped, r.detail = undecodable, err.Error()
@@ -57,13 +67,17 @@ func (p *pilot) judge(ctx context.Context, r *row) (resumed bool, err error) {
 	return resumed, err
 }
 
+// kind returns the kind of session that a node would have for the row's pictures.
+func (r *row) kind() string {
+	if r.past.Selfie == "" {
+		return state.KindDocument
+	}
+	return state.KindIdentity
+}
+
 func (p *pilot) loadEvidence(r *row) measurement.Evidence {
-	switch {
-	case r.skipped != "":
-	case r.past.Front == "":
+	if r.skipped == "" && r.past.Front == "" {
 		r.skipped = noDocument
-	case r.past.Selfie == "":
-		r.skipped = noSelfie
 	}
 	read := func(path string) []byte {
 		if path == "" || r.skipped != "" {
@@ -75,12 +89,14 @@ func (p *pilot) loadEvidence(r *row) measurement.Evidence {
 		}
 		return content
 	}
-	return measurement.Evidence{Document: read(r.past.Front), DocumentBack: read(r.past.Back), Selfie: read(r.past.Selfie), Expected: r.expected}
+	return measurement.Evidence{Document: read(r.past.Front), DocumentBack: read(r.past.Back), Selfie: read(r.past.Selfie), Expected: r.expected,
+		Filed: true}
 }
 
 // verify decides as a node does that has no customers and no lists.
-func (p *pilot) verify(ctx context.Context, in measurement.Evidence, day time.Time) (*record, error) {
-	run, err := p.Verifier.WithPolicy(&p.Rules.policy).WithPastDay(day).Start(ctx, in)
+func (p *pilot) verify(ctx context.Context, kind string, in measurement.Evidence, day time.Time) (*record, error) {
+	tenants := p.Verifier.WithPolicy(&p.Rules.policy.Policy).WithLayouts(p.Rules.policy.Layouts)
+	run, err := tenants.WithScope(measurement.Scope{Kind: kind}).WithPastDay(day).Start(ctx, in)
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +136,7 @@ func newVerdict(r *measurement.Result, day time.Time) verdict {
 		Milliseconds: r.TimingsMS["total"],
 	}
 	if holder := r.Document.UsableIdentity(); holder != nil {
+		v.IsRead = true
 		v.Sex = map[string]string{"F": "female", "M": "male"}[holder.Sex]
 	}
 	v.OnlyFace = v.Outcome == list.Review

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/evaluation"
 	"gatehouse/engine/calibrate"
@@ -18,14 +20,20 @@ import (
 const maxSample = 2000
 
 // isMated reports whether a row's portrait and selfie count as one person's. Whom the bank rejected may be an impostor.
-func (r *row) isMated() bool { return r.Similarity != nil && r.past.Outcome != list.Rejected }
+func (r *row) isMated() bool { return r.Similarity != nil && !r.isRejected() }
+
+// shownStep is the smallest difference of similarities that the page shows.
+const shownStep = 0.001
+
+func (p *pilot) matchThreshold() float64 { return p.Rules.policy.Thresholds[ruleset.Match] }
 
 // thresholds returns the match threshold in use, between those of other values of the setting match_fmr.
 func (p *pilot) thresholds() []evaluation.Threshold {
 	match := &p.Engine.Pack().Calibration.Match
-	all := []evaluation.Threshold{{Name: "the default", Similarity: match.Match}}
-	for _, rate := range []float64{1e-2, 3e-3, 3e-4, 1e-4, 1e-5} {
-		if similarity := match.MatchThreshold(rate); similarity >= match.Review && rate >= match.SettingFMR(1) {
+	all := []evaluation.Threshold{{Name: "in use", Similarity: p.matchThreshold()}}
+	for _, rate := range []float64{1e-2, 3e-3, 1e-3, 3e-4, 1e-4, 1e-5} {
+		if similarity := match.MatchThreshold(rate); similarity >= p.Rules.policy.Thresholds[ruleset.PossibleFace] && math.Abs(similarity-p.matchThreshold()) >= shownStep &&
+			rate >= match.SettingFMR(1) {
 			all = append(all, evaluation.Threshold{Name: strconv.FormatFloat(rate, 'f', -1, 64), Similarity: similarity})
 		}
 	}
@@ -36,7 +44,7 @@ func (p *pilot) thresholds() []evaluation.Threshold {
 // measureMatching counts false matches in an even sample of the people. A returning customer counts once. A face under
 // several identities stays in, because removing the most similar pairs would flatter the models.
 func (p *pilot) measureMatching(ctx context.Context) error {
-	rows := slices.DeleteFunc(p.judged(), func(r *row) bool { return !r.isMated() || r.sameFace.first != nil && !r.sameFace.isOther })
+	rows := slices.DeleteFunc(judged(withoutStragglers(p.verifications)), func(r *row) bool { return !r.isMated() || r.sameFace.first != nil && !r.sameFace.isOther })
 	var samples []calibrate.Sample
 	taken := map[string]bool{}
 	size := min(len(rows), maxSample)
@@ -62,14 +70,15 @@ func (p *pilot) measureMatching(ctx context.Context) error {
 	return err
 }
 
-// thresholdTable shows what other thresholds would change. Misses and approvals are counted in all rows.
+// thresholdTable shows what other thresholds would change. It keeps the approvals of whom the bank rejected apart, as they are no gain.
 func (p *pilot) thresholdTable(rows []*row) evaluation.Table {
-	t := newTable("What another threshold would change", "match_fmr", "similarity", "false matches", "misses", "rate of misses (95 %)", "approved")
-	mated := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return !r.isMated() })
-	if !isLargeEnough(mated) {
+	t := newTable("What another threshold would change", "match_fmr", "similarity", "false matches", "misses", "rate of misses (95 %)",
+		"approved: those you rejected", "approved: the others")
+	mated, rejected := filter(rows, (*row).isMated), filter(rows, (*row).isRejected)
+	if len(mated) == 0 {
 		return t
 	}
-	inUse := p.Engine.Pack().Calibration.Match.Match
+	inUse := p.matchThreshold()
 	for _, threshold := range p.thresholds() {
 		falseMatches := "not measured"
 		if p.matching != nil {
@@ -78,10 +87,12 @@ func (p *pilot) thresholdTable(rows []*row) evaluation.Table {
 		}
 		at := threshold.Similarity
 		misses := count(mated, func(r *row) bool { return *r.Similarity < at })
-		gained := count(rows, func(r *row) bool { return r.OnlyFace && r.isBetween(at, inUse) })
-		lost := count(rows, func(r *row) bool { return r.Outcome == list.Approved && r.isBetween(inUse, at) })
+		change := func(rows []*row) int {
+			return count(rows, func(r *row) bool { return r.OnlyFace && r.isBetween(at, inUse) }) -
+				count(rows, func(r *row) bool { return r.Outcome == list.Approved && r.isBetween(inUse, at) })
+		}
 		t.Rows = append(t.Rows, []string{threshold.Name, fmt.Sprintf("%.3f", at), falseMatches, fmt.Sprintf("%d of %d", misses, len(mated)),
-			newShare("", misses, len(mated)).String(), fmt.Sprintf("%+d", gained-lost)})
+			newShare("", misses, len(mated)).String(), fmt.Sprintf("%+d", change(rejected)), fmt.Sprintf("%+d", change(rows)-change(rejected))})
 	}
 	return t
 }

@@ -1,8 +1,8 @@
 // Package pilot judges a bank's past onboardings as a node would have on their day, and reports how that agrees with
 // the bank's own outcomes.
 //
-// It must never use the network or write outside its output folder. Its page is passed on, so that must hold no name,
-// reference, path or picture, and no group of fewer than minGroup people.
+// It must never use the network or write outside its output folder. PageFile is passed on, so that must hold no name,
+// reference, path or picture, and no group of fewer than minGroup people. PrivatePageFile is complete, and stays with the bank.
 package pilot
 
 import (
@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,9 +27,10 @@ import (
 
 // These are the files in the output folder.
 const (
-	PageFile = "report.html"
-	RowsFile = "rows.csv"
-	WorkFile = "pilot.work"
+	PageFile        = "report.html"
+	PrivatePageFile = "private-report.html"
+	RowsFile        = "rows.csv"
+	WorkFile        = "pilot.work"
 )
 
 // Config describes a pilot.
@@ -49,23 +51,26 @@ type Config struct {
 // pilot is one run. It keeps a few hundred bytes of each row in memory, and the templates in the working file.
 type pilot struct {
 	Config
-	rows     []row
-	journal  *journal
-	report   Report
-	matching *evaluation.Measurement // nil if there are too few people
+	rows []row
+	// verifications and documentChecks divide the rows. They are never counted together, because a document check cannot see an impostor.
+	verifications, documentChecks []*row
+	journal                       *journal
+	report                        Report
+	matching                      *evaluation.Measurement // nil if there are too few people
 }
 
-// Run judges the rows that an interrupted run has not, writes PageFile and RowsFile, and deletes the working file.
+// Run judges the rows that an interrupted run has not, writes the two pages and RowsFile, and deletes the working file.
 func Run(ctx context.Context, c Config) (*Report, error) {
 	if err := os.MkdirAll(c.Out, 0o700); err != nil {
 		return nil, fmt.Errorf("cannot create the output folder: %w", err)
 	}
 	models := c.Engine.Pack()
-	setup, err := json.Marshal([]any{c.Version, c.Rules.version, c.Verifier.AcceptsSpecimens(), models.Manifest, models.Calibration})
+	setup, err := json.Marshal([]any{c.Version, c.Rules.version, c.Rules.settings.SHA256, c.Verifier.AcceptsSpecimens(), models.Manifest, models.Calibration})
 	if err != nil {
 		return nil, err
 	}
 	p := &pilot{Config: c, rows: c.Input.rows}
+	p.divideByKind()
 	if p.journal, err = openJournal(ctx, filepath.Join(c.Out, WorkFile), setup); err != nil {
 		return nil, err
 	}
@@ -83,6 +88,9 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	if err := p.write(RowsFile, p.writeRows); err != nil {
 		return nil, err
 	}
+	if err := p.write(PrivatePageFile, p.writePrivatePage); err != nil {
+		return nil, err
+	}
 	if err := p.write(PageFile, p.writePage); err != nil {
 		return nil, err
 	}
@@ -94,12 +102,24 @@ func CheckOutput(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, WorkFile)); err == nil {
 		return nil
 	}
-	for _, name := range []string{PageFile, RowsFile} {
+	for _, name := range []string{PageFile, PrivatePageFile, RowsFile} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
 			return fmt.Errorf("the folder already holds %s; choose another with --out", name)
 		}
 	}
 	return nil
+}
+
+// divideByKind counts a row without any picture as a verification, unless the file has no selfies at all.
+func (p *pilot) divideByKind() {
+	hasSelfies := slices.ContainsFunc(p.rows, func(r row) bool { return r.past.Selfie != "" })
+	for i := range p.rows {
+		if r := &p.rows[i]; r.past.Selfie != "" || hasSelfies && r.past.Front == "" {
+			p.verifications = append(p.verifications, r)
+		} else {
+			p.documentChecks = append(p.documentChecks, r)
+		}
+	}
 }
 
 func (p *pilot) write(name string, fill func(*bytes.Buffer) error) error {

@@ -59,8 +59,7 @@ func simulate(t testing.TB, rows string) Config {
 	c := Config{Engine: enginetest.Shared(t), Out: t.TempDir(), Now: today, Progress: func(string, int, int, time.Duration) {}}
 	c.Input, err = FromFile(file, today())
 	require.NoError(t, err)
-	c.Rules, err = ReadRules(t.Context(), nil, nil)
-	require.NoError(t, err)
+	c = withSettings(t, c, nil)
 	c.Read = func(path string) ([]byte, error) {
 		if path == "missing" {
 			return nil, fs.ErrNotExist
@@ -68,7 +67,7 @@ func simulate(t testing.TB, rows string) Config {
 		return []byte(path), nil
 	}
 	parse := func(picture []byte) (uint64, string) {
-		number, fault, _ := strings.Cut(string(picture[1:]), " ")
+		number, fault, _ := strings.Cut(strings.TrimPrefix(string(picture), "p"), " ")
 		person, _ := strconv.ParseUint(number, 10, 64)
 		return person, fault
 	}
@@ -88,9 +87,18 @@ func simulate(t testing.TB, rows string) Config {
 	return c
 }
 
+func withSettings(t testing.TB, c Config, text []byte) Config {
+	settings, err := ReadSettings(text, &c.Engine.Pack().Calibration)
+	require.NoError(t, err)
+	c.Rules, err = ReadRules(t.Context(), nil, settings, &c.Engine.Pack().Calibration)
+	require.NoError(t, err)
+	return c
+}
+
 func withRules(t *testing.T, c Config, rules string) Config {
 	var err error
-	c.Rules, err = ReadRules(t.Context(), []byte(`{format: 1, name: bank, version: "1", extends: default, rules: [`+rules+`]}`), &c.Engine.Pack().Calibration)
+	text := []byte(`{format: 1, name: bank, version: "1", extends: default, rules: [` + rules + `]}`)
+	c.Rules, err = ReadRules(t.Context(), text, c.Rules.settings, &c.Engine.Pack().Calibration)
 	require.NoError(t, err)
 	return c
 }
@@ -209,6 +217,7 @@ func TestAnInterruptedPilotKeepsWhatHasNotChanged(t *testing.T) {
 		"another date":    {simulate(t, strings.Replace(rows, "2015", "2016", 1)), 0, 11},
 		"another name":    {simulate(t, strings.Replace(rows, "Emeka", "Ingrid", 1)), 0, 11},
 		"other rules":     {withRules(t, simulate(t, rows), ""), 0, 0},
+		"other settings":  {withSettings(t, simulate(t, rows), []byte("{format: 1, minimum_age: 21}")), 0, 0},
 		"another pack":    {otherPack, 0, 0},
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(c.Out, WorkFile), work[:len(work)-c.cut], 0o600))
@@ -225,7 +234,7 @@ func TestThePageHasFiguresAndNobodysName(t *testing.T) {
 	assert.Equal(t, []string{"", "9"}, columns["same_face_as_row"][200:], "a returning customer, and a second identity")
 	assert.InDelta(t, 0.6, r.Duplicates.ExpectedFalse, 0.4, "at most half the rows times the FPIR")
 	assert.Equal(t, stricter, columns["agreement"][201])
-	for _, want := range []string{"By branch", "Central", "By age", "By sex", "Among 201 people", "(DET)", "203. Their reasons"} {
+	for _, want := range []string{"By branch", "Central", "By age", "By sex", "Among 201 people", "(DET)"} {
 		assert.True(t, strings.Contains(page, want), "the page must have %q", want)
 	}
 	for _, secret := range []string{"zoltowska", "k-900", "tiny", "harbour", "<img", "<script", "zgotmplz"} {
@@ -314,11 +323,13 @@ func FuzzReadRules(f *testing.F) {
 	calibration := &enginetest.Shared(f).Pack().Calibration
 	const seed = `{format: 1, name: bank, version: "1", extends: default,
   rules: [{id: bank.own, when: 'failed("connector.core")', outcome: review, reason: bank.own, text: refused}]}`
-	_, err := ReadRules(f.Context(), []byte(seed), calibration)
+	settings, err := ReadSettings(nil, calibration)
+	require.NoError(f, err)
+	_, err = ReadRules(f.Context(), []byte(seed), settings, calibration)
 	require.NoError(f, err, "the seed")
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, text string) {
-		if r, err := ReadRules(t.Context(), []byte(text), calibration); err == nil {
+		if r, err := ReadRules(t.Context(), []byte(text), settings, calibration); err == nil {
 			assert.NotEmpty(t, r.version, "version of an accepted set")
 		}
 	})
@@ -335,8 +346,9 @@ func TestPilotWithTheStarterPack(t *testing.T) {
 	config.Verifier = config.Verifier.WithEngine(engine)
 
 	const accusing = `{id: own, when: 'failed("selfie.liveness")', outcome: rejected, reason: liveness.attack, text: an attack}`
-	_, page, columns := finish(t, withRules(t, config, accusing))
+	r, page, columns := finish(t, withRules(t, config, accusing))
 
 	assert.Contains(t, page, "The model pack is <b>starter</b>", "the page")
+	assert.Equal(t, pack.StarterID, r.Pack, "the name of the pack")
 	assert.Equal(t, "liveness.doubtful", columns["reasons"][10], "reasons of the doubted selfie")
 }

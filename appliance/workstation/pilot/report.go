@@ -11,18 +11,27 @@ import (
 	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/evaluation"
+	"gatehouse/engine/pack"
 )
 
 // Report holds the main figures of a pilot.
 type Report struct {
-	Rows   int `json:"rows"`
-	Judged int `json:"judged"`
+	// Questions is about the rows with a selfie, and DocumentChecks about those without.
+	Questions      []Question `json:"questions"`
+	DocumentChecks []Question `json:"document_checks"`
+
+	Pack     string      `json:"pack"`
+	Settings SettingsUse `json:"settings"`
+	Rows     int         `json:"rows"`
+	Judged   int         `json:"judged"`
 	// Resumed of the judged rows come from an interrupted run. Undated ones were judged as of the day of the run.
 	Resumed   int     `json:"resumed"`
 	Undated   int     `json:"undated"`
 	NotJudged []Share `json:"not_judged"`
-	Outcomes  []Share `json:"outcomes"`
-	// Agreement divides the judged rows that have an outcome of the bank's. It is empty if there are none.
+	// Outcomes divides the judged rows with a selfie.
+	Outcomes []Share `json:"outcomes"`
+	// Agreement divides those of them that have an outcome of the bank's. It hides missed fraud among the many honest rows, and
+	// so is only kept for the programs that read it.
 	Agreement  []Share    `json:"agreement"`
 	Duplicates Duplicates `json:"duplicates"`
 	// MedianMS and P95MS are the times of a verification while all workers are busy. PerMinute is 0 if this run judged too few.
@@ -47,10 +56,28 @@ func newShare(name string, n, of int) Share {
 	return Share{name, n, of, 100 * rate, 100 * low, 100 * high}
 }
 
-// String returns the rate with its interval.
-func (s Share) String() string {
-	return fmt.Sprintf("%.1f %% (%.1f to %.1f)", s.Percent, s.Low, s.High)
+// format gives no decimals to a share of fewer than a hundred, in which one row is more than a point.
+func (s Share) format(percent float64) string {
+	if s.Of < 100 {
+		return fmt.Sprintf("%.0f", percent)
+	}
+	return fmt.Sprintf("%.1f", percent)
 }
+
+// Rate returns the rate in per cent.
+func (s Share) Rate() string { return s.format(s.Percent) + " %" }
+
+// Interval returns the 95 % interval of the rate.
+func (s Share) Interval() string { return s.format(s.Low) + " to " + s.format(s.High) }
+
+// String returns the rate with its interval.
+func (s Share) String() string { return s.Rate() + " (" + s.Interval() + ")" }
+
+func filter(rows []*row, is func(*row) bool) []*row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return !is(r) })
+}
+
+func judged(rows []*row) []*row { return filter(rows, func(r *row) bool { return r.Outcome != "" }) }
 
 func count(rows []*row, is func(*row) bool) (n int) {
 	for _, r := range rows {
@@ -71,7 +98,7 @@ func divide(rows []*row, names []string, nameOf func(*row) string) []Share {
 }
 
 func outcomeShares(rows []*row) []Share {
-	return divide(rows, outcomes(), func(r *row) string { return r.Outcome })
+	return divide(judged(rows), outcomes(), func(r *row) string { return r.Outcome })
 }
 
 // rank returns the shares of some counts, the largest first.
@@ -94,7 +121,7 @@ const (
 
 // agreement returns "" if either outcome is unknown.
 func (r *row) agreement() string {
-	switch own, banks := r.Outcome, r.past.Outcome; {
+	switch own, banks := r.Outcome, r.banksOutcome(); {
 	case own == "" || banks == "":
 		return ""
 	case own == banks:
@@ -107,25 +134,18 @@ func (r *row) agreement() string {
 	return undecided
 }
 
-func withBanksOutcome(rows []*row) []*row {
-	return slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.agreement() == "" })
-}
-
-func (p *pilot) judged() (rows []*row) {
-	for i := range p.rows {
-		if p.rows[i].Outcome != "" {
-			rows = append(rows, &p.rows[i])
-		}
-	}
-	return rows
-}
-
 func (p *pilot) summarise() {
-	rows, out := p.judged(), &p.report
+	rows, out := judged(slices.Concat(p.verifications, p.documentChecks)), &p.report
+	out.Questions, out.DocumentChecks = ask(p.verifications), ask(p.documentChecks)
+	out.Pack, out.Settings = p.Engine.Pack().Name(), p.Rules.settings.SettingsUse
+	if p.Engine.Pack().IsStarter() { // It has the name of the pack whose recognisers it shares.
+		out.Pack = pack.StarterID
+	}
 	out.Rows, out.Judged = len(p.rows), len(rows)
 	out.Undated = count(rows, func(r *row) bool { return r.past.Onboarded.IsZero() })
-	out.Outcomes = outcomeShares(rows)
-	out.Agreement = divide(withBanksOutcome(rows), []string{agrees, undecided, stricter, laxer}, (*row).agreement)
+	out.Outcomes = outcomeShares(p.verifications)
+	compared := filter(p.verifications, func(r *row) bool { return r.agreement() != "" })
+	out.Agreement = divide(compared, []string{agrees, undecided, stricter, laxer}, (*row).agreement)
 	causes := map[string]int{}
 	for i := range p.rows {
 		causes[p.rows[i].skipped]++
@@ -142,21 +162,15 @@ func newTable(caption string, head ...string) evaluation.Table {
 	return evaluation.Table{Caption: caption, Class: "number", Head: head}
 }
 
-func shareTable(caption, head string, shares []Share) evaluation.Table {
-	t := newTable(caption, head, "rows", "share (95 % interval)")
-	for _, s := range shares {
-		t.Rows = append(t.Rows, []string{s.Name, strconv.Itoa(s.Count), s.String()})
-	}
-	return t
-}
-
 // Tables returns the main figures for a terminal.
-func (r *Report) Tables() []evaluation.Table {
-	return []evaluation.Table{shareTable("Gatehouse's outcomes", "outcome", r.Outcomes), r.agreementTable(), r.notJudgedTable()}
-}
-
-func (r *Report) agreementTable() evaluation.Table {
-	return shareTable("Compared with the bank's outcomes", "result", r.Agreement)
+func (r *Report) Tables() (tables []evaluation.Table) {
+	for _, q := range r.Questions {
+		tables = append(tables, q.table(""))
+	}
+	for _, q := range r.DocumentChecks {
+		tables = append(tables, q.table("Without a selfie, by the document alone. "))
+	}
+	return append(tables, r.notJudgedTable())
 }
 
 func (r *Report) notJudgedTable() evaluation.Table {
@@ -176,7 +190,7 @@ func (p *pilot) writeRows(b *bytes.Buffer) error {
 	for _, c := range p.Input.groupBy {
 		head = append(head, c.Header)
 	}
-	err := w.Write(head)
+	err := w.Write(append(head, "kind", "bank_status"))
 	for i := 0; i < len(p.rows) && err == nil; i++ {
 		err = w.Write(p.rows[i].cells())
 	}
@@ -184,7 +198,7 @@ func (p *pilot) writeRows(b *bytes.Buffer) error {
 }
 
 func (r *row) cells() []string {
-	var similarity, sameAs, sameBy, took string
+	var similarity, sameAs, sameBy, took, kind string
 	if r.Similarity != nil {
 		similarity = fmt.Sprintf("%.3f", *r.Similarity)
 	}
@@ -192,8 +206,9 @@ func (r *row) cells() []string {
 		sameAs, sameBy = strconv.Itoa(l.first.line), fmt.Sprintf("%.3f", l.similarity)
 	}
 	if r.Outcome != "" {
-		took = fmt.Sprintf("%.0f", r.Milliseconds)
+		took, kind = fmt.Sprintf("%.0f", r.Milliseconds), r.kind()
 	}
-	return append([]string{strconv.Itoa(r.line), r.reference, r.Day, cmp.Or(r.Outcome, "not judged"), r.past.Outcome, r.agreement(),
-		strings.Join(r.Reasons, " "), similarity, sameAs, sameBy, r.Type, r.Issuer, r.Age, r.Sex, took, cmp.Or(r.detail, r.skipped)}, r.past.Groups...)
+	return slices.Concat([]string{strconv.Itoa(r.line), r.reference, r.Day, cmp.Or(r.Outcome, notJudged), r.banksOutcome(), r.agreement(),
+		strings.Join(r.Reasons, " "), similarity, sameAs, sameBy, r.Type, r.Issuer, r.Age, r.Sex, took, cmp.Or(r.detail, r.skipped)}, r.past.Groups,
+		[]string{kind, r.past.Status})
 }

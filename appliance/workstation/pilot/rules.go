@@ -6,50 +6,54 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/pack"
 )
 
-// Rules is a rule set as far as old pictures can test it.
+// Rules is a rule set under a tenant's settings, as far as old pictures can test it.
 type Rules struct {
-	policy  ruleset.Policy
-	version string          // of the whole set
-	omitted []string        // the ids of the rules that were left out
-	answers []engine.Signal // of the connectors that the other rules mention; all pass
+	settings *Settings
+	policy   *policy.Policy
+	version  string          // of the whole set
+	omitted  []string        // the ids of the rules that were left out
+	answers  []engine.Signal // of the connectors that the other rules mention; all pass
 }
 
-// ReadRules checks a rule set as a node does, or returns the default set for nil. It leaves out the set's own rules that
-// are only about what a pilot lacks: one that demands the challenge would send everybody to review.
-func ReadRules(ctx context.Context, text []byte, c *pack.Calibration) (*Rules, error) {
-	if text == nil {
-		rules, err := ruleset.Default()
-		if err != nil {
-			return nil, err
-		}
-		return &Rules{policy: ruleset.Policy{Rules: rules}, version: rules.Version()}, nil
-	}
-	whole, document, err := ruleset.Check(ctx, text, ruleset.Thresholds{
-		ruleset.PossibleFace: c.Match.Review,
-		ruleset.Match:        c.Match.Match,
-		ruleset.NoAttack:     c.Liveness.Attack,
-		ruleset.Liveness:     c.Liveness.Live,
-	}, ruleset.Admission{})
+// ReadRules checks a rule set as a node with the settings does, or takes the default set for nil. It leaves out the set's own
+// rules that are only about what a pilot lacks: one that demands the challenge would send everybody to review.
+func ReadRules(ctx context.Context, text []byte, s *Settings, c *pack.Calibration) (*Rules, error) {
+	r := &Rules{settings: s}
+	rules, err := r.compile(ctx, text, c)
 	if err != nil {
 		return nil, err
 	}
-	r := &Rules{version: whole.Version()}
-	if text, err = r.omitUntestable(whole, document.JSON); err != nil {
-		return nil, err
-	}
-	if r.policy.Rules, err = ruleset.Compile(text); err != nil {
-		return nil, err
-	}
-	r.policy.Connectors = r.policy.Rules.Connectors()
+	r.policy = s.testable().Policy(rules, c)
+	r.policy.Connectors = rules.Connectors()
 	for _, name := range r.policy.Connectors {
 		r.answers = append(r.answers, engine.Signal{Name: ruleset.ConnectorPrefix + name, Status: engine.Passed})
 	}
 	return r, nil
+}
+
+func (r *Rules) compile(ctx context.Context, text []byte, c *pack.Calibration) (*ruleset.Rules, error) {
+	if text == nil {
+		rules, err := ruleset.Default()
+		if err == nil {
+			r.version = rules.Version()
+		}
+		return rules, err
+	}
+	whole, document, err := r.settings.whole.CheckRules(ctx, text, c)
+	if err != nil {
+		return nil, err
+	}
+	r.version = whole.Version()
+	if text, err = r.omitUntestable(whole, document.JSON); err != nil {
+		return nil, err
+	}
+	return ruleset.Compile(text)
 }
 
 // omitUntestable returns the JSON source of a set without those rules, and without its cases, which may name them.

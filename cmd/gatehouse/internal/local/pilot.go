@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/appliance/workstation/pilot"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/engine/pack"
 )
 
 // PilotCommand returns the command that measures Gatehouse on a bank's own files.
@@ -32,20 +33,26 @@ func PilotCommand() cli.Command {
 Judges each row of a file of customers (CSV or xlsx) as a node would have on the day of
 its onboarding. It needs no node and no network, and writes only into the --out folder:
 
-  report.html  outcomes, agreement, reasons, groups, face matching and duplicates,
-               without names, references, pictures or groups of fewer than ten
-  rows.csv     each row's reference, outcome and reasons, or why it was not judged
+  private-report.html  what Gatehouse would do with those whom you approved, and with
+                       those whom you rejected; reasons, groups, matching, duplicates
+  report.html          the same to pass on: no names, and no group of fewer than ten
+  rows.csv             each row's reference, outcome and reasons, or why it was not judged
 
-The file needs the columns name, document_front and selfie. It may have reference,
+The file needs the columns name and document_front. It may have selfie, reference,
 birth_date, document_back, onboarded and outcome. Paths start at the file's folder, or
-at --pictures, and cannot leave it. A row without a date is judged as of today.
+at --pictures, and cannot leave it. A row without a date is judged as of today. A row
+without a selfie is judged as a document check, and counted apart. A PDF or TIFF of up
+to 20 pages is searched for its identity document.
 
 FILE may also be a folder with one subfolder per person, which holds pictures named like
 document.jpg, back.jpg and selfie.jpg.
 
+--settings takes what 'gatehouse settings show' prints. Thresholds, documents, layouts
+and the minimum age apply. The report names the settings that need more than pictures.
+
 After an interruption, the same command continues. It judges a row again if its data or
-pictures have changed, and all rows if the rules or models have. Until the end, the
-private file pilot.work holds names and face templates; delete it if you give up.
+pictures have changed, and all rows if the rules, settings or models have. Until the end,
+the private file pilot.work holds names and face templates; delete it if you give up.
 
 Examples:
   gatehouse pilot --example bank
@@ -55,6 +62,7 @@ Examples:
 			fs.StringVar(&o.out, "out", "pilot", "write the results into this `DIR`")
 			fs.StringVar(&o.pictures, "pictures", "", "`DIR` at which the paths of pictures start (default: the file's folder)")
 			fs.StringVar(&o.rules, "rules", "", "decide by the rule set in this `FILE` (default: the built-in rules)")
+			fs.StringVar(&o.settings, "settings", "", "decide by the tenant's settings in this `FILE` (default: the built-in ones)")
 			cli.ListVar(fs, &o.groupBy, "by", "also show the rates by the column with this `HEADER`; may be repeated")
 			fs.Func("column", "`HEADER=FIELD` reads a column as that field, and HEADER= ignores it; may be repeated", o.addColumn)
 			fs.BoolVar(&o.example, "example", false, "draw invented customers into the new folder FILE, and judge nothing")
@@ -68,7 +76,7 @@ type pilotOptions struct {
 	groupBy              []string
 	mapping              list.Mapping
 	example              bool
-	isStarter            bool // the pack that has judged
+	settings             string
 }
 
 func (o *pilotOptions) addColumn(text string) error {
@@ -165,20 +173,25 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 	if err != nil {
 		return nil, err
 	}
-	var rules []byte
-	if o.rules != "" {
-		rules, err = cli.ReadText(o.rules, ruleset.MaxDocument)
-		if err != nil {
-			return nil, err
-		}
+	rules, err := readPolicyFile(o.rules)
+	if err != nil {
+		return nil, err
+	}
+	settingsText, err := readPolicyFile(o.settings)
+	if err != nil {
+		return nil, err
 	}
 	if config.Engine, err = c.OpenEngine(); err != nil {
 		return nil, err
 	}
 	defer config.Engine.Close()
-	o.isStarter = config.Engine.Pack().IsStarter()
 	warnOfStarter(c, config.Engine.Pack())
-	if config.Rules, err = pilot.ReadRules(ctx, rules, &config.Engine.Pack().Calibration); err != nil {
+	calibration := &config.Engine.Pack().Calibration
+	settings, err := pilot.ReadSettings(settingsText, calibration)
+	if err != nil {
+		return nil, &cli.InputError{File: o.settings, Err: err}
+	}
+	if config.Rules, err = pilot.ReadRules(ctx, rules, settings, calibration); err != nil {
 		return nil, &cli.InputError{File: o.rules, Err: err}
 	}
 	config.Verifier = measurement.New(config.Engine, nil, time.Now)
@@ -186,6 +199,15 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 		config.Verifier = config.Verifier.WithSpecimenWaiver()
 	}
 	return pilot.Run(ctx, config)
+}
+
+// readPolicyFile returns nil only if no file is named, so that an empty one is refused.
+func readPolicyFile(name string) ([]byte, error) {
+	if name == "" {
+		return nil, nil
+	}
+	text, err := cli.ReadText(name, ruleset.MaxDocument)
+	return append([]byte{}, text...), err
 }
 
 // showProgress prints less often than Call.Progress, because a pilot may run for days.
@@ -214,14 +236,26 @@ func (o *pilotOptions) describe(r *pilot.Report) string {
 	if r.Undated > 0 {
 		w.Printf(", %d as of today for lack of a date", r.Undated)
 	}
-	if o.isStarter {
-		w.Printf(", with the model pack starter")
+	w.Printf(", with the model pack %s.\n", r.Pack)
+	if r.Pack == pack.StarterID {
+		w.Printf("Its liveness check fails about a third of honest selfies, so repeat the pilot with a release.\n")
 	}
-	w.Printf(".\n")
+	if s := r.Settings; s.SHA256 != "" {
+		w.Printf("Settings that applied: %s.\n", cmp.Or(strings.Join(s.Applied, ", "), "none"))
+		if len(s.NotApplicable) > 0 {
+			w.Printf("Settings that cannot apply to old pictures: %s.\n", strings.Join(s.NotApplicable, ", "))
+		}
+	}
+	if r.LacksRejected() {
+		w.Printf("Nobody whom you rejected was judged, so this does not show what Gatehouse would miss.\n")
+	}
 	writeTables(&w, r.Tables(), math.MaxInt)
-	d := r.Duplicates
-	w.Printf("\nFaces under several identities: %d, in %s of rows; expect %.1f false pairs.\n", d.Faces, cli.Plural(d.Pairs, "pair"), d.ExpectedFalse)
-	w.Printf("%s: the report, without names\n", filepath.Join(o.out, pilot.PageFile))
+	w.Printf("\n")
+	if d := r.Duplicates; d.Searched > 0 {
+		w.Printf("Faces under several identities: %d, in %s of rows; expect %.1f false pairs.\n", d.Faces, cli.Plural(d.Pairs, "pair"), d.ExpectedFalse)
+	}
+	w.Printf("%s: the complete report; keep it in the bank\n", filepath.Join(o.out, pilot.PrivatePageFile))
+	w.Printf("%s: the report to pass on, without names or small groups\n", filepath.Join(o.out, pilot.PageFile))
 	w.Printf("%s: each row, with its reference\n", filepath.Join(o.out, pilot.RowsFile))
 	return w.String()
 }
