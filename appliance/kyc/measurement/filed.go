@@ -137,32 +137,37 @@ func (v *verification) readTogether(ctx context.Context, pages ...*shot) ([]*doc
 
 // chooseSheets tells documents apart by their MRZs, and cards without one by their print. A document may have been copied twice.
 func (v *verification) chooseSheets(ctx context.Context, sheets []*sheet, pages int) ([]*sheet, error) {
-	var zone, card *sheet
+	var withMRZ, card *sheet
 	for _, s := range sheets {
 		switch {
-		case s.document.MRZ != nil && zone != nil && !mayBeCopies(zone, s):
-			return nil, severalDocuments(zone, s)
+		case s.document.MRZ != nil && withMRZ != nil && !mayBeCopies(withMRZ, s):
+			return nil, severalDocuments(withMRZ, s)
 		case s.isCardFront() && card != nil && !mayBeCopies(card, s):
 			return nil, severalDocuments(card, s)
-		case s.document.MRZ != nil && (zone == nil || s.document.Trusted && !zone.document.Trusted):
-			zone = s
+		case s.document.MRZ != nil && (withMRZ == nil || (s.document.Trusted && !withMRZ.document.Trusted)):
+			withMRZ = s
 		case s.isCardFront():
 			card = cmp.Or(card, s)
 		}
 	}
 	switch {
-	case zone == nil && card == nil:
-		return nil, pagesErrorf("shows no identity document that can be read on its %d pages", pages)
-	case zone == nil:
+	case withMRZ == nil && card == nil:
+		return nil, pagesErrorf("shows no readable identity document on its %d pages", pages)
+	case withMRZ == nil:
 		return withBack(card, sheets), nil
-	case card != nil && (!hasMRZOnBack(zone.document) || card.document.Type == document.DrivingLicence && zone.document.Type != card.document.Type):
-		return nil, severalDocuments(zone, card)
+	case card != nil && !mayBeSides(card.document, withMRZ.document):
+		return nil, severalDocuments(withMRZ, card)
 	case card != nil: // The verification checks that the two belong together.
-		return []*sheet{card, zone}, nil
-	case hasMRZOnBack(zone.document) && !zone.document.HasName():
-		return v.withFront(ctx, zone, sheets)
+		return []*sheet{card, withMRZ}, nil
+	case hasMRZOnBack(withMRZ.document) && !withMRZ.document.HasName():
+		return v.withFront(ctx, withMRZ, sheets)
 	}
-	return []*sheet{zone}, nil
+	return []*sheet{withMRZ}, nil
+}
+
+// mayBeSides reports whether the front of a card may belong to an MRZ. A licence does not belong to an identity card's.
+func mayBeSides(front, back *document.Document) bool {
+	return hasMRZOnBack(back) && (front.Type != document.DrivingLicence || back.Type == front.Type)
 }
 
 // mayBeCopies reports whether two pages have one document number, or else one holder and expiry, as a poor copy is misread.
@@ -171,7 +176,8 @@ func mayBeCopies(a, b *sheet) bool {
 	if x == nil || y == nil || areDifferentDocuments(a.document, b.document) {
 		return false
 	}
-	return x.Number != "" && x.Number == y.Number || x.Birth.ISO != "" && x.Birth.ISO == y.Birth.ISO && x.Expiry.ISO != "" && x.Expiry.ISO == y.Expiry.ISO
+	isSame := func(one, other string) bool { return one != "" && one == other }
+	return isSame(x.Number, y.Number) || (isSame(x.Birth.ISO, y.Birth.ISO) && isSame(x.Expiry.ISO, y.Expiry.ISO))
 }
 
 func severalDocuments(a, b *sheet) error {

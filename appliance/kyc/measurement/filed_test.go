@@ -69,7 +69,8 @@ func ruledPage() *picture.Picture {
 func TestADocumentIsFoundAmongThePagesOfAFile(t *testing.T) {
 	testtier.Full(t)
 	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
-	form, own, other := ruledPage(), passport(t), draw(t, mrz.TD3, 9, nil)
+	form := ruledPage()
+	own, other := passport(t), draw(t, mrz.TD3, 9, nil)
 	card := draw(t, mrz.TD1, 7, nil)
 	frontFile, backFile := sides(t, card)
 	front, back := decoded(t, frontFile), decoded(t, backFile)
@@ -86,7 +87,7 @@ func TestADocumentIsFoundAmongThePagesOfAFile(t *testing.T) {
 		"a TIFF":                  {file: tiffOf(form, own.Picture), want: own},
 		"a TIFF of two passports": {file: tiffOf(own.Picture, other.Picture), want: own},
 		"two passports":           {file: pdfOf(t, own.Picture, form, other.Picture), fault: "different identity documents on pages 1 and 3"},
-		"a photograph and forms":  {file: pdfOf(t, form, decoded(t, photo(t, "biden")), form), fault: "no identity document that can be read on its 3 pages"},
+		"a photograph and forms":  {file: pdfOf(t, form, decoded(t, photo(t, "biden")), form), fault: "no readable identity document on its 3 pages"},
 	} {
 		found, err := v.FindFiledFace(t.Context(), measurement.Evidence{Document: c.file})
 		require.NoError(t, err, name)
@@ -98,6 +99,10 @@ func TestADocumentIsFoundAmongThePagesOfAFile(t *testing.T) {
 			assert.NotEmpty(t, found.Template.Vector, "the face of %s", name)
 		}
 	}
+	shown, err := v.FiledPages(t.Context(), pdfOf(t, decoded(t, photo(t, "biden")), form, own.Picture))
+	require.NoError(t, err)
+	require.Len(t, shown, 1, "the pages that a reviewer sees")
+	assert.Equal(t, own.Height, shown[0].Height, "the height of the passport")
 }
 
 func TestOnlyAFiledDocumentIsSearchedAndNotAtAnyLength(t *testing.T) {

@@ -302,8 +302,12 @@ func checkDocuments(d *strictyaml.Document, member string, all []AcceptedDocumen
 }
 
 func (s *Settings) admission() ruleset.Admission {
-	return ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip),
-		RequiresFaceOnFile: s.ReturningCustomers.RequireFace}
+	return ruleset.Admission{
+		Accepts:            documentFilter(s.Documents),
+		MinimumAge:         s.MinimumAge,
+		RequiresChip:       documentFilter(s.RequireChip),
+		RequiresFaceOnFile: s.ReturningCustomers.RequireFace,
+	}
 }
 
 // documentFilter returns a predicate for the listed documents, or nil for the default. Only a document without an

@@ -32,7 +32,8 @@ type Duplicates struct {
 // findDuplicates searches each selfie among the earlier ones, at the threshold of a node with that many customers. Like a
 // node, it uses the exact search, which takes less time for 100,000 faces than building an index does.
 func (p *pilot) findDuplicates(ctx context.Context) error {
-	match, rows, d := &p.Engine.Pack().Calibration.Match, judged(p.verifications), &p.report.Duplicates
+	rows := judged(p.verifications)
+	match, d := &p.Engine.Pack().Calibration.Match, &p.report.Duplicates
 	g, err := gallery.New(gallery.Config{
 		Name:      "pilot",
 		Model:     match.EmbeddingID,

@@ -89,8 +89,13 @@ func (p *pilot) loadEvidence(r *row) measurement.Evidence {
 		}
 		return content
 	}
-	return measurement.Evidence{Document: read(r.past.Front), DocumentBack: read(r.past.Back), Selfie: read(r.past.Selfie), Expected: r.expected,
-		Filed: true}
+	return measurement.Evidence{
+		Document:     read(r.past.Front),
+		DocumentBack: read(r.past.Back),
+		Selfie:       read(r.past.Selfie),
+		Expected:     r.expected,
+		Filed:        true,
+	}
 }
 
 // verify decides as a node does that has no customers and no lists.

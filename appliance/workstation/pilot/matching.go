@@ -32,8 +32,9 @@ func (p *pilot) thresholds() []evaluation.Threshold {
 	match := &p.Engine.Pack().Calibration.Match
 	all := []evaluation.Threshold{{Name: "in use", Similarity: p.matchThreshold()}}
 	for _, rate := range []float64{1e-2, 3e-3, 1e-3, 3e-4, 1e-4, 1e-5} {
-		if similarity := match.MatchThreshold(rate); similarity >= p.Rules.policy.Thresholds[ruleset.PossibleFace] && math.Abs(similarity-p.matchThreshold()) >= shownStep &&
-			rate >= match.SettingFMR(1) {
+		similarity := match.MatchThreshold(rate)
+		isAllowed := similarity >= p.Rules.policy.Thresholds[ruleset.PossibleFace] && rate >= match.SettingFMR(1)
+		if isAllowed && math.Abs(similarity-p.matchThreshold()) >= shownStep {
 			all = append(all, evaluation.Threshold{Name: strconv.FormatFloat(rate, 'f', -1, 64), Similarity: similarity})
 		}
 	}
@@ -44,7 +45,7 @@ func (p *pilot) thresholds() []evaluation.Threshold {
 // measureMatching counts false matches in an even sample of the people. A returning customer counts once. A face under
 // several identities stays in, because removing the most similar pairs would flatter the models.
 func (p *pilot) measureMatching(ctx context.Context) error {
-	rows := slices.DeleteFunc(judged(withoutStragglers(p.verifications)), func(r *row) bool { return !r.isMated() || r.sameFace.first != nil && !r.sameFace.isOther })
+	rows := filter(withoutStragglers(p.verifications), func(r *row) bool { return r.isMated() && (r.sameFace.first == nil || r.sameFace.isOther) })
 	var samples []calibrate.Sample
 	taken := map[string]bool{}
 	size := min(len(rows), maxSample)

@@ -124,7 +124,8 @@ func (p *pilot) addParts(out *page, newPart func([]*row) *part) {
 // writePrivatePage writes PrivatePageFile.
 func (p *pilot) writePrivatePage(b *bytes.Buffer) error {
 	out, rows := p.newPage(), judged(p.verifications)
-	out.IsPrivate, out.HasFaces, out.Thresholds = true, len(rows) > 0, p.thresholdTable(rows)
+	out.IsPrivate, out.HasFaces = true, len(rows) > 0
+	out.Thresholds = p.thresholdTable(rows)
 	p.addParts(out, p.completePart)
 	return evaluation.Render(b, layout, out)
 }
@@ -134,7 +135,7 @@ func (p *pilot) writePage(b *bytes.Buffer) error {
 	out, rows := p.newPage(), judged(withoutStragglers(p.verifications))
 	rejected := filter(rows, (*row).isRejected)
 	out.HasFaces = isLargeEnough(rows)
-	out.HidesMatching = !isLargeEnough(filter(rows, (*row).isMated)) || len(rejected) > 0 && !isLargeEnough(rejected)
+	out.HidesMatching = !isLargeEnough(filter(rows, (*row).isMated)) || (len(rejected) > 0 && !isLargeEnough(rejected))
 	if !out.HidesMatching {
 		out.Thresholds = p.thresholdTable(rows)
 	}
@@ -188,7 +189,7 @@ func (p *pilot) partToPassOn(all []*row) *part {
 		if s.column >= 0 {
 			p.hideNames(b, s.column)
 		}
-		if shown = append(shown, b); len(b) == 1 || len(b) == 2 && b[1].name == unknown {
+		if shown = append(shown, b); len(b) == 1 || (len(b) == 2 && b[1].name == unknown) {
 			out.Undivided = append(out.Undivided, s.name)
 		} else {
 			out.Rates = append(out.Rates, newRates(s.name, b, rows))

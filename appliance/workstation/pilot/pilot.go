@@ -114,7 +114,7 @@ func CheckOutput(dir string) error {
 func (p *pilot) divideByKind() {
 	hasSelfies := slices.ContainsFunc(p.rows, func(r row) bool { return r.past.Selfie != "" })
 	for i := range p.rows {
-		if r := &p.rows[i]; r.past.Selfie != "" || hasSelfies && r.past.Front == "" {
+		if r := &p.rows[i]; r.past.Selfie != "" || (hasSelfies && r.past.Front == "") {
 			p.verifications = append(p.verifications, r)
 		} else {
 			p.documentChecks = append(p.documentChecks, r)

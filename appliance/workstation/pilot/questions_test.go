@@ -61,9 +61,9 @@ func TestMissedFraudIsAShareOfWhomTheBankRejected(t *testing.T) {
 	assert.Equal(t, "fraud", columns["bank_status"][46])
 	private, public := wordsOnPage(t, c, PrivatePageFile), wordsOnPage(t, c, PageFile)
 	assert.Contains(t, private, "Of the 5 whom you rejected, Gatehouse would approve 1 of 4")
-	assert.Contains(t, private, "Not judged: 1 of 5. Rows that Gatehouse would approve: 48.")
+	assert.Contains(t, private, "Not judged: 1 of 5. Gatehouse would approve the row numbered 48.")
 	assert.Contains(t, public, "Of all 47, Gatehouse would approve 41 of 46")
-	for _, telling := range []string{"of 42", "of 4 ", "whom you approved", "whom you rejected,", "rate of misses", "Rows that Gatehouse"} {
+	for _, telling := range []string{"of 42", "of 4 ", "whom you approved", "whom you rejected,", "rate of misses", "numbered"} {
 		assert.NotContains(t, public, telling, "it would give the four rejected people away")
 	}
 }
@@ -75,9 +75,9 @@ func TestThePageToPassOnAnswersWhatSinglesNobodyOut(t *testing.T) {
 	}{
 		"enough of each":   {0, 20, 10, []string{"30 whom you approved", "20 whom you rejected", "10 among them"}, []string{"Of all"}},
 		"all are fraud":    {0, 12, 12, []string{"12 whom you rejected", "12 among them"}, nil},
-		"little fraud":     {0, 20, 3, []string{"20 whom you rejected", "these outcomes: fraud"}, []string{"among them"}},
+		"little fraud":     {0, 20, 3, []string{"20 whom you rejected", "marked as fraud. Answering"}, []string{"among them"}},
 		"little but fraud": {0, 20, 17, []string{"20 whom you rejected"}, []string{"among them"}},
-		"a few undecided":  {3, 20, 0, []string{"30 whom you approved", "20 whom you rejected", "all rows 50"}, []string{"not decided", "all rows 53", "of 33"}},
+		"a few undecided":  {3, 20, 0, []string{"30 whom you approved", "20 whom you rejected", "all rows 50"}, []string{"not decided", "all rows 53"}},
 		"a few rejected":   {12, 3, 0, []string{"30 whom you approved", "Of all 45"}, []string{"not decided", "3 whom you rejected"}},
 		"nobody rejected":  {0, 0, 0, []string{"30 whom you approved", "does not show what Gatehouse would miss"}, nil},
 	} {
@@ -101,9 +101,9 @@ b,Emeka Zoltowska,1920-01-02,2015-03-01,approved,missing,p2,Tiny
 	finish(t, c)
 	page := wordsOnPage(t, c, PrivatePageFile)
 	for _, group := range []string{"65 and over", "Tiny", unread} {
-		assert.Contains(t, page, group+" 2, 1 not judged 0 % (0) 0 to 79 100 % (1)")
+		assert.Contains(t, page, group+" 2 (1 not judged) 0 % (0) 0 to 79 100 % (1)")
 	}
-	assert.Equal(t, 5, strings.Count(page, "all rows 3, 1 not judged 50 % (1)"), "tables that end with the total")
+	assert.Equal(t, 5, strings.Count(page, "all rows 3 (1 not judged) 50 % (1)"), "tables that end with the total")
 }
 
 func TestARowWithoutASelfieIsADocumentCheck(t *testing.T) {

@@ -54,7 +54,8 @@ func ReadSettings(text []byte, c *pack.Calibration) (*Settings, error) {
 // testable returns the settings without those that need more than pictures. One that demands a chip would send everybody to review.
 func (s *Settings) testable() *policy.Settings {
 	own := *s.whole
-	own.RequireChip, own.Proofs, own.Presence = nil, nil, ruleset.MinimumPresence{}
+	own.RequireChip, own.Proofs = nil, nil
+	own.Presence = ruleset.MinimumPresence{}
 	return &own
 }
 

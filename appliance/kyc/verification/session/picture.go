@@ -123,7 +123,7 @@ func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slo
 // faces. It returns none for any other picture, and for a scan in which it finds no document.
 func (s *Service) findImportedPages(ctx context.Context, tenant, session, slot string, file []byte) ([]*picture.Picture, error) {
 	row, err := s.store.Session(tenant, session)
-	if err != nil || !state.IsMonitoring(row) || slot != state.SlotFront && slot != state.SlotBack {
+	if err != nil || !state.IsMonitoring(row) || (slot != state.SlotFront && slot != state.SlotBack) {
 		return nil, err
 	}
 	v, err := s.activeVerifier(ctx, tenant)
