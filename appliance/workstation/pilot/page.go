@@ -189,7 +189,8 @@ func (p *pilot) partToPassOn(all []*row) *part {
 		if s.column >= 0 {
 			p.hideNames(b, s.column)
 		}
-		if shown = append(shown, b); len(b) == 1 || (len(b) == 2 && b[1].name == unknown) {
+		shown = append(shown, b)
+		if len(b) == 1 || (len(b) == 2 && b[1].name == unknown) {
 			out.Undivided = append(out.Undivided, s.name)
 		} else {
 			out.Rates = append(out.Rates, newRates(s.name, b, rows))
