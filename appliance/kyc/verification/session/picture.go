@@ -112,7 +112,7 @@ func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slo
 	if _, err := io.ReadFull(r, b); err != nil {
 		return nil, records.BlobProblem(err, slot)
 	}
-	pages, err := s.findImportedPages(ctx, c.Tenant, session, slot, b)
+	pages, err := s.findImportedPages(ctx, c.Tenant, session, e.Slot, b)
 	if pages == nil && err == nil {
 		pages, err = s.engine.DecodePagesForDisplay(ctx, b)
 	}
