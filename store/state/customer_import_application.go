@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
 
@@ -55,6 +56,17 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 		}
 		a.put(sessionsBySubject, key(a.Tenant, s.Subject, s.Id), nil)
 		a.setMonitoringEnd(s, a.ProposedAtNs)
+		a.Events = append(a.Events, &command.Event{
+			Id:         a.deriveEventID(0),
+			Action:     string(audit.MonitoringStart),
+			ObjectType: "session",
+			ObjectId:   s.Id,
+			Subject:    s.Subject,
+			Result:     string(audit.OK),
+			Reason:     "application",
+			RequestId:  a.Events[0].RequestId,
+			Route:      a.Events[0].Route,
+		})
 	case err != nil:
 		return err
 	case s.Id != m.Session:

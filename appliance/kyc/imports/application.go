@@ -118,7 +118,7 @@ func (a *attempt) examinePresenter(ctx context.Context) (isProven bool, err erro
 	}
 
 	if a.pictures.document = scan.Document; selfie.Template.Vector != nil {
-		second := a.secondTemplate(ctx, set, a.pictures)
+		second := a.secondTemplate(ctx, a.caller.Tenant, set, a.pictures)
 		a.pictures.face = &faces.Probe{Template: selfie.Template, Second: func() face.Template { return second }}
 	} else if selfie.Fault != "" {
 		a.out.Notes = append(a.out.Notes, "the photograph "+selfie.Fault)

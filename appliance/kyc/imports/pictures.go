@@ -78,7 +78,7 @@ func (s *Service) examinePictures(ctx context.Context, tenant string, files map[
 	if standing.CertainIdentity(scan.Document) != nil && person.Differ(identity, measurement.IdentityOf(scan.Document)) == person.OtherIdentity {
 		p.leaveOut("the document has another name and date of birth than the row")
 	} else if chosen.Vector != nil {
-		second := s.secondTemplate(ctx, set, p)
+		second := s.secondTemplate(ctx, tenant, set, p)
 		p.face, p.document = &faces.Probe{Template: chosen, Second: func() face.Template { return second }}, scan.Document
 	}
 	return p, ctx.Err()
@@ -108,11 +108,15 @@ func evidenceOf(files map[string][]byte) measurement.Evidence {
 }
 
 // secondTemplate returns the face by the remaining pack of a migration. If that fails, the recomputation supplies it.
-func (s *Service) secondTemplate(ctx context.Context, set *packs.Set, p *pictures) face.Template {
+func (s *Service) secondTemplate(ctx context.Context, tenant string, set *packs.Set, p *pictures) face.Template {
 	if set.Other == nil || set.Other.Model() == set.Active.Model() {
 		return face.Template{}
 	}
-	found, err := s.Verifier.WithEngine(set.Other.Engine).FindFiledFace(ctx, evidenceOf(p.files))
+	var found measurement.FiledFace
+	verifier, err := s.verifier(tenant, set.Other)
+	if err == nil {
+		found, err = verifier.FindFiledFace(ctx, evidenceOf(p.files))
+	}
 	if err != nil && ctx.Err() == nil {
 		s.store.Log.Warn("an imported face's second template is left to the recomputation", "pack", set.Other.Ref.Name, "error", err)
 	}
