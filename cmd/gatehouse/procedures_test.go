@@ -31,6 +31,12 @@ func TestPilotAndImport(t *testing.T) {
 	newTerminal(t).follow("evaluate/pilot.md", nil)
 }
 
+func TestImportGuide(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	newTerminal(t).follow("evaluate/import.md", nil)
+}
+
 // TestIntegrationGuide also follows the page of common calls, which continues the guide.
 func TestIntegrationGuide(t *testing.T) {
 	testtier.Full(t)

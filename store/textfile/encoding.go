@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+	"maps"
+	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -81,6 +83,25 @@ func FromWindows1252(file []byte) (text []byte) {
 	return text
 }
 
+// CodePages returns the encodings of one byte that NewReader knows. A person must name any but Windows1252.
+func CodePages() []string { return slices.Sorted(maps.Keys(codePages())) }
+
+func codePages() map[string]*charmap.Charmap {
+	return map[string]*charmap.Charmap{
+		"CP850":        charmap.CodePage850,
+		"ISO-8859-2":   charmap.ISO8859_2,
+		"Macintosh":    charmap.Macintosh,
+		"Windows-1250": charmap.Windows1250,
+		"Windows-1251": charmap.Windows1251,
+		Windows1252:    charmap.Windows1252,
+		"Windows-1253": charmap.Windows1253,
+		"Windows-1254": charmap.Windows1254,
+		"Windows-1255": charmap.Windows1255,
+		"Windows-1256": charmap.Windows1256,
+		"Windows-1257": charmap.Windows1257,
+	}
+}
+
 // NewReader converts a file to UTF-8 while it is read, and keeps its line ends. A byte order mark overrides the
 // encoding, and is dropped. Invalid UTF-16 becomes U+FFFD, so r may end in the middle of a character.
 func NewReader(r io.Reader, encoding string) io.Reader {
@@ -90,8 +111,10 @@ func NewReader(r io.Reader, encoding string) io.Reader {
 		decoder = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
 	case UTF16BE:
 		decoder = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
-	case Windows1252:
-		decoder = charmap.Windows1252.NewDecoder()
+	default:
+		if page := codePages()[encoding]; page != nil {
+			decoder = page.NewDecoder()
+		}
 	}
 	return transform.NewReader(r, unicode.BOMOverride(decoder))
 }

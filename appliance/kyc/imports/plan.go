@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
+	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
@@ -33,9 +35,10 @@ type Submission struct {
 type Plan struct {
 	Files     api.CustomerImportFiles
 	Customers []*list.Customer
-	// Bad holds the rows that cannot be sent, and Refused those of people whom the bank did not approve.
-	Bad     []list.BadRow
-	Refused []*list.Customer
+	// Joined holds the lines of a customer's further rows, by that of the first.
+	Joined map[int][]int
+	// Bad holds the rows that cannot be sent, with all other rows of their customers.
+	Bad []list.BadRow
 
 	read   func(path string) ([]byte, error)
 	hashes tree
@@ -52,39 +55,118 @@ func (t tree) ReadHashes(indexes []int64) (all []tlog.Hash, _ error) {
 	return all, nil
 }
 
-// NewPlan reads every picture of a file, which was parsed from content with its history. It calls progress after each row.
+// NewPlan joins the rows of each reference in a file, which was read with its history, and reads every picture. content is the file's,
+// and may be nil if the caller sets Files.FileSha256. NewPlan calls progress after each row.
 func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read func(path string) ([]byte, error), now time.Time,
 	progress func(done, total int)) (*Plan, error) {
-	p := &Plan{Bad: file.Bad, read: read}
+	sum := sha256.Sum256(content)
+	n := len(file.Customers)
+	p := &Plan{Bad: slices.Clone(file.Bad), Joined: map[int][]int{}, read: read}
+	p.Customers, p.hashes = make([]*list.Customer, 0, n), make(tree, 0, tlog.StoredHashCount(int64(n)))
+	spoiled := map[string][]int{} // indexes of Bad, by reference
+	for i, b := range p.Bad {
+		for _, reference := range b.References {
+			spoiled[norm.NFC.String(reference)] = append(spoiled[norm.NFC.String(reference)], i)
+		}
+	}
+	delete(spoiled, "")
+	several := findSeveral(file.Customers)
 	for i := range file.Customers {
-		c := &file.Customers[i]
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if c.History.Outcome == list.Rejected {
-			p.Refused = append(p.Refused, c)
-		} else if err := p.add(c, now); err != nil {
-			p.Bad = append(p.Bad, list.BadRow{Line: c.Line, Problem: err.Error()})
+		c := &file.Customers[i]
+		reference := norm.NFC.String(c.Reference)
+		if rows := several[reference]; rows == nil {
+			p.addCustomer([]*list.Customer{c}, spoiled[reference], now)
+		} else if rows[0] == c {
+			p.addCustomer(rows, spoiled[reference], now)
 		}
-		progress(i+1, len(file.Customers))
+		progress(i+1, n)
 	}
 	root, err := tlog.TreeHash(int64(len(p.Customers)), p.hashes)
-	p.Files.Rows, p.Files.Digest, p.Files.FileSha256 = len(p.Customers), fmt.Sprintf("%x", root[:]), fmt.Sprintf("%x", sha256.Sum256(content))
+	p.Files.Rows, p.Files.Digest, p.Files.FileSha256 = len(p.Customers), fmt.Sprintf("%x", root[:]), fmt.Sprintf("%x", sum)
 	return p, err
 }
 
-func (p *Plan) add(c *list.Customer, now time.Time) error {
+// findSeveral returns the rows of each reference that has several to be joined.
+func findSeveral(all []list.Customer) map[string][]*list.Customer {
+	first, several := make(map[string]*list.Customer, len(all)), map[string][]*list.Customer{}
+	for i := range all {
+		c := &all[i]
+		switch reference := norm.NFC.String(c.Reference); {
+		case reference == "":
+		case first[reference] == nil:
+			first[reference] = c
+		case several[reference] == nil:
+			several[reference] = []*list.Customer{first[reference], c}
+		default:
+			several[reference] = append(several[reference], c)
+		}
+	}
+	maps.DeleteFunc(several, func(_ string, rows []*list.Customer) bool { return areRepetitions(rows) })
+	return several
+}
+
+// addCustomer adds the rows of a reference as one customer, or else to Bad. spoiled holds the indexes of those that are there already.
+func (p *Plan) addCustomer(rows []*list.Customer, spoiled []int, now time.Time) {
+	c, problems := rows[0], make([]error, len(rows))
+	var s Submission
+	for i, r := range rows {
+		s, problems[i] = p.check(r, now)
+	}
+	var shared error
+	switch i := slices.IndexFunc(problems, func(err error) bool { return err != nil }); {
+	case i >= 0:
+		shared = errOtherRow(rows[i].Line)
+	case len(spoiled) > 0:
+		shared = errOtherRow(p.Bad[spoiled[0]].Line)
+	case len(rows) > 1:
+		if c, shared = join(rows); shared == nil {
+			s, shared = p.check(c, now)
+		}
+	}
+	if shared == nil {
+		shared = p.addLeaf(c, s)
+	}
+	if shared == nil {
+		for _, r := range rows[1:] {
+			p.Joined[c.Line] = append(p.Joined[c.Line], r.Line)
+		}
+		return
+	}
+	isFraud := slices.ContainsFunc(rows, func(r *list.Customer) bool { return StatusOf(r) == list.StatusFraud }) ||
+		slices.ContainsFunc(spoiled, func(i int) bool { return p.Bad[i].Fraud })
+	for _, i := range spoiled {
+		p.Bad[i].Fraud = isFraud
+	}
+	for i, r := range rows {
+		p.Bad = append(p.Bad, list.BadRow{Line: r.Line, Problem: cmp.Or(problems[i], shared).Error(), References: []string{r.Reference}, Fraud: isFraud})
+	}
+}
+
+func errOtherRow(line int) error { return fmt.Errorf("line %d of the same customer is bad", line) }
+
+// check loads a customer, and refuses what a node would.
+func (p *Plan) check(c *list.Customer, now time.Time) (Submission, error) {
 	s, err := p.load(c)
+	if err == nil {
+		_, _, err = decodeRow(s.Row, now)
+	}
+	return s, err
+}
+
+func (p *Plan) addLeaf(c *list.Customer, s Submission) error {
+	more, err := tlog.StoredHashes(int64(len(p.Customers)), s.Row, p.hashes)
 	if err != nil {
 		return err
 	}
-	if _, _, err := decodeRow(s.Row, now); err != nil {
-		return err
-	}
-	more, err := tlog.StoredHashes(int64(len(p.Customers)), s.Row, p.hashes)
 	p.hashes, p.Customers = append(p.hashes, more...), append(p.Customers, c)
 	p.Files.Pictures += len(s.Pictures)
-	return err
+	if StatusOf(c) == list.StatusFraud {
+		p.Files.Fraud++
+	}
+	return nil
 }
 
 func (p *Plan) load(c *list.Customer) (s Submission, err error) {

@@ -28,6 +28,9 @@ type Folder struct {
 	root *os.Root
 	name string // the folder's own, folded
 
+	searchOnce sync.Once
+	searched   []string // see subfolders
+
 	mu sync.Mutex
 	// listings maps the folded names of a subfolder to the real ones, or to "" if there are several. A subfolder is
 	// listed once, and only after a path was not found as it is written.

@@ -3,17 +3,12 @@ package pilot
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/workstation/folder"
 )
 
 // These are the causes for which a row is not judged.
@@ -49,10 +44,8 @@ type row struct {
 // FromFile returns the rows of a file that was read with a History. Like the caller of a node, the
 // pilot expects the file's name and date of birth on the document.
 func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
-	for _, field := range []string{"document_front", "selfie"} {
-		if !slices.ContainsFunc(f.Columns, func(c list.Column) bool { return c.Field == field }) {
-			return nil, &list.ColumnsError{Err: fmt.Errorf("no header is known to mean %s", field), Columns: f.Columns}
-		}
+	if !slices.ContainsFunc(f.Columns, func(c list.Column) bool { return c.Field == "document_front" }) {
+		return nil, &list.ColumnsError{Err: errors.New("no header is known to mean document_front"), Columns: f.Columns}
 	}
 	in := &Input{rows: make([]row, 0, len(f.Customers)+len(f.Bad)), groupBy: f.Groups}
 	for _, c := range f.Customers {
@@ -73,68 +66,23 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 	return in, nil
 }
 
-var (
-	pictureName = regexp.MustCompile(`(?i)^[^.].*\.(jpe?g|jfif|png|hei[cf]|avif|webp|tiff?|bmp|gif|jp2|pdf)$`)
-	selfieName  = regexp.MustCompile(`(?i)selfie`)
-	backName    = regexp.MustCompile(`(?i)(^|\PL|id|document)(back|rear|verso)\PL`)
-	frontName   = regexp.MustCompile(`(?i)front|document|passport|licen[cs]e|(^|\PL)(id|doc|scan|card|recto)\PL`)
-	photoName   = regexp.MustCompile(`(?i)photo|portrait|(^|\PL)(face|foto)\PL`)
-)
-
 // FromFolder returns a row for each subfolder that has pictures, in the order of their names.
 func FromFolder(dir string) (*Input, error) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()
-	people, err := fs.ReadDir(root.FS(), ".")
+	people, err := folder.People(dir)
 	if err != nil {
 		return nil, err
 	}
 	in := &Input{}
-	for _, person := range people {
-		if strings.HasPrefix(person.Name(), ".") || !person.IsDir() && person.Type() != fs.ModeSymlink {
-			continue
+	for i, p := range people {
+		r := row{line: i + 1, reference: p.Reference, past: &list.History{Front: p.Front, Back: p.Back, Selfie: p.Selfie}}
+		if errors.Is(p.Err, folder.ErrUnclear) {
+			r.skipped, r.detail = unclearFiles, p.Err.Error()
+		} else if p.Err != nil {
+			r.skipped, r.detail = unopened, p.Err.Error()
 		}
-		r := row{line: len(in.rows) + 1, reference: person.Name(), past: &list.History{}}
-		files, err := fs.ReadDir(root.FS(), person.Name())
-		files = slices.DeleteFunc(files, func(f fs.DirEntry) bool { return !pictureName.MatchString(f.Name()) })
-		if err != nil {
-			r.skipped, r.detail = unopened, err.Error()
-		} else if len(files) == 0 {
-			continue
-		}
-		r.assignPictures(files)
 		in.rows = append(in.rows, r)
 	}
-	if len(in.rows) == 0 {
-		return nil, errors.New("no subfolder has pictures; give each person one, with document.jpg and selfie.jpg, or name a file of customers")
-	}
 	return in, nil
-}
-
-// assignPictures tells a person's pictures apart by their names. It does not guess, because a wrong guess would count as a retake.
-func (r *row) assignPictures(files []fs.DirEntry) {
-	var isAmbiguous, hasUnknown bool
-	for _, f := range files {
-		slot := &r.past.Selfie
-		switch name := f.Name(); {
-		case selfieName.MatchString(name):
-		case backName.MatchString(name):
-			slot = &r.past.Back
-		case frontName.MatchString(name):
-			slot = &r.past.Front
-		case !photoName.MatchString(name):
-			hasUnknown = true
-			continue
-		}
-		isAmbiguous = isAmbiguous || *slot != ""
-		*slot = path.Join(r.reference, f.Name())
-	}
-	if isAmbiguous || hasUnknown && (r.past.Front == "" || r.past.Selfie == "") {
-		r.skipped, r.detail = unclearFiles, "keep one of each, and call them like document.jpg, back.jpg and selfie.jpg"
-	}
 }
 
 // person returns what tells a row's customer from others.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -73,12 +72,21 @@ type CustomerFile struct {
 // CustomerOptions says how a file of customers is read.
 type CustomerOptions struct {
 	Mapping Mapping
-	// Unique refuses two different rows with one reference, of which only the later would be monitored.
+	// Unique refuses two different rows with one reference, of which only the later would be monitored. With History,
+	// it has no effect, because an import joins such rows.
 	Unique bool
 	// History reads the columns of HistoryFields too, and lists bad rows instead of refusing the file.
 	History bool
 	// GroupBy names the headers whose cells are kept in History.Groups.
 	GroupBy []string
+	// The rest needs History.
+	Meanings Meanings
+	// Pilot keeps a row whose mistakes are all in cells that a pilot can do without.
+	Pilot bool
+	// Survey, if not nil, is filled, even if the file is refused.
+	Survey *Survey
+	// Cells, if not nil, is given each row as the file has it, instead of it being read. ReadCustomers then returns no file.
+	Cells func(line int, cells []string)
 }
 
 // placeholderYear matches dates in the years that databases and spreadsheets use for "unknown".
@@ -101,6 +109,12 @@ type customerReader struct {
 	totals  []int
 	groups  []int // the columns of GroupBy
 	now     time.Time
+
+	earlier                string            // the current row's EarlierReference
+	bad                    map[int]BadRow    // by line, without the problem
+	numbered               map[string]bool   // the flags in which 1 is a code, by header
+	prefixes               map[string]string // see cleanPrefixes
+	innerRoots, outerRoots map[string]int    // how many of the Survey's paths begin with each
 }
 
 // ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
@@ -116,19 +130,24 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 	case bytes.HasPrefix(content, []byte("\xd0\xcf\x11\xe0")):
 		return nil, &Error{File: name, Err: formatErrorf("the file is an .xls workbook or has a password: save it as .xlsx without a password")}
 	case encoding == textfile.UTF8 && !utf8.Valid(content) && !textfile.HasMark(content):
-		encoding = textfile.Windows1252
+		encoding = cmp.Or(o.Meanings.Encoding, textfile.Windows1252)
 	}
 	usual := customerField
 	if o.History {
 		usual = historyField
 	}
-	for order := ""; ; order = MonthFirst {
+	o.Survey = cmp.Or(o.Survey, &Survey{})
+	for order, numbered := "", map[string]bool{}; ; {
+		*o.Survey = Survey{Encoding: encoding, Values: map[string]map[string]*Value{}, Dates: map[string]string{}}
 		g := &builder{countries: country.NewNames(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
 		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name, keepAll: o.History}, dates: dateReader{order: order}}
 		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(usual), first: map[string]int{}, now: now}
+		r.bad, r.numbered, r.prefixes = map[int]BadRow{}, numbered, cleanPrefixes(o.Meanings.Paths)
+		r.innerRoots, r.outerRoots = map[string]int{}, map[string]int{}
 		err := read(r, ctx, f)
 		if unknown := (*ColumnsError)(nil); errors.As(err, &unknown) {
 			resolveReference(unknown.Columns)
+			o.Survey.Columns = unknown.Columns
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -137,12 +156,16 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 			return nil, own.withFindings(err)
 		case err != nil:
 			return nil, own.withFindings(&Error{name, own.line, err})
+		case o.Cells != nil:
+			return nil, nil
 		case len(r.all) == 0 && own.found == 0:
 			return nil, &Error{File: name, Err: formatErrorf("the file has a header, but no customers")}
-		case own.dates.guessed == "" || own.dates.order != MonthFirst:
-			if o.History {
-				return r.withoutBadRows()
-			}
+		case own.dates.guessed != "" && own.dates.order == MonthFirst:
+			order = MonthFirst
+		case r.findNumbered(): // the file is read again
+		case o.History:
+			return r.withoutBadRows()
+		default:
 			if err := cmp.Or(own.checkDateOrder(), (&List{Reading: &own.Reading}).Check(now)); err != nil {
 				return nil, err
 			}
@@ -168,9 +191,10 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	if err := r.setHeader(t.header[:t.width]); err != nil {
 		return t.withLine(err)
 	}
+	r.Survey.Header = headerAsWritten(textfile.TrimMark(head), l, t.header[:t.width])
 	t.badRow = func(line int, err error) {
 		if totalLabelAt(t.row) < 0 {
-			r.own.reportAt(line, err)
+			r.refuseRow(line, t.row, err)
 			return
 		}
 		r.totals = append(r.totals, line)
@@ -189,10 +213,40 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	}
 }
 
+// headerAsWritten returns the header of a text in its own case, given the one in lower case.
+func headerAsWritten(head []byte, l layout, lower []string) []string {
+	c := newCSVReader(bytes.NewReader(head), l.comma)
+	var row []string
+	for range l.skip + 1 {
+		row, _ = c.Read() // the length is checked below
+	}
+	if len(row) < len(lower) || headerKey(row[0]) != headerKey(lower[0]) {
+		return lower
+	}
+	return row[:len(lower)]
+}
+
+// refuseRow reports a row whose cells do not fit the header.
+func (r *customerReader) refuseRow(line int, cells []string, err error) {
+	if r.Cells != nil {
+		r.Cells(line, cells)
+		return
+	}
+	r.own.reportAt(line, err)
+	if r.History {
+		r.noteBadRow(line, cells)
+	}
+}
+
 func (r *customerReader) readWorkbook(ctx context.Context, f File) error {
 	w, err := openWorkbook(ctx, f)
 	if err != nil {
 		return err
+	}
+	if name := r.Meanings.Sheet; name != "" {
+		if w.sheets = slices.DeleteFunc(w.sheets, func(s sheet) bool { return s.Name != name }); len(w.sheets) == 0 {
+			return formatErrorf("the workbook has no sheet %.40q: correct the sheet in the mapping", name)
+		}
 	}
 	for _, s := range w.sheets {
 		if err := r.readSheet(ctx, w, s); err != nil && !errors.Is(err, errNoHeader) {
@@ -211,8 +265,11 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 	return w.eachRow(ctx, s, func(row int, cells []string) error {
 		switch r.own.line = row; {
 		case header > 0 && len(cells) > len(r.fields):
-			return r.own.refuse(errHeadless(cells))
+			r.showReferences(w, cells)
+			r.refuseRow(row, cells, errHeadless(cells))
+			return nil
 		case header > 0:
+			r.showReferences(w, cells)
 			return r.addRow(row, cells)
 		case r.fieldOf.count(cells) == 0:
 			r.own.likely = fullerRow(r.own.likely, cells)
@@ -223,7 +280,10 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 		case r.own.Sheet != "":
 			return formatErrorf("the sheets %.40q and %.40q both hold names: put the rows on one sheet, or send each as a file of its own", r.own.Sheet, s.Name)
 		}
-		header, r.own.Sheet = row, s.Name
+		header, r.own.Sheet, r.Survey.Header = row, s.Name, cells
+		if len(w.sheets) > 1 {
+			r.Survey.Sheet = s.Name
+		}
 		return r.setHeader(cells)
 	}, func(first, last int) error {
 		if header == 0 || first <= header || first == last {
@@ -236,6 +296,27 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 		return r.own.refuse(errMerged)
 	})
 }
+
+// showReferences replaces the references in a row of a workbook by what their cells show.
+func (r *customerReader) showReferences(w *workbook, cells []string) {
+	r.earlier = ""
+	for i, field := range r.fields[:min(len(r.fields), len(cells))] {
+		if field != "reference" && field != "other_reference" {
+			continue
+		}
+		shown, format := w.shown(i, cells[i])
+		if format != "" {
+			r.own.report("the reference %.40q has the number format %.40q, so what it shows is unclear: format the column as text", cells[i], format)
+		}
+		if field == "reference" && trimmed(shown) != trimmed(cells[i]) {
+			r.earlier = trimmed(cells[i])
+		}
+		cells[i] = shown
+	}
+}
+
+// trimmed returns a cell without the space around it, and without the memory of its row.
+func trimmed(cell string) string { return strings.Clone(strings.TrimSpace(cell)) }
 
 // customerField returns the field that a header names, or "". "No." is not a reference, because it usually
 // counts the rows and would tie them to unrelated customers.
@@ -281,7 +362,7 @@ func (r *customerReader) setHeader(cells []string) error {
 	var headers []string
 	for _, cell := range cells {
 		field := r.fieldOf(cell)
-		if field != "" && field != "id" && field != "party" && !takesSeveral(field) && slices.Contains(r.fields, field) {
+		if field != "" && field != "id" && !IsRepeatable(field) && slices.Contains(r.fields, field) {
 			return newColumnsError(formatErrorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
 		}
 		r.fields, r.columns = append(r.fields, field), append(r.columns, Column{strings.Clone(headerKey(cell)), field})
@@ -300,11 +381,15 @@ func (r *customerReader) setHeader(cells []string) error {
 		}
 	}
 	resolveReference(r.columns)
+	r.Survey.Columns = r.columns
 	if err := r.findGroups(); err != nil {
 		return newColumnsError(err, cells, r.fieldOf)
 	}
 	for i, cell := range cells {
-		if r.fields[i] = r.columns[i].Field; r.fields[i] == "" && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
+		r.fields[i] = r.columns[i].Field
+		// Release 0.6.0 ignored the standing, and an import that it began must find the same rows.
+		isIgnored := r.fields[i] == "" && r.columns[i].Header != ProblemColumn || isStandingField(r.fields[i])
+		if isIgnored && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
 			r.unknown = append(r.unknown, i)
 		}
 	}
@@ -343,13 +428,11 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 	}
 	clear(r.cells)
 	copy(r.cells, cells)
-	c := Customer{Line: line, Reference: strings.Clone(r.cell("reference")), Kind: kindOfWord(r.cell("type"))}
-	if c.Kind == "" && r.cell("type") != "" {
-		r.own.reportAt(line, formatErrorf("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type")))
-	}
-	if r.History {
-		r.own.line = line
-		c.History = r.readHistory()
+	c := Customer{Line: line, Reference: trimmed(cmp.Or(r.cell("reference"), r.cell("other_reference"))), EarlierReference: r.earlier}
+	if r.own.line = line; r.History {
+		c.Kind, c.History = Kind(r.readOptionalCode("type")), r.readHistory()
+	} else if c.Kind = kindOfWord(r.cell("type")); c.Kind == "" && r.cell("type") != "" {
+		r.own.report("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type"))
 	}
 	if company := r.cell("company"); r.cell("name")+r.cell("given_name")+r.cell("surname") == "" {
 		r.cells[slices.Index(r.fields, "name")] = company
@@ -360,6 +443,9 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 	for i, field := range r.fields {
 		if field == "nationalities" {
 			r.cells[i] = r.keepKnownCountries(&c, r.cells[i])
+		}
+		if field == "birth_date" && r.History && !strings.ContainsAny(r.cells[i], "\r\n") {
+			r.standardBirths(i)
 		}
 		if field == "birth_date" && placeholderYear.MatchString(r.cells[i]) {
 			r.cells[i], c.PlaceholderBirth = strings.Join(slices.DeleteFunc(splitField(r.cells[i]), placeholderYear.MatchString), ";"), true
@@ -422,7 +508,7 @@ func (r *customerReader) keepKnownCountries(c *Customer, cell string) string {
 
 // checkUnique reports a customer whose reference an earlier row has with other data.
 func (r *customerReader) checkUnique(c *Customer) {
-	if !r.Unique || c.Reference == "" {
+	if !r.Unique || r.History || c.Reference == "" {
 		return
 	}
 	reference := norm.NFC.String(c.Reference)
@@ -432,8 +518,7 @@ func (r *customerReader) checkUnique(c *Customer) {
 		return
 	}
 	if o := &r.all[i]; o.Kind != c.Kind || !slices.Equal(o.Names, c.Names) || !slices.Equal(o.Births, c.Births) ||
-		!slices.Equal(o.Nationalities, c.Nationalities) || !slices.Equal(o.Documents, c.Documents) || !slices.Equal(o.Parties, c.Parties) ||
-		!reflect.DeepEqual(o.History, c.History) {
+		!slices.Equal(o.Nationalities, c.Nationalities) || !slices.Equal(o.Documents, c.Documents) || !slices.Equal(o.Parties, c.Parties) {
 		r.own.report("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases", o.Line, c.Reference)
 	}
 }

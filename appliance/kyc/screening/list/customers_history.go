@@ -1,15 +1,10 @@
 package list
 
 import (
-	"errors"
-	"io/fs"
-	"path"
-	"regexp"
+	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 )
 
 // These are the outcomes of an earlier onboarding.
@@ -33,9 +28,6 @@ func Statuses() []string {
 	return []string{StatusCustomer, StatusFormer, StatusApplicant, StatusRejected, StatusFraud}
 }
 
-// maxPath limits the bytes of a picture's path, as macOS does.
-const maxPath = 1024
-
 // History is what a bank knows of a customer from before Gatehouse. Any field may be empty.
 type History struct {
 	// Front, Back and Selfie are paths inside the folder of pictures, with forward slashes. Selfie may be a plain photograph.
@@ -58,20 +50,15 @@ type History struct {
 type BadRow struct {
 	Line    int
 	Problem string
+	// References holds the customer's reference, if the row has one. A row whose cells have shifted may have two.
+	References []string
+	Fraud      bool // the row, or another of its customer, is marked as fraud
 }
-
-var (
-	// timeWithOffset matches a time of day with its offset from UTC. The day counts as it is written.
-	timeWithOffset = regexp.MustCompile(`(?i),?[ T]\d{1,2}:\d\d(:\d\d([.,]\d+)?)?( ?[AP]M)?( ?[A-Z]{1,4})?( ?[+-]\d\d(:?\d\d)?)?$`)
-	// serialDay matches a spreadsheet's number for a day from 1954 to 2119, which a cell shows after losing its format.
-	serialDay = regexp.MustCompile(`^([2-7]\d{4})([.,]\d+)?$`)
-	// driveOrScheme matches the start of a Windows path or a URL.
-	driveOrScheme = regexp.MustCompile(`^([A-Za-z]:|[A-Za-z][A-Za-z0-9]+:/)`)
-)
 
 // HistoryFields returns what a column can be read as with CustomerOptions.History, beside CustomerFields.
 func HistoryFields() []string {
-	return []string{"document_front", "document_back", "selfie", "onboarded", "outcome", "risk", "last_review", "document_expiry"}
+	return []string{"document_front", "document_back", "selfie", "onboarded", "outcome", "risk", "last_review", "document_expiry",
+		"status", "closed", "fraud", "pep", "other_reference"}
 }
 
 // historyField is customerField with the headers of a History. "Status" is no outcome, because it is usually the account's.
@@ -101,7 +88,7 @@ func historyField(header string) string {
 		"validuntil", "gultigbis", "ablaufdatum", "datedexpiration", "fechadecaducidad":
 		return "document_expiry"
 	}
-	return customerField(header)
+	return cmp.Or(customerField(header), standingField(wordKey(word)))
 }
 
 // findGroups finds the columns of GroupBy.
@@ -124,106 +111,37 @@ func (r *customerReader) readHistory() *History {
 		Selfie:     r.readPath("selfie"),
 		Onboarded:  r.readPastDay("onboarded"),
 		LastReview: r.readPastDay("last_review"),
-		Expiry:     r.readDay("document_expiry"),
-		Outcome:    r.readWord("outcome", outcomeOfWord, "approved, rejected or review"),
-		Risk:       r.readWord("risk", riskOfWord, "low, medium or high"),
+		Expiry:     r.readDay(slices.Index(r.fields, "document_expiry")),
+		Risk:       r.readOptionalCode("risk"),
 	}
+	r.readStanding(h)
 	for _, i := range r.groups {
 		h.Groups = append(h.Groups, strings.Clone(clean(r.cells[i])))
 	}
 	return h
 }
 
-// filledCell is cell, with "" for a placeholder such as n/a.
-func (r *customerReader) filledCell(field string) string {
-	if text := r.cell(field); text == "0" || !isPlaceholder(text, field) { // 0 may be the bank's code for a rejection
-		return text
+// reportIn records a finding in a field of the current row, unless the file is read for a pilot, which can do without that field.
+func (r *customerReader) reportIn(field, format string, args ...any) {
+	if !r.Pilot || field == "onboarded" || field == "outcome" || field == "fraud" {
+		r.own.report(format, args...)
 	}
-	return ""
-}
-
-func (r *customerReader) readPath(field string) string {
-	text := strings.Trim(r.filledCell(field), `"`) // Windows copies a path with quotes
-	if text == "" {
-		return ""
-	}
-	name := path.Clean(strings.ReplaceAll(text, `\`, "/"))
-	switch {
-	case len(name) > maxPath || strings.ContainsFunc(name, unicode.IsControl) || formulaError.MatchString(name):
-		r.own.report("the %s %.60q is no path of a file", field, text)
-	case !fs.ValidPath(name) || driveOrScheme.MatchString(name):
-		r.own.report("the %s %.60q is outside the folder of pictures: write a path inside it, like pictures/K-1.jpg", field, text)
-	}
-	return strings.Clone(name)
-}
-
-func (r *customerReader) readDay(field string) time.Time {
-	text := clean(r.filledCell(field))
-	if strings.Contains(text, ":") {
-		text = timeWithOffset.ReplaceAllString(text, "")
-	}
-	if m := serialDay.FindStringSubmatch(text); m != nil {
-		days, _ := strconv.Atoi(m[1])
-		return time.Date(1899, 12, 30+days, 0, 0, 0, 0, time.UTC)
-	}
-	if text == "" || text == "0" || placeholderYear.MatchString(text) {
-		return time.Time{}
-	}
-	d, ok := parseISODate(text)
-	var err error
-	if !ok {
-		d, err = r.own.dates.parse(text, r.own.line)
-	}
-	switch {
-	case err != nil && !errors.Is(err, errNotDate):
-		r.own.report("the %s %.40q %v", field, text, err)
-	case d.Day == 0:
-		r.own.report("the %s %.40q is not a day like 2021-08-25 or 25.08.2021", field, text)
-	default:
-		return time.Date(d.Year, time.Month(d.Month), d.Day, 0, 0, 0, 0, time.UTC)
-	}
-	return time.Time{}
 }
 
 func (r *customerReader) readPastDay(field string) time.Time {
-	day := r.readDay(field)
+	day := r.readDay(slices.Index(r.fields, field))
 	if day.After(r.now.Add(maxUTCOffset)) {
-		r.own.report("the %s %s is in the future: correct it, or leave it empty", field, day.Format(time.DateOnly))
+		r.reportIn(field, "the %s %s is in the future: correct it, or leave it empty", field, day.Format(time.DateOnly))
 	}
 	return day
 }
 
-func (r *customerReader) readWord(field string, meaning func(key string) string, allowed string) string {
-	text := r.filledCell(field)
-	word := meaning(wordKey(text))
-	if word == "" && text != "" {
-		r.own.report("the %s %.40q must be %s: correct it, or ignore the column", field, text, allowed)
-	}
-	return word
-}
-
-func outcomeOfWord(key string) string {
-	switch key {
-	case "approved", "approve", "accepted", "accept", "passed", "pass", "verified", "ok", "clear", "success", "green", "genehmigt", "angenommen",
-		"accepte", "approuve", "aprobado", "aceptado":
-		return Approved
-	case "rejected", "reject", "declined", "decline", "denied", "refused", "failed", "fail", "fraud", "red", "abgelehnt", "refuse", "rejete", "rechazado":
-		return Rejected
-	case "review", "inreview", "manualreview", "manual", "referred", "refer", "consider", "pending", "prufung", "inprufung", "revue", "revision":
-		return Review
-	}
-	return ""
-}
-
-// riskOfWord knows no numbers, because banks count in both directions.
-func riskOfWord(key string) string {
-	switch strings.TrimSuffix(key, "risk") {
-	case "low", "l", "verylow", "niedrig", "gering", "faible", "bajo":
-		return "low"
-	case "medium", "m", "med", "moderate", "standard", "normal", "mittel", "moyen", "medio":
-		return "medium"
-	case "high", "h", "veryhigh", "hoch", "erhoht", "eleve", "alto":
-		return "high"
+// readOptionalCode returns the meaning of a field of the current row, or "" if it has none.
+func (r *customerReader) readOptionalCode(field string) string {
+	if i := slices.Index(r.fields, field); i >= 0 {
+		if meaning := r.readCode(i); meaning != None && meaning != Unknown {
+			return meaning
+		}
 	}
 	return ""
 }
@@ -232,6 +150,7 @@ func riskOfWord(key string) string {
 // refuses the file, because it concerns every row.
 func (r *customerReader) withoutBadRows() (*CustomerFile, error) {
 	before := r.own.found
+	r.settleOrders()
 	if err := r.own.checkDateOrder(); err != nil {
 		return nil, err
 	}
@@ -243,6 +162,11 @@ func (r *customerReader) withoutBadRows() (*CustomerFile, error) {
 		f.Groups = append(f.Groups, r.columns[i])
 	}
 	findings, _ := r.own.findingsAt(r.now)
+	for _, b := range r.own.births { // they are found to be in the future only now
+		if i, found := slices.BinarySearchFunc(r.all, b.line, func(c Customer, line int) int { return c.Line - line }); found {
+			r.bad[b.line] = BadRow{References: []string{r.all[i].Reference}, Fraud: r.all[i].History.Status == StatusFraud}
+		}
+	}
 	isBad := map[int]bool{}
 	for _, finding := range findings {
 		if isBad[finding.Line] {
@@ -250,7 +174,9 @@ func (r *customerReader) withoutBadRows() (*CustomerFile, error) {
 			continue
 		}
 		isBad[finding.Line] = true
-		f.Bad = append(f.Bad, BadRow{finding.Line, finding.Err.Error()})
+		b := r.bad[finding.Line]
+		b.Line, b.Problem = finding.Line, finding.Err.Error()
+		f.Bad = append(f.Bad, b)
 	}
 	f.Customers = slices.DeleteFunc(r.all, func(c Customer) bool { return isBad[c.Line] })
 	return f, nil

@@ -55,10 +55,9 @@ func TestBadRowsAreAllListedAndLeftOut(t *testing.T) {
 		`2,Bo Berg,,,2026-01-03,,`:    "in the future",
 		`2,Bo Berg,2031-01-01,,,,`:    "in the future",
 		`2,Bo Berg,,,2020,3,`:         "25.08.2021; the risk",
-		`2,Bo Berg,,,,,0`:             "must be approved",
+		`2,Bo Berg,,,,,0`:             "is unknown",
 		`2,Bo Berg`:                   "has 2 fields",
 		`2,,,b.jpg,,,`:                "name is empty",
-		`1,Anna Berg,,b.jpg,,,`:       "with other data",
 	} {
 		f, err := readHistory(t, good+strings.Repeat(row+"\n", 1001))
 		require.NoError(t, err, row)

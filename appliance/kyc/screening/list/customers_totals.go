@@ -37,9 +37,25 @@ func (r *customerReader) hasOnlySums(cells []string) bool {
 	return true
 }
 
-// addRow adds a customer, unless the row sums up others. Total and Sum are names too, so a row with such a name is
-// skipped only if it cannot be read as a customer.
+// addRow reads a row that fits the header.
 func (r *customerReader) addRow(line int, cells []string) error {
+	if r.columns[0].Header == ProblemColumn {
+		restoreCells(cells)
+	}
+	if r.Cells != nil {
+		r.Cells(line, cells)
+		return nil
+	}
+	err := r.addUnlessTotal(line, cells)
+	if all := r.own.findings; r.History && len(all) > 0 && all[len(all)-1].Line == line {
+		r.noteBadRow(line, r.cells[:len(r.columns)])
+	}
+	return err
+}
+
+// addUnlessTotal adds a customer, unless the row sums up others. Total and Sum are names too, so a row with such a name is
+// skipped only if it cannot be read as a customer.
+func (r *customerReader) addUnlessTotal(line int, cells []string) error {
 	switch label := totalLabelAt(cells); {
 	case label < 0 && !r.hasOnlySums(cells):
 		return r.addCustomer(line, cells)

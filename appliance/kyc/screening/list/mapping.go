@@ -96,7 +96,7 @@ func (m *Mapping) check(headers []string, fieldOf fieldReader) error {
 		if !slices.ContainsFunc(headers, func(h string) bool { return headerKey(h) == c.Header }) {
 			return formatErrorf("the file has no column %.40q", c.Header)
 		}
-		if c.Field != "" && c.Field != "party" && !takesSeveral(c.Field) && slices.ContainsFunc(m.Columns[:i],
+		if c.Field != "" && !IsRepeatable(c.Field) && slices.ContainsFunc(m.Columns[:i],
 			func(o Column) bool { return o.Field == c.Field }) {
 			return formatErrorf("the column %.40q is a second %s: ignore one of the two", c.Header, c.Field)
 		}

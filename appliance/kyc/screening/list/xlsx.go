@@ -37,6 +37,7 @@ type workbook struct {
 	sheets  []sheet
 	shared  []string
 	formats []numberFormat // by a cell's style
+	row     []cell         // of the row that eachRow is at, by column, up to its last value
 	is1904  bool           // days count from 1904, as on old Macs
 }
 
@@ -180,7 +181,9 @@ func (w *workbook) readStyles(ctx context.Context, part string) error {
 	})
 	byID := map[int]numberFormat{}
 	for _, f := range custom.All {
-		byID[f.ID] = parseNumberFormat(f.Code)
+		parsed := parseNumberFormat(f.Code)
+		parsed.code = f.Code
+		byID[f.ID] = parsed
 	}
 	w.formats = nil
 	for _, s := range styles.All {
@@ -274,6 +277,7 @@ func (w *workbook) eachRow(ctx context.Context, s sheet, do func(row int, cells 
 // texts returns the values of a row's cells by column.
 func (w *workbook) texts(cells []cell) (all []string, err error) {
 	column := 0
+	w.row = w.row[:0]
 	for _, c := range cells {
 		if column++; c.Reference != "" {
 			column, _ = splitReference(c.Reference)
@@ -296,6 +300,7 @@ func (w *workbook) texts(cells []cell) (all []string, err error) {
 			return nil, err
 		}
 		all = append(append(all, make([]string, gap)...), text)
+		w.row = append(append(w.row, make([]cell, gap)...), c)
 	}
 	return all, nil
 }

@@ -1,6 +1,7 @@
 package list
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -43,6 +44,7 @@ func (t richText) String() string {
 type numberFormat struct {
 	date   string // the layout for package time; empty if the number is no date
 	digits int    // the length to which leading zeros fill the number
+	code   string // the whole format, for shown; empty if it shows the value as it is
 }
 
 func builtInFormat(id int) numberFormat {
@@ -51,8 +53,11 @@ func builtInFormat(id int) numberFormat {
 		return numberFormat{date: "2006-01"}
 	case 14 <= id && id <= 16, id == 22, 27 <= id && id <= 31, id == 36, 50 <= id && id <= 58:
 		return numberFormat{date: time.DateOnly}
+	case id == 0, id == 49: // General, and text
+		return numberFormat{}
 	}
-	return numberFormat{}
+	codes := map[int]string{1: "0", 2: "0.00", 3: "#,##0", 4: "#,##0.00", 9: "0%", 10: "0.00%", 11: "0.00E+00", 37: "#,##0", 38: "#,##0"}
+	return numberFormat{code: cmp.Or(codes[id], fmt.Sprintf("[built-in %d]", id))}
 }
 
 func parseNumberFormat(code string) numberFormat {

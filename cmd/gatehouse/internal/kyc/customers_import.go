@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,9 +13,9 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/folder"
+	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/state"
 )
@@ -26,27 +27,35 @@ func importCommands() []cli.Command {
 		Manual: `
 FILE is a CSV or .xlsx file as for 'customers screen', with a reference in every row. It
 may also have the columns selfie (any photograph), document_front, document_back, risk,
-onboarded, last_review and document_expiry. Rows whose outcome is rejected are skipped.
+onboarded, last_review, document_expiry, outcome, status, closed, fraud and pep. The rows
+of one reference make one customer, former customer, applicant, rejection or fraud.
 
-A file with pictures takes two people from compliance. The first proposes it with
+FILE may also be a folder as for 'pilot'. The names on its documents are then read into a
+file in --out, which you can complete, and which is imported.
+
+The dry run writes mapping.yaml, in which you say what the file's columns, values, dates
+and paths mean. Give it to every later run with --mapping. A dry run adds what is new.
+
+A file with pictures or fraud takes two people from compliance. The first proposes it with
 --legal-basis. The second runs the command with --approve on the same file, pictures and
-columns, which starts the import. After an interruption, either runs it again, within 30
+mapping, which starts the import. After an interruption, either runs it again, within 30
 days. Nobody is created twice, and people who were erased meanwhile are skipped.
 
 The folder --out gets rows.csv, with the result of each row, and duplicates.csv, with the
-pairs of customers who seem to have one face.
+pairs of customers who seem to have one face. A bad row stops the import, unless both
+people give --skip-bad-rows. bad-rows.csv then has the rows to correct and send again.
 
 Examples:
   gatehouse customers import bank/customers.csv --dry-run
-  gatehouse customers import bank/customers.csv --legal-basis legal_obligation
-  gatehouse customers import bank/customers.csv --approve`,
+  gatehouse customers import bank/customers.csv --mapping import/mapping.yaml --legal-basis legal_obligation
+  gatehouse customers import bank/customers.csv --mapping import/mapping.yaml --approve`,
 		Flags: func(fs *flag.FlagSet) {
-			fs.BoolVar(&o.dryRun, "dry-run", false, "list the bad rows and pictures, and store nothing")
+			fs.BoolVar(&o.dryRun, "dry-run", false, "list the bad rows and pictures, write the mapping, and store nothing")
 			fs.StringVar(&o.legalBasis, "legal-basis", "", "propose the import on this `BASIS`: "+cli.JoinCommas(imports.LegalBases()))
 			fs.BoolVar(&o.approve, "approve", false, "approve another person's proposal of these files, and import them")
 			fs.StringVar(&o.out, "out", "import", "write the results into this `DIR`")
-			fs.StringVar(&o.pictures, "pictures", "", "`DIR` at which the paths of pictures start (default: the file's folder)")
-			columnsVar(fs, &o.columns)
+			fs.BoolVar(&o.skipBadRows, "skip-bad-rows", false, "import the customers without a bad row, and write the others to a file")
+			o.archive.Define(fs)
 		},
 		Run: o.runImport,
 	}, {
@@ -77,8 +86,9 @@ Examples:
 }
 
 type importOptions struct {
-	out, pictures, columns, legalBasis string
-	dryRun, approve, withdraw          bool
+	archive                                archive.Flags
+	out, legalBasis                        string
+	dryRun, skipBadRows, approve, withdraw bool
 }
 
 func (o *importOptions) runImport(ctx context.Context, c *cli.Call, args []string) error {
@@ -89,56 +99,63 @@ func (o *importOptions) runImport(ctx context.Context, c *cli.Call, args []strin
 		if _, err := n.CustomerImports(ctx); err != nil { // before the pictures are read, which may take an hour
 			return nil, err
 		}
-		content, file, err := o.readCustomers(ctx, args[0])
+		name, err := o.findFile(ctx, c, args[0])
 		if err != nil {
 			return nil, err
 		}
-		dir := folder.Beside(args[0], o.pictures)
-		pictures, err := folder.Open(dir)
+		request := archive.Request{Name: name, Out: o.out, Check: checkReference}
+		if o.dryRun {
+			request.Draft = archive.Always
+		}
+		file, err := o.archive.Read(ctx, request)
 		if err != nil {
-			return nil, &cli.InputError{File: dir, Err: err}
+			return nil, err
+		}
+		pictures, err := folder.Open(file.Pictures)
+		if err != nil {
+			return nil, &cli.InputError{File: file.Pictures, Err: err}
 		}
 		defer pictures.Close()
-		plan, err := imports.NewPlan(ctx, content, file, pictures.Read, time.Now(), c.Progress("reading the pictures"))
+		plan, err := imports.NewPlan(ctx, nil, file.CustomerFile, pictures.Read, time.Now(), c.Progress("reading the pictures"))
 		if err != nil {
 			return nil, err
 		}
-		r := newImportResult(file, o.dryRun)
-		return r, o.carryOut(ctx, c, n, plan, r)
+		plan.Files.FileSha256 = fmt.Sprintf("%x", file.SHA256)
+		r := newImportResult(file, plan, o.dryRun)
+		if name != args[0] {
+			r.FolderFile = name
+		}
+		return r, o.carryOut(ctx, c, n, file, plan, r)
 	}, (*importResult).describe)
 }
 
-func (o *importOptions) readCustomers(ctx context.Context, name string) ([]byte, *list.CustomerFile, error) {
-	columns, err := list.ParseColumns(o.columns, append(list.CustomerFields(), list.HistoryFields()...))
-	if err != nil {
-		return nil, nil, cli.Usagef("--column: %v", err)
+// findFile returns the file of customers that an argument names, or the one that lists a folder.
+func (o *importOptions) findFile(ctx context.Context, c *cli.Call, name string) (string, error) {
+	if !archive.IsFolder(name) {
+		return name, nil
 	}
-	content, err := cli.ReadSmall(name, batch.MaxFile)
-	if err != nil {
-		return nil, nil, err
+	if o.archive.Pictures != "" {
+		return "", cli.Usagef("--pictures needs a file of customers, and %s is a folder", name)
 	}
-	options := list.CustomerOptions{Mapping: list.Mapping{Columns: columns}, History: true, Unique: true}
-	file, err := list.ReadCustomers(ctx, "the file", content, options, time.Now())
-	if unknown, ok := errors.AsType[*list.ColumnsError](err); ok {
-		return nil, nil, cli.Refusef(name, "%w; --column HEADER=FIELD says what a column holds", unknown)
-	}
-	if err != nil {
-		return nil, nil, &cli.InputError{File: name, Err: err}
-	}
-	if !slices.ContainsFunc(file.Columns, func(c list.Column) bool { return c.Field == "reference" }) {
-		return nil, nil, cli.Refusef(name, "no column has your reference for the customer; name it with --column HEADER=reference")
-	}
-	return content, file, nil
+	o.archive.Pictures = name
+	return archive.ListFolder(ctx, c, name, o.out)
 }
 
-// carryOut takes a plan as far as it can go. A bad row stops all but a dry run.
-func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Client, plan *imports.Plan, r *importResult) error {
-	report, err := newImportReport(o.out, plan, r)
+func checkReference(file *list.CustomerFile) error {
+	if !slices.ContainsFunc(file.Columns, func(c list.Column) bool { return c.Field == "reference" }) {
+		return errors.New("no column has your reference for the customer; name it with --column HEADER=reference")
+	}
+	return nil
+}
+
+// carryOut takes a plan as far as it can go. A bad row stops all but a dry run, unless such rows are skipped.
+func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Client, file *archive.File, plan *imports.Plan, r *importResult) error {
+	report, err := newImportReport(o.out, plan, r, file.Totals)
 	if err != nil {
 		return err
 	}
 	defer report.discard()
-	isFaulty, of := len(plan.Bad) > 0 || len(plan.Customers) == 0, ""
+	isFaulty, of := len(plan.Bad) > 0 && !o.skipBadRows || len(plan.Customers) == 0, ""
 	if !isFaulty && !o.dryRun {
 		if r.Import, err = o.authorise(ctx, n, plan.Files); err != nil || r.Import.State == state.ImportProposed {
 			return err
@@ -146,17 +163,21 @@ func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Cli
 		of = r.Import.Id
 	}
 	if !isFaulty || o.dryRun {
-		if err := (&rowSender{node: n, plan: plan, of: of}).sendAll(ctx, report.add, c.Progress("rows")); err != nil {
+		if err := (&rowSender{put: n.ImportCustomer, plan: plan, of: of}).sendAll(ctx, report.add, c.Progress("rows")); err != nil {
 			if of != "" {
 				c.Warn("the import " + of + " is incomplete; the same command continues it")
 			}
 			return err
 		}
 	}
-	if isFaulty || r.Results[imports.Refused] > 0 {
+	if isFaulty || r.Results[imports.Refused] > 0 && !o.skipBadRows {
 		c.Exit = cli.ExitFailure
 	}
-	return report.commit()
+	if err := report.commit(); err != nil || !o.skipBadRows || len(r.leftOut) == 0 {
+		return err
+	}
+	r.BadRowsFile, err = writeBadRows(ctx, o.out, file, r.leftOut)
+	return err
 }
 
 // authorise proposes or approves the import of some files, unless that has been done.
@@ -166,8 +187,8 @@ func (o *importOptions) authorise(ctx context.Context, n *client.Client, files a
 	case err != nil:
 		return nil, err
 	case m == nil && o.approve:
-		return nil, cli.Refusef("--approve", "no proposal fits: the file, one of its pictures or a --column differs from what was proposed; "+
-			"propose them again, or see 'gatehouse customers imports'")
+		return nil, cli.Refusef("--approve", "no proposal fits: the file, one of its pictures, the --mapping or a --column differs from what was proposed; "+
+			"use the proposer's, propose them again, or see 'gatehouse customers imports'")
 	case m == nil && files.Pictures > 0 && o.legalBasis == "":
 		return nil, cli.Usagef("no import of these files is open; to propose one, give --legal-basis with one of %s", cli.JoinCommas(imports.LegalBases()))
 	case m == nil:
@@ -243,12 +264,13 @@ func describeCustomerImport(m *api.CustomerImport) string {
 	w.Printf("Import %s: %s; %s, %s\n", m.Id, strings.ReplaceAll(m.State, "_", " "),
 		cli.Plural(m.Files.Rows, "customer"), cli.Plural(m.Files.Pictures, "picture"))
 	w.Field("file SHA-256", m.Files.FileSha256)
+	w.FieldIf(m.Files.Fraud > 0, "fraud", "%d of them", m.Files.Fraud)
 	w.Optional("legal basis", m.LegalBasis)
 	w.Fieldf("proposed", "%s by %s", cli.FormatTime(m.ProposedAt), m.ProposedBy)
 	w.Optional("approved by", m.ApprovedBy)
 	switch m.State {
 	case state.ImportProposed:
-		w.Field("next", "a second person runs 'gatehouse customers import FILE --approve' on the same files")
+		w.Field("next", "a second person runs 'gatehouse customers import FILE --approve' on the same files, with the same flags")
 	case imports.UndoProposed:
 		w.Fieldf("would erase", "up to %s, with their alerts and open cases if nobody has worked on them", cli.Plural(m.Files.Rows, "customer"))
 		w.Fieldf("next", "a second person runs 'gatehouse customers undo-import %s --approve'", m.Id)

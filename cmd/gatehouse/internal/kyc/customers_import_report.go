@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/imports"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/state"
 )
@@ -24,6 +25,7 @@ import (
 const (
 	badRow     = "bad"
 	skippedRow = "skipped"
+	joinedRow  = "joined" // it is sent as part of an earlier row
 )
 
 // maxShownProblems limits the problems that are printed. The file of rows has all.
@@ -35,24 +37,41 @@ type importResult struct {
 	DryRun  bool                `json:"dry_run"`
 	Columns []api.ListColumn    `json:"columns"`
 	// Results and Screening count the rows by the columns of those names.
-	Results              map[string]int `json:"results"`
-	Screening            map[string]int `json:"screening"`
-	Faces                int            `json:"faces"`
-	Cases                int            `json:"cases"`
-	Problems             int            `json:"problems"`
-	UnknownNationalities int            `json:"unknown_nationalities"`
-	Duplicates           int            `json:"duplicates"`
-	FalsePairs           float64        `json:"false_pairs"`
-	Files                []string       `json:"files,omitempty"`
+	Results   map[string]int `json:"results"`
+	Screening map[string]int `json:"screening"`
+	// Statuses and PEPs count the people who are sent, each once.
+	Statuses map[string]int `json:"statuses"`
+	PEPs     int            `json:"peps"`
+	// FraudLeftOut counts the bad and refused rows of people who are marked as fraud.
+	FraudLeftOut         int      `json:"fraud_left_out"`
+	Faces                int      `json:"faces"`
+	Cases                int      `json:"cases"`
+	Problems             int      `json:"problems"`
+	UnknownNationalities int      `json:"unknown_nationalities"`
+	Duplicates           int      `json:"duplicates"`
+	FalsePairs           float64  `json:"false_pairs"`
+	Files                []string `json:"files,omitempty"`
+	Warnings             []string `json:"warnings,omitempty"`
+	Mapping              string   `json:"mapping,omitempty"`
+	BadRowsFile          string   `json:"bad_rows_file,omitempty"`
+	FolderFile           string   `json:"folder_file,omitempty"` // lists the folder that was given
 
-	totals   []int
-	problems []string // the first
+	leftOut                 []list.BadRow // the bad and the refused
+	problems, fraudProblems []string      // the first
 }
 
-func newImportResult(file *list.CustomerFile, dryRun bool) *importResult {
-	r := &importResult{DryRun: dryRun, Results: map[string]int{}, Screening: map[string]int{}, totals: file.Totals}
+func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *importResult {
+	r := &importResult{DryRun: dryRun, Results: map[string]int{}, Screening: map[string]int{}, Statuses: map[string]int{}}
+	r.Warnings, r.Mapping = file.Warnings, file.Mapping
 	for _, c := range file.Columns {
-		r.Columns = append(r.Columns, api.ListColumn{Header: c.Header, Field: cli.NonZero(c.Field)})
+		if c.Header != list.ProblemColumn {
+			r.Columns = append(r.Columns, api.ListColumn{Header: c.Header, Field: cli.NonZero(c.Field)})
+		}
+	}
+	for _, c := range plan.Customers {
+		if r.Statuses[imports.StatusOf(c)]++; c.History.PEP {
+			r.PEPs++
+		}
 	}
 	return r
 }
@@ -63,23 +82,35 @@ func (r *importResult) describe() string {
 	case r.DryRun:
 		w.WriteString("Dry run: nothing was stored or screened.\n")
 	case r.Import == nil:
-		w.WriteString("Nothing was imported: the file must have customers, and no bad rows.\n")
+		w.WriteString("Nothing was imported: the file must have customers, and no bad rows. --skip-bad-rows imports the others.\n")
 	default:
 		w.WriteString(describeCustomerImport(r.Import))
 	}
+	w.FieldIf(r.FraudLeftOut > 0, "FRAUD", "%s of people who are marked as fraud cannot be imported; until then, nothing stops them",
+		cli.Plural(r.FraudLeftOut, "row"))
+	w.Each("FRAUD", r.fraudProblems)
+	w.Each("WARNING", r.Warnings)
+	w.FieldIf(r.FolderFile != "", "folder", "read into %s, where you can correct the names", r.FolderFile)
 	writeListReading(&w, &api.ListReading{Columns: r.Columns})
+	w.NonEmpty("statuses", describeCounts(r.Statuses))
+	w.FieldIf(r.PEPs > 0, "PEPs", "%d", r.PEPs)
 	if r.Import != nil && r.Import.State == state.ImportProposed {
+		w.FieldIf(r.Results[badRow] > 0, "left out", "%s", cli.Plural(r.Results[badRow], "bad row"))
 		return w.String()
 	}
 	w.Field("rows", describeCounts(r.Results))
+	w.FieldIf(r.Results[imports.Expired] > 0, "expired", "%d already past their retention, and not stored", r.Results[imports.Expired])
 	w.FieldIf(r.Faces > 0, "with a face", "%d", r.Faces)
 	w.NonEmpty("screening", describeCounts(r.Screening))
 	w.FieldIf(r.Cases > 0, "open cases", "%d", r.Cases)
 	w.FieldIf(r.UnknownNationalities > 0, "nationality", "unknown, and ignored, in %s", cli.Plural(r.UnknownNationalities, "row"))
 	w.FieldIf(r.Import != nil && r.Faces > 0, "duplicates", "%s; %s", cli.Plural(r.Duplicates, "pair"), r.describeChance())
 	w.Each("problem", r.problems)
-	w.FieldIf(r.Problems > len(r.problems), "problem", "and %d more", r.Problems-len(r.problems))
+	more := r.Problems - len(r.problems) - len(r.fraudProblems)
+	w.FieldIf(more > 0, "problem", "and %d more", more)
 	w.Each("written", r.Files)
+	w.FieldIf(r.BadRowsFile != "", "left out", "%s; correct its %s, and import it with the same mapping", r.BadRowsFile, cli.Plural(len(r.leftOut), "row"))
+	w.FieldIf(r.Mapping != "", "mapping", "%s; check it, and give it to every run with --mapping", r.Mapping)
 	return w.String()
 }
 
@@ -108,7 +139,7 @@ func newSheet(dir, name string, header ...string) (*sheet, error) {
 	if f, err := os.Open(path); err == nil {
 		first, _ := bufio.NewReader(io.LimitReader(f, 1024)).ReadString('\n')
 		f.Close()
-		if !strings.Contains(first, strings.Join(header, ",")) {
+		if !strings.Contains(first, strings.Join(header[:slices.Index(header, "note")+1], ",")) { // release 0.6.0 ended with the note
 			return nil, cli.Refusef(path, "the file exists, and is not as an import has left it; move it, or choose another --out")
 		}
 	}
@@ -127,31 +158,39 @@ type importReport struct {
 	dir      string
 	plan     *imports.Plan
 	rows     *sheet
-	customer map[string]*list.Customer // by subject
+	customer map[string]*list.Customer // by subject; only those who may have a face
 	pairs    map[[2]string]float64     // the similarity of two subjects
 }
 
 // newImportReport begins the file of rows with those that are not sent.
-func newImportReport(dir string, plan *imports.Plan, result *importResult) (*importReport, error) {
+func newImportReport(dir string, plan *imports.Plan, result *importResult, totals []int) (*importReport, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, &cli.InputError{File: dir, Err: cli.UnwrapPathError(err)}
 	}
-	rows, err := newSheet(dir, "rows.csv", "line", "reference", "result", "problem", "face", "screening", "case", "subject", "note")
+	rows, err := newSheet(dir, "rows.csv", "line", "reference", "result", "problem", "face", "screening", "case", "subject", "note", "status")
 	if err != nil {
 		return nil, err
 	}
 	r := &importReport{result, dir, plan, rows, map[string]*list.Customer{}, map[[2]string]float64{}}
-	slices.SortFunc(plan.Bad, func(a, b list.BadRow) int { return a.Line - b.Line })
+	sortBadRows(plan.Bad)
 	for _, bad := range plan.Bad {
-		err = cmp.Or(err, r.write(&list.Customer{Line: bad.Line}, &api.ImportedCustomer{Result: badRow, Problem: &bad.Problem}))
+		c := &list.Customer{Line: bad.Line}
+		if len(bad.References) == 1 {
+			c.Reference = bad.References[0]
+		}
+		r.leaveOut(bad)
+		err = cmp.Or(err, r.write(c, &api.ImportedCustomer{Result: badRow, Problem: &bad.Problem}, bad.Fraud))
 	}
-	for _, c := range plan.Refused {
-		err = cmp.Or(err, r.write(c, &api.ImportedCustomer{Result: skippedRow, Notes: []string{"the bank has rejected this person"}}))
-	}
-	for _, line := range r.totals {
-		err = cmp.Or(err, r.write(&list.Customer{Line: line}, &api.ImportedCustomer{Result: skippedRow, Notes: []string{"the row is a total"}}))
+	for _, line := range totals {
+		err = cmp.Or(err, r.write(&list.Customer{Line: line}, &api.ImportedCustomer{Result: skippedRow, Notes: []string{"the row is a total"}}, false))
 	}
 	return r, err
+}
+
+func (r *importReport) leaveOut(b list.BadRow) {
+	if r.leftOut = append(r.leftOut, b); b.Fraud {
+		r.FraudLeftOut++
+	}
 }
 
 func (r *importReport) discard() { r.rows.file.Discard() }
@@ -159,7 +198,9 @@ func (r *importReport) discard() { r.rows.file.Discard() }
 // add records the result of the plan's i-th customer.
 func (r *importReport) add(i int, got *api.ImportedCustomer) error {
 	c, subject := r.plan.Customers[i], cli.ValueOr(got.Subject, "")
-	r.customer[subject] = c
+	if got.Face != nil || len(got.Similar) > 0 || got.Result != imports.Created {
+		r.customer[subject] = c
+	}
 	r.FalsePairs += got.FalsePairs
 	for _, other := range got.Similar {
 		pair := [2]string{min(subject, other.Subject), max(subject, other.Subject)}
@@ -181,24 +222,43 @@ func (r *importReport) add(i int, got *api.ImportedCustomer) error {
 	if c.PlaceholderBirth {
 		got.Notes = append(got.Notes, "the date of birth is a placeholder, and was treated as unknown")
 	}
-	if got.Problem != nil && got.Face == nil && got.Result != imports.Refused {
+	if got.Problem != nil && got.Face == nil && got.Result != imports.Refused && got.Result != imports.Expired {
 		*got.Problem += ", so the row's pictures are left out"
 	}
-	return r.write(c, got)
+	isRefused, isFraud := got.Result == imports.Refused, imports.StatusOf(c) == list.StatusFraud
+	err := r.write(c, got, isRefused && isFraud)
+	joined := &api.ImportedCustomer{Result: joinedRow, Subject: got.Subject, Notes: []string{fmt.Sprintf("the row is part of line %d", c.Line)}}
+	for _, line := range r.plan.Joined[c.Line] {
+		err = cmp.Or(err, r.write(&list.Customer{Line: line, Reference: c.Reference, History: c.History}, joined, false))
+	}
+	if isRefused {
+		for _, line := range append([]int{c.Line}, r.plan.Joined[c.Line]...) {
+			r.leaveOut(list.BadRow{Line: line, Problem: cli.ValueOr(got.Problem, got.Result), Fraud: isFraud})
+		}
+	}
+	return err
 }
 
-func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer) error {
+// write adds a line to the file of rows. The problem of a fraud that is left out is shown before all others.
+func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLostFraud bool) error {
 	r.Results[got.Result]++
+	shown, status := &r.problems, ""
+	if c.History != nil {
+		status = imports.StatusOf(c)
+	}
+	if isLostFraud {
+		shown, status = &r.fraudProblems, list.StatusFraud
+	}
 	if got.Problem != nil {
-		if r.Problems++; r.Problems <= maxShownProblems {
-			r.problems = append(r.problems, fmt.Sprintf("line %d: %s", c.Line, *got.Problem))
+		if r.Problems++; len(*shown) < maxShownProblems {
+			*shown = append(*shown, describeBadRow(list.BadRow{Line: c.Line, Problem: *got.Problem}))
 		}
 	}
 	cells := []string{strconv.Itoa(c.Line), c.Reference, got.Result}
 	for _, optional := range []*string{got.Problem, got.Face, got.Screening, got.Case, got.Subject} {
 		cells = append(cells, cli.ValueOr(optional, ""))
 	}
-	return r.rows.Write(append(cells, strings.Join(got.Notes, " | ")))
+	return r.rows.Write(append(cells, strings.Join(got.Notes, " | "), status))
 }
 
 // commit completes the file of rows. After an import, it also writes the duplicates, the most similar first.

@@ -3,21 +3,15 @@ package local
 import (
 	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"math"
-	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/screening/batch"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/appliance/workstation/pilot"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -53,10 +47,8 @@ Examples:
 		Flags: func(fs *flag.FlagSet) {
 			cli.DefineAcceptSpecimens(fs)
 			fs.StringVar(&o.out, "out", "pilot", "write the results into this `DIR`")
-			fs.StringVar(&o.pictures, "pictures", "", "`DIR` at which the paths of pictures start (default: the file's folder)")
 			fs.StringVar(&o.rules, "rules", "", "decide by the rule set in this `FILE` (default: the built-in rules)")
-			cli.ListVar(fs, &o.groupBy, "by", "also show the rates by the column with this `HEADER`; may be repeated")
-			fs.Func("column", "`HEADER=FIELD` reads a column as that field, and HEADER= ignores it; may be repeated", o.addColumn)
+			o.pilotInput.define(fs)
 			fs.BoolVar(&o.example, "example", false, "draw invented customers into the new folder FILE, and judge nothing")
 		},
 		Run: o.run,
@@ -64,18 +56,10 @@ Examples:
 }
 
 type pilotOptions struct {
-	out, pictures, rules string
-	groupBy              []string
-	mapping              list.Mapping
-	example              bool
-	isStarter            bool // the pack that has judged
-}
-
-func (o *pilotOptions) addColumn(text string) error {
-	i := max(0, strings.LastIndex(text, "="))
-	columns, err := list.ParseColumns(url.QueryEscape(text[:i])+text[i:], append(list.CustomerFields(), list.HistoryFields()...))
-	o.mapping.Columns = append(o.mapping.Columns, columns...)
-	return err
+	pilotInput
+	out, rules string
+	example    bool
+	isStarter  bool // the pack that has judged
 }
 
 func (o *pilotOptions) run(ctx context.Context, c *cli.Call, args []string) error {
@@ -104,60 +88,6 @@ func (o *pilotOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 	}
 	cli.Show(c, r, o.describe)
 	return os.RemoveAll(c.CUDA.Dir)
-}
-
-// readInput also returns the folder of the pictures.
-func (o *pilotOptions) readInput(ctx context.Context, c *cli.Call, name string) (in *pilot.Input, dir string, err error) {
-	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		if o.pictures != "" || len(o.groupBy)+len(o.mapping.Columns) > 0 {
-			return nil, "", cli.Usagef("--by, --column and --pictures need a file of customers, and %s is a folder", name)
-		}
-		if in, err = pilot.FromFolder(name); err != nil {
-			return nil, "", &cli.InputError{File: name, Err: err}
-		}
-		return in, name, nil
-	}
-	content, err := cli.ReadSmall(name, batch.MaxFile)
-	if err != nil {
-		return nil, "", err
-	}
-	file, err := list.ReadCustomers(ctx, name, content, list.CustomerOptions{Mapping: o.mapping, History: true, GroupBy: o.groupBy}, time.Now())
-	if err == nil {
-		in, err = pilot.FromFile(file, time.Now())
-	}
-	if columns := (*list.ColumnsError)(nil); errors.As(err, &columns) {
-		return nil, "", cli.Refusef(name, "%w; --column HEADER=FIELD says what a column holds", columns)
-	}
-	if placed := (*list.Error)(nil); errors.As(err, &placed) {
-		err = placed.Err
-		if placed.Line > 0 {
-			err = fmt.Errorf("line %d: %w", placed.Line, err)
-		}
-	}
-	if err != nil {
-		return nil, "", &cli.InputError{File: name, Err: err}
-	}
-	warnOfFile(c, file)
-	return in, folder.Beside(name, o.pictures), nil
-}
-
-// warnOfFile says what would spoil the figures, before the models run for hours.
-func warnOfFile(c *cli.Call, file *list.CustomerFile) {
-	var ignored []string
-	for _, column := range file.Columns {
-		if column.Field == "" && column.Header != "" && !slices.Contains(file.Groups, column) {
-			ignored = append(ignored, column.Header)
-		}
-	}
-	if len(ignored) > 0 {
-		c.Warn("ignored columns: " + cli.JoinCommas(ignored) + "; --column HEADER=FIELD reads one")
-	}
-	if !slices.ContainsFunc(file.Columns, func(column list.Column) bool { return column.Field == "onboarded" }) {
-		c.Warn("there is no column onboarded, so documents that have expired since are rejected")
-	}
-	if len(file.Bad) > 0 {
-		c.Warn(fmt.Sprintf("%s cannot be read, the first in line %d: %s", cli.Plural(len(file.Bad), "row"), file.Bad[0].Line, file.Bad[0].Problem))
-	}
 }
 
 func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Config) (*pilot.Report, error) {

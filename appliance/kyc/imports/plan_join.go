@@ -1,0 +1,174 @@
+package imports
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/screening/match"
+)
+
+// maxIdentities limits the different names and dates of birth under one reference, which are compared in pairs. It equals
+// the limit on a row's values, as does that on the cells of ignored columns.
+const maxIdentities = 50
+
+// areRepetitions reports whether rows say the same of a customer. Release 0.6.0 sent each of them, and an import that it
+// began must find the same leaves.
+func areRepetitions(rows []*list.Customer) bool {
+	plain := func(c list.Customer) list.Customer {
+		return list.Customer{
+			Kind:          c.Kind,
+			Names:         c.Names,
+			Births:        c.Births,
+			Nationalities: c.Nationalities,
+			Documents:     c.Documents,
+			Parties:       c.Parties,
+			History:       c.History,
+		}
+	}
+	first := plain(*rows[0])
+	return StatusOf(rows[0]) == list.StatusCustomer && !slices.ContainsFunc(rows[1:], func(c *list.Customer) bool { return !reflect.DeepEqual(plain(*c), first) })
+}
+
+// StatusOf returns one of list.Statuses.
+func StatusOf(c *list.Customer) string { return cmp.Or(c.History.Status, list.StatusCustomer) }
+
+// join makes one customer of the rows of a reference, whatever their order. It has the line of the first.
+func join(rows []*list.Customer) (*list.Customer, error) {
+	if err := checkOnePerson(rows); err != nil {
+		return nil, err
+	}
+	line := rows[0].Line
+	rows = slices.SortedFunc(slices.Values(rows), byPrecedence)
+	c := &list.Customer{Line: line, Reference: rows[0].Reference, History: joinHistories(rows)}
+	for _, r := range rows {
+		c.Kind, c.EarlierReference = cmp.Or(c.Kind, r.Kind), cmp.Or(c.EarlierReference, r.EarlierReference)
+		c.Names, c.Births, c.Nationalities = unite(c.Names, r.Names), unite(c.Births, r.Births), unite(c.Nationalities, r.Nationalities)
+		c.Documents, c.Parties, c.Unread = unite(c.Documents, r.Documents), unite(c.Parties, r.Parties), unite(c.Unread, r.Unread)
+		c.PlaceholderBirth, c.UnknownNationality = c.PlaceholderBirth || r.PlaceholderBirth, c.UnknownNationality || r.UnknownNationality
+		c.Unread = c.Unread[:min(len(c.Unread), maxIdentities)]
+		if len(c.Names)+len(c.Births)+len(c.Nationalities)+len(c.Documents)+len(c.Parties) > maxIdentities {
+			return nil, fmt.Errorf("the rows of this reference have more than %d names, dates, nationalities and documents", maxIdentities)
+		}
+	}
+	return c, nil
+}
+
+func unite[T comparable](all, more []T) []T {
+	for _, v := range more {
+		if !slices.Contains(all, v) {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// checkOnePerson refuses rows of which any two are about wholly different people.
+func checkOnePerson(rows []*list.Customer) error {
+	var distinct []*list.Customer
+	identities := func(c *list.Customer) []person.Identity {
+		return measurement.IdentitiesOf(match.Query{Names: c.Names, Births: c.Births})
+	}
+	for _, c := range rows {
+		if slices.ContainsFunc(distinct, func(o *list.Customer) bool {
+			return o.Kind == c.Kind && slices.Equal(o.Names, c.Names) && slices.Equal(o.Births, c.Births)
+		}) {
+			continue
+		}
+		for _, o := range distinct {
+			if o.Kind != c.Kind && o.Kind != "" && c.Kind != "" || person.Differ(identities(o), identities(c)) == person.OtherIdentity {
+				return fmt.Errorf("lines %d and %d have this reference for wholly different people: give each their own", o.Line, c.Line)
+			}
+		}
+		if distinct = append(distinct, c); len(distinct) > maxIdentities {
+			return errors.New("the reference has too many different names to be one customer's: check that its column is the right one")
+		}
+	}
+	return nil
+}
+
+// standingRank is lower for the status that prevails. Among applications, the latest does.
+func standingRank(c *list.Customer) int {
+	if i := slices.Index([]string{list.StatusFraud, list.StatusCustomer, list.StatusFormer}, StatusOf(c)); i >= 0 {
+		return i
+	}
+	return applicationRank
+}
+
+const applicationRank = 3
+
+// byPrecedence puts first the row whose status prevails, and of those the newest. The text of the rows decides a tie, and never their lines.
+func byPrecedence(a, b *list.Customer) int {
+	g, h := a.History, b.History
+	order := cmp.Or(cmp.Compare(standingRank(a), standingRank(b)), h.Onboarded.Compare(g.Onboarded), h.Ended.Compare(g.Ended),
+		h.LastReview.Compare(g.LastReview), cmp.Compare(h.Status, g.Status)) // a rejection before an open application
+	if order != 0 {
+		return order
+	}
+	text := func(c list.Customer) string {
+		h := *c.History
+		c.Line, c.History = 0, nil
+		return fmt.Sprint(c, h)
+	}
+	return cmp.Compare(text(*a), text(*b))
+}
+
+// joinHistories is given rows in the order of their precedence.
+func joinHistories(rows []*list.Customer) *list.History {
+	first := rows[0].History
+	h := &list.History{Status: first.Status, Outcome: first.Outcome, Perpetrator: first.Perpetrator, Onboarded: first.Onboarded}
+	ratings, isOpen := []string{"", "low", "medium", "high"}, false
+	for _, c := range rows {
+		r := c.History
+		h.PEP, h.Ended = h.PEP || r.PEP, later(h.Ended, r.Ended)
+		if slices.Index(ratings, r.Risk) > slices.Index(ratings, h.Risk) {
+			h.Risk = r.Risk
+		}
+		if standingRank(c) == applicationRank && c != rows[0] { // it was no onboarding, and nobody has accepted its document
+			continue
+		}
+		isOpen = isOpen || r.Ended.IsZero() // or it is unknown when it ended, which must not shorten the retention
+		h.LastReview, h.Expiry = later(h.LastReview, r.LastReview), later(h.Expiry, r.Expiry)
+		if h.Onboarded.IsZero() || !r.Onboarded.IsZero() && r.Onboarded.Before(h.Onboarded) {
+			h.Onboarded = r.Onboarded
+		}
+	}
+	if isOpen {
+		h.Ended = time.Time{}
+	}
+	if from := picturedRow(rows); from != nil {
+		h.Front, h.Back, h.Selfie = from.Front, from.Back, from.Selfie
+	}
+	return h
+}
+
+// picturedRow returns the row whose pictures stand for the person, or nil. A fraud has only its own, because the other rows may show
+// the victim. A customer has none of an application that was not approved, which somebody else may have made.
+func picturedRow(rows []*list.Customer) (found *list.History) {
+	isFraud, isApplication := StatusOf(rows[0]) == list.StatusFraud, standingRank(rows[0]) == applicationRank
+	for _, c := range rows {
+		if isFraud != (StatusOf(c) == list.StatusFraud) || isApplication != (standingRank(c) == applicationRank) {
+			break
+		}
+		switch h := c.History; {
+		case isFraud && h.Selfie != "": // a finding attaches only to that
+			return h
+		case found == nil && h.Selfie+h.Front+h.Back != "":
+			found = h
+		}
+	}
+	return found
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,97 @@
+package list
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// ProblemColumn is the header of the first column in a file of rows that an import has left out. The column is never read.
+const ProblemColumn = "import problem"
+
+// Meanings says what the cells of a bank's archive mean, where the usual words do not. Its maps by column have a Column's Header as key.
+type Meanings struct {
+	// Encoding is the one of textfile.CodePages that a text has if it is not Unicode. Empty means Windows-1252.
+	Encoding string
+	// Sheet is the sheet of a workbook that holds the customers. If it is empty, only one may hold names.
+	Sheet string
+	// Values holds, by column and text, one of MeaningsOf the column's field. OtherValues stands for the texts that have none.
+	Values map[string]map[string]string
+	// Dates holds one of DateOrders by column.
+	Dates map[string]string
+	// Paths holds, by the beginning of a path in the file, the folder inside that of the pictures for which it stands.
+	Paths map[string]string
+	// Perpetrators means that the people who are marked as fraud have committed it.
+	Perpetrators bool
+}
+
+// Survey is what a reading has met of the things that a Mapping and Meanings explain. It is filled as far as the file could be read.
+type Survey struct {
+	Encoding string   // of a text file
+	Sheet    string   // only of a workbook that has several
+	Header   []string // as the file has it
+	Columns  []Column
+	Values   map[string]map[string]*Value // by column and text, up to maxValues in a column
+	// Dates holds the columns whose dates depend on an order, with the one that the file shows, or Unknown.
+	Dates map[string]string
+	// Paths holds some of the paths to which no prefix of Meanings.Paths applies, from each drive and folder.
+	Paths []string
+}
+
+// Value is a text in a coded column.
+type Value struct {
+	Meaning string
+	Rows    int
+}
+
+var (
+	fraudHeader  = regexp.MustCompile(`fraud|betrug|frode|oszust|bedr[äa]geri|dolandır|мошен|black.?list|block.?list|sperrliste`)
+	pepHeader    = regexp.MustCompile(`(^|\PL|is|ist)(pep|prp)|(^|\PL)ppe(\PL|$)|politi[csqe]|polity`)
+	closedHeader = regexp.MustCompile(`clos(e|ing|ure)|(^|\PL)(cls|clsd|exit|end|ende|ended|fin)(\PL|$)|terminat|offboard|enddate|schlie(ss|ß)|geschlossen|` +
+		`aufl(ö|oe)s|aufgel|k(ü|ue)ndig|beend|cl[oô]tur|r[ée]sili|cierre|baja|chiusura|encerr|einddatum|zamkni`)
+	statusHeader = regexp.MustCompile(`statu[st]|(^|\PL)(stat|sts|stato|[ée]tat)(\PL|$)|.state$|estado|outcome|d[ée]cisi|r[ée]sult|ergebnis|entscheid|situa[cç]|esito`)
+	// personalHeader matches a status that says nothing about the relationship.
+	personalHeader = regexp.MustCompile(`marital|civil|famil|employ|residen|tax|address|estate`)
+)
+
+// SeemsToHold returns the field status, closed, fraud or pep if an ignored column's header suggests it, and "" otherwise.
+func (c Column) SeemsToHold() string {
+	switch {
+	case c.Field != "" || personalHeader.MatchString(c.Header):
+		return ""
+	case fraudHeader.MatchString(c.Header):
+		return "fraud"
+	case pepHeader.MatchString(c.Header):
+		return "pep"
+	case statusHeader.MatchString(c.Header):
+		return "status"
+	case closedHeader.MatchString(c.Header):
+		return "closed"
+	}
+	return ""
+}
+
+// HeaderKey returns a header as a Column has it.
+func HeaderKey(header string) string { return headerKey(header) }
+
+// IsRepeatable reports whether several columns can be read as a field.
+func IsRepeatable(field string) bool {
+	return field == "party" || takesSeveral(field) || isStandingField(field)
+}
+
+// isStandingField reports whether a field says what a person is to the bank today.
+func isStandingField(field string) bool {
+	return slices.Contains([]string{"status", "closed", "fraud", "pep"}, field)
+}
+
+// escapedFormula matches the apostrophe that keeps a spreadsheet from running a cell of a file with a ProblemColumn.
+var escapedFormula = regexp.MustCompile(`((?:^|[,;\t\r\n])[\s"]*)'([-=+@])`)
+
+// restoreCells returns the cells of a file with a ProblemColumn to what the bank's own file had.
+func restoreCells(cells []string) {
+	for i, cell := range cells {
+		if strings.Contains(cell, "'") {
+			cells[i] = escapedFormula.ReplaceAllString(cell, "$1$2")
+		}
+	}
+}

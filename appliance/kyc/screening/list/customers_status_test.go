@@ -1,0 +1,97 @@
+package list_test
+
+import (
+	"cmp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/screening/list"
+)
+
+// readOne returns the only row of a file, or its problem.
+func readOne(t *testing.T, text string, o list.CustomerOptions) (*list.Customer, string) {
+	t.Helper()
+	o.History = true
+	f, err := list.ReadCustomers(t.Context(), "c.csv", []byte(text), o, midnight(2026, 1, 1))
+	require.NoError(t, err, "reading %q", text)
+	if len(f.Bad) > 0 {
+		return nil, f.Bad[0].Problem
+	}
+	return &f.Customers[0], ""
+}
+
+func TestColumnsMakeOneStatus(t *testing.T) {
+	const header = "name,outcome,account status,closed on,fraud\nAnna Berg,"
+	for row, want := range map[string]string{
+		",active,,":                    "customer/",
+		"approved,active,9999-12-31,N": "customer/approved",
+		"approved,active,31-DEC-99,":   "customer/approved",
+		"approved,active,2026-06-30,":  "customer/approved",
+		"approved,closed,,":            "former/approved",
+		"pending,open,,":               "applicant/review",
+		"abandoned,closed,,":           "applicant/",
+		"declined,closed,,":            "rejected/rejected",
+		"Fraud,closed,,":               "fraud/rejected",
+		"approved,active,,Y":           "fraud/approved",
+	} {
+		c, problem := readOne(t, header+row, list.CustomerOptions{})
+		require.Empty(t, problem, "problem of %q", row)
+		assert.Equal(t, want, cmp.Or(c.History.Status, list.StatusCustomer)+"/"+c.History.Outcome, "status and outcome of %q", row)
+	}
+	for row, want := range map[string]string{
+		"approved,,,":                 `the status "" in the column "account status" is unknown`,
+		"approved,frozen,,":           `"frozen"`,
+		"X,active,,":                  `the outcome "X"`,
+		"approved,active,,maybe":      `the fraud "maybe"`,
+		"approved,closed,X,":          "is not a day",
+		"rejected,active,,":           "has the status of a customer",
+		"approved,active,2020-01-01,": "has the status of a customer",
+	} {
+		_, problem := readOne(t, header+row, list.CustomerOptions{})
+		assert.Contains(t, problem, want, "problem of %q", row)
+	}
+}
+
+func TestOneIsNoFlagAmongOtherNumbers(t *testing.T) {
+	f, err := readHistory(t, "name,fraud\nAnna Berg,1\nBo Berg,2\n")
+	require.NoError(t, err)
+	assert.Len(t, f.Bad, 2, "rows whose 1 and 2 may be no and yes")
+}
+
+func TestAPilotKeepsRowsWithMistakesThatItDoesNotUse(t *testing.T) {
+	_, problem := readOne(t, "name,risk,type,last_review,pep\nAnna Berg,3,R7,soon,2\n", list.CustomerOptions{Pilot: true})
+	assert.Empty(t, problem, "problem of the row")
+}
+
+func TestDatesOfArchives(t *testing.T) {
+	for _, c := range [][2]string{
+		{"04-MAR-21"}, {"04MAR2021:00:00:00"}, {"04-MAR-21 10.15.00.000000 AM"}, {"4. März 2021"}, {"4 de marzo de 2021"}, {"Mar 4, 21"}, {"04.03.21"},
+		{"20210304101500"}, {"2021-03-04-10.15.00.000000"}, {"04/03/21", list.DayFirst}, {"3/4/21 9:15", list.MonthFirst}, {"21-03-04", list.YearFirst},
+		{"210304", list.YearFirst}, {"04032021", list.DayFirst}, {"04.03.2021", list.MonthFirst},
+	} {
+		o := list.CustomerOptions{Meanings: list.Meanings{Dates: map[string]string{"onboarded": c[1]}}}
+		got, problem := readOne(t, "name;onboarded\nAnna Berg;"+c[0], o)
+		require.Empty(t, problem, "problem of %q", c)
+		assert.Equal(t, "2021-03-04", got.History.Onboarded.Format(time.DateOnly), "day of %q", c)
+	}
+	got, _ := readOne(t, "name,dob,expiry\nAnna Berg,04-OKT-31,04-OCT-31", list.CustomerOptions{})
+	assert.Equal(t, []int{1931, 2031}, []int{got.Births[0].Year, got.History.Expiry.Year()}, "centuries of the birth and the expiry")
+	_, problem := readOne(t, "name,onboarded\nAnna Berg,21-03-04", list.CustomerOptions{})
+	assert.Contains(t, problem, "several orders", "problem of a date whose year may come first")
+}
+
+func TestPrefixesLeadIntoTheFolder(t *testing.T) {
+	o := list.CustomerOptions{Meanings: list.Meanings{Paths: map[string]string{`D:\Export\`: ".", `\\host\kyc`: "old"}}}
+	for path, want := range map[string]string{`d:\export\a\1.jpg`: "a/1.jpg", `\\host\kyc\1.jpg`: "old/1.jpg"} {
+		c, problem := readOne(t, "name,selfie\nAnna Berg,"+path, o)
+		require.Empty(t, problem, "problem of %q", path)
+		assert.Equal(t, want, c.History.Selfie, "path of %q", path)
+	}
+	for _, path := range []string{`D:\Export\..\1.jpg`, `D:\Exports\1.jpg`} {
+		_, problem := readOne(t, "name,selfie\nAnna Berg,"+path, o)
+		assert.Contains(t, problem, "outside the folder", "problem of %q", path)
+	}
+}

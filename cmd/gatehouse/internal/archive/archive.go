@@ -1,0 +1,197 @@
+// Package archive reads a bank's export of its customers for the pilot and the import, and keeps the mapping that explains it.
+//
+// It must never guess a status, or overwrite what a person has written into a mapping.
+package archive
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/workstation/folder"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// Flags holds the flags that say how a file of customers is read.
+type Flags struct {
+	Pictures, Mapping string
+	Columns           []list.Column
+}
+
+// Define adds the flags to a command.
+func (f *Flags) Define(fs *flag.FlagSet) {
+	fs.StringVar(&f.Pictures, "pictures", "", "`DIR` at which the paths of pictures start (default: the file's folder)")
+	fs.StringVar(&f.Mapping, "mapping", "", "read columns, values, dates and paths as this `FILE` says")
+	fs.Func("column", "`HEADER=FIELD` reads a column as that field, and HEADER= ignores it; may be repeated", func(text string) error {
+		i := strings.LastIndex(text, "=")
+		if i < 0 {
+			return errors.New("expected a header and a field, such as CUST_NAME=name")
+		}
+		columns, err := list.ParseColumns(url.QueryEscape(text[:i])+text[i:], fields())
+		f.Columns = append(f.Columns, columns...)
+		return err
+	})
+}
+
+// IsSet reports whether any of the flags was given.
+func (f *Flags) IsSet() bool { return f.Pictures != "" || f.Mapping != "" || len(f.Columns) > 0 }
+
+func fields() []string { return append(list.CustomerFields(), list.HistoryFields()...) }
+
+// Drafting says when a reading writes the mapping, or adds to the one that it was given.
+type Drafting int
+
+// A mapping is needed if the file is refused, or leaves a question open.
+const (
+	Never Drafting = iota
+	IfNeeded
+	Always
+)
+
+// Request says what a command wants of a file.
+type Request struct {
+	Name    string
+	Out     string // the folder for a new mapping
+	Draft   Drafting
+	Pilot   bool
+	GroupBy []string
+	// Check refuses a file that lacks a column which the command needs.
+	Check func(*list.CustomerFile) error
+}
+
+// File is a file of customers as it was read.
+type File struct {
+	*list.CustomerFile
+	Pictures string   // the folder at which the paths start
+	Header   []string // as the file has it
+	// IsWorkbook means that a row may lack its last cells.
+	IsWorkbook bool
+	SHA256     [sha256.Size]byte
+	Mapping    string   // the mapping that was written or added to, if any
+	Warnings   []string // what a person should settle in the mapping
+
+	name    string
+	options list.CustomerOptions
+	stdin   []byte // the content, if it cannot be read again
+}
+
+// Read reads a file of customers. An error names the mapping if that can resolve it.
+func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
+	given, err := readMapping(f.Mapping)
+	if err != nil {
+		return nil, err
+	}
+	content, err := cli.ReadSmall(r.Name, batch.MaxFile)
+	if err != nil {
+		return nil, err
+	}
+	file := &File{Pictures: folder.Beside(r.Name, f.Pictures), SHA256: sha256.Sum256(content), name: r.Name}
+	if r.Name == "-" {
+		file.stdin = content
+	}
+	file.options = f.options(given, file.Pictures)
+	o, survey := file.options, &list.Survey{}
+	o.Survey, o.Pilot, o.GroupBy = survey, r.Pilot, r.GroupBy
+	file.CustomerFile, err = list.ReadCustomers(ctx, r.Name, content, o, time.Now())
+	if err == nil {
+		err = r.Check(file.CustomerFile)
+	}
+	if err := cmp.Or(ctx.Err(), given.checkAgainst(survey.Columns, err)); err != nil {
+		return nil, err
+	}
+	file.Header, file.IsWorkbook = survey.Header, survey.Encoding == ""
+	if len(survey.Columns) == 0 && err != nil {
+		return nil, refusal(r.Name, err, "")
+	}
+
+	d := newDraft(survey, given, file.Pictures)
+	file.Warnings = d.questions
+	var writeErr error
+	if r.Draft == Always || r.Draft == IfNeeded && (err != nil || len(d.questions) > 0) {
+		file.Mapping, writeErr = d.write(r.Out)
+	}
+	if edited := filepath.Join(r.Out, MappingFile); f.Mapping == "" && isEdited(edited) {
+		file.Warnings = append(file.Warnings, fmt.Sprintf("%s has edits, but was neither read nor changed: give --mapping %[1]s", edited))
+	}
+	if writeErr != nil {
+		file.Warnings = append(file.Warnings, writeErr.Error())
+	}
+	if err != nil {
+		return nil, refusal(r.Name, err, f.advice(file, len(d.questions)))
+	}
+	return file, nil
+}
+
+// options joins the mapping and the flags, which prevail.
+func (f *Flags) options(m *mapping, pictures string) list.CustomerOptions {
+	o := list.CustomerOptions{History: true, Meanings: m.meanings(), Mapping: list.Mapping{Columns: slices.Clone(f.Columns)}}
+	for _, header := range slices.Sorted(maps.Keys(m.Columns)) {
+		c := list.Column{Header: list.HeaderKey(header), Field: m.field(header)}
+		if !slices.ContainsFunc(f.Columns, func(o list.Column) bool { return o.Header == c.Header }) {
+			o.Mapping.Columns = append(o.Mapping.Columns, c)
+		}
+	}
+	if absolute, err := filepath.Abs(pictures); err == nil {
+		resolved, _ := filepath.EvalSymlinks(absolute) // a missing folder is reported when it is opened
+		for _, own := range []string{absolute, cmp.Or(resolved, absolute)} {
+			o.Meanings.Paths[own] = cmp.Or(o.Meanings.Paths[own], ".")
+		}
+	}
+	return o
+}
+
+// advice says where a refused file can be explained. Of the file's warnings, the first are open questions.
+func (f *Flags) advice(file *File, questions int) string {
+	switch {
+	case len(file.Warnings) > questions:
+		return strings.Join(file.Warnings[questions:], "; ")
+	case f.Mapping != "":
+		return "edit " + f.Mapping + ", and repeat the command"
+	case file.Mapping != "":
+		return fmt.Sprintf("edit %s, and repeat the command with --mapping %[1]s", file.Mapping)
+	}
+	return "--dry-run writes a mapping in which you can explain the file"
+}
+
+func refusal(name string, err error, advice string) error {
+	if placed, ok := errors.AsType[*list.Error](err); ok {
+		if err = placed.Err; placed.Line > 0 {
+			err = fmt.Errorf("line %d: %w", placed.Line, err)
+		}
+	}
+	if errors.As(err, new(*list.ColumnsError)) {
+		err = fmt.Errorf("%w; --column HEADER=FIELD says what a column holds", err)
+	}
+	if advice != "" {
+		err = fmt.Errorf("%w; or %s", err, advice)
+	}
+	return &cli.InputError{File: name, Err: err}
+}
+
+// EachRow calls do with the cells of every row. It reads the file again, so that they need not be kept meanwhile.
+func (f *File) EachRow(ctx context.Context, do func(line int, cells []string)) (err error) {
+	content := f.stdin
+	if content == nil {
+		if content, err = cli.ReadSmall(f.name, batch.MaxFile); err != nil {
+			return err
+		}
+	}
+	if sha256.Sum256(content) != f.SHA256 {
+		return cli.Refusef(f.name, "the file has changed since it was read; repeat the command")
+	}
+	o := f.options
+	o.Cells = do
+	_, err = list.ReadCustomers(ctx, f.name, content, o, time.Now())
+	return err
+}

@@ -1,0 +1,205 @@
+package archive
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/workstation/folder"
+	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/textfile"
+)
+
+// entry is a member of a mapping, with either a value or members of its own.
+type entry struct {
+	key, value string
+	above      string // a comment of any number of lines
+	beside     string // a comment
+	members    []entry
+}
+
+// draft is the mapping that a reading of a file suggests.
+type draft struct {
+	given   *mapping
+	entries []entry
+	// questions holds what only a person can settle.
+	questions []string
+}
+
+func newDraft(s *list.Survey, given *mapping, pictures string) *draft {
+	d := &draft{given: given}
+	if s.Encoding != "" && !strings.HasPrefix(s.Encoding, "UTF") {
+		d.entries = append(d.entries, entry{
+			key:   "encoding",
+			value: s.Encoding,
+			above: wrap("The file is not Unicode. If letters look wrong, choose one of " + cli.JoinCommas(textfile.CodePages()) +
+				", and remove the lines with wrong letters."),
+		})
+	}
+	if s.Sheet != "" {
+		d.entries = append(d.entries, entry{key: "sheet", value: quote(s.Sheet), above: "The sheet with the customers. If you change it, remove all below."})
+	}
+	var columns []list.Column
+	for _, c := range s.Columns {
+		if c.Header != "" && c.Header != list.ProblemColumn && !slices.ContainsFunc(columns, func(o list.Column) bool { return o.Header == c.Header }) {
+			columns = append(columns, c)
+		}
+	}
+	d.addColumns(columns)
+	d.addValues(columns, s.Values)
+	d.addDates(columns, s.Dates)
+	d.addPaths(s.Paths, pictures)
+	d.entries = append(d.entries, entry{
+		key:   "perpetrators",
+		value: list.No,
+		above: "Have the people who are marked as fraud committed it? With yes, their findings are confirmed.\n" +
+			"Keep no if any may be a victim or only suspected: their findings are then open.",
+	})
+	return d
+}
+
+func (d *draft) ask(format string, a ...any) {
+	d.questions = append(d.questions, fmt.Sprintf(format, a...))
+}
+
+func (d *draft) addSection(key, above string, members []entry) {
+	if len(members) > 0 {
+		d.entries = append(d.entries, entry{key: key, above: above, members: members})
+	}
+}
+
+func (d *draft) addColumns(columns []list.Column) {
+	var all []entry
+	for _, c := range columns {
+		e := entry{key: c.Header, value: cmp.Or(c.Field, ignore)}
+		if field := c.SeemsToHold(); field != "" {
+			if field == "status" {
+				field = "outcome or status"
+			}
+			e.beside = "CHECK: this may be " + field
+			d.ask("the column %.40q is IGNORED, but may be the field %s; without it, anybody counts as an ordinary customer", c.Header, field)
+		}
+		all = append(all, e)
+	}
+	d.addSection("columns", `What each column holds, or ignore:
+  reference         your ID for the customer; the rows of one reference make one history
+  other_reference   stands in where that is empty, such as an application's number
+  name              or given_name, middle_name and surname, or company
+  aliases, birth_date, nationalities, documents (their numbers), party, type
+  document_front, document_back, selfie     paths of pictures
+  onboarded, last_review, document_expiry   days
+  outcome           of the onboarding
+  status            of the account or the relationship
+  closed            the day on which that ended
+  fraud, pep        flags
+  risk              your rating
+Several columns can be status, closed, fraud or pep. The next run lists the values of a column that you map.`, all)
+}
+
+func (d *draft) addValues(columns []list.Column, found map[string]map[string]*list.Value) {
+	var all []entry
+	given := d.given.meanings().Values
+	for _, c := range columns {
+		values := found[c.Header]
+		column := entry{key: c.Header, above: c.Field + ": " + cli.JoinCommas(list.MeaningsOf(c.Field))}
+		var unknown []string
+		coversAll := given[c.Header][list.OtherValues] != ""
+		for _, text := range slices.Sorted(maps.Keys(values)) {
+			v := values[text]
+			if v.Meaning == list.Unknown {
+				unknown = append(unknown, fmt.Sprintf("%.20q", text))
+			}
+			if text == "" || !coversAll {
+				column.members = append(column.members, entry{key: text, value: v.Meaning, beside: cli.Plural(v.Rows, "row")})
+			}
+		}
+		if len(column.members) > 0 {
+			all = append(all, column)
+		}
+		if len(unknown) > maxAsked {
+			unknown = append(unknown[:maxAsked], fmt.Sprintf("and %d more", len(unknown)-maxAsked))
+		}
+		if len(unknown) > 0 {
+			d.ask("the column %.40q has unknown values: %s", c.Header, cli.JoinCommas(unknown))
+		}
+	}
+	d.addSection("values", `What the values of coded columns mean. Replace each unknown, or its rows are bad. '' is an empty cell,
+and a line for '(other)' covers all unknown values of its column. none leaves it to the other columns.
+approved makes a customer, and review an applicant. Where a row's columns differ, the first of fraud,
+rejected, applicant, former and customer prevails.`, all)
+}
+
+// maxAsked limits the values that a question names.
+const maxAsked = 8
+
+func (d *draft) addDates(columns []list.Column, orders map[string]string) {
+	var all []entry
+	for _, c := range columns {
+		order, depends := orders[c.Header]
+		if order = cmp.Or(order, list.Unknown); depends {
+			all = append(all, entry{key: c.Header, value: order})
+		}
+		if depends && order == list.Unknown {
+			d.ask("the order of the dates in the column %.40q is unknown", c.Header)
+		}
+	}
+	d.addSection("dates", "The order of dates such as 03/04/21: "+cli.JoinCommas(list.DateOrders())+".", all)
+}
+
+// addPaths suggests the prefixes with which some of the file's paths lead to pictures.
+func (d *draft) addPaths(paths []string, dir string) {
+	pictures, err := folder.Open(dir)
+	if err != nil {
+		return // the command reports that
+	}
+	defer pictures.Close()
+	var all []entry
+	var lost []string
+	isCovered := func(name string) bool {
+		return slices.ContainsFunc(all, func(e entry) bool {
+			return strings.HasPrefix(strings.ToLower(list.CleanPath(name)), strings.ToLower(list.CleanPath(e.key))+"/")
+		})
+	}
+	for _, name := range paths {
+		switch prefix, inside, found := pictures.Locate(name); {
+		case !found && !list.IsInside(list.CleanPath(name)):
+			lost = append(lost, name)
+		case prefix != "" && !slices.ContainsFunc(all, func(e entry) bool { return strings.EqualFold(list.CleanPath(e.key), list.CleanPath(prefix)) }):
+			all = append(all, entry{key: prefix, value: quote(inside), beside: "a picture was found there"})
+			d.ask("paths that begin with %s need that prefix, which the mapping suggests", prefix)
+		}
+	}
+	if i := slices.IndexFunc(lost, func(name string) bool { return !isCovered(name) }); i >= 0 {
+		prefix := lost[i][:max(0, strings.LastIndexAny(lost[i], `/\`))]
+		all = append(all, entry{key: prefix, value: list.Unknown, beside: "no picture was found; check --pictures"})
+		d.ask("paths that begin with %s lead to no picture in %s", prefix, dir)
+	}
+	d.addSection("path_prefixes", "How the file's paths begin, and the folder inside --pictures for which that stands. A dot is that folder itself.", all)
+}
+
+// quote returns a text as a scalar of YAML. Single quotes leave backslashes as they are.
+func quote(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
+		return strconv.QuoteToASCII(text)
+	}
+	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
+}
+
+// wrap breaks a comment into lines.
+func wrap(text string) string {
+	const width = 100
+	var lines []string
+	for word := range strings.FieldsSeq(text) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(word) < width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return strings.Join(lines, "\n")
+}

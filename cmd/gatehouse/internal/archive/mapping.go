@@ -1,0 +1,168 @@
+package archive
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/textfile"
+)
+
+const (
+	// MappingFile is the name of a mapping in the folder of a command's results.
+	MappingFile = "mapping.yaml"
+	// maxMapping has room for a thousand long values in each of ten columns.
+	maxMapping = 4 << 20
+	// ignore is the field of a column that is not read.
+	ignore = "ignore"
+)
+
+// mapping is the file in which a person explains an export. It may leave out anything.
+type mapping struct {
+	Encoding     string                       `json:"encoding"`
+	Sheet        string                       `json:"sheet"`
+	Columns      map[string]string            `json:"columns"`
+	Values       map[string]map[string]string `json:"values"`
+	Dates        map[string]string            `json:"dates"`
+	Paths        map[string]string            `json:"path_prefixes"`
+	Perpetrators string                       `json:"perpetrators"`
+
+	name string // empty if none was given
+	text []byte
+	doc  *strictyaml.Document
+}
+
+// readMapping returns an empty mapping for an empty name.
+func readMapping(name string) (*mapping, error) {
+	if name == "" {
+		return &mapping{}, nil
+	}
+	text, err := cli.ReadText(name, maxMapping)
+	if err != nil {
+		return nil, err
+	}
+	return parseMapping(name, text)
+}
+
+func parseMapping(name string, text []byte) (*mapping, error) {
+	m := &mapping{name: name, text: text}
+	m.doc = strictyaml.Read(text, m)
+	if m.Encoding != "" {
+		m.checkWord("encoding", m.Encoding, textfile.CodePages())
+	}
+	if m.Perpetrators != "" {
+		m.checkWord("perpetrators", flagWord(m.Perpetrators), []string{list.Yes, list.No})
+	}
+	columnOf := map[string]string{}
+	for _, header := range slices.Sorted(maps.Keys(m.Columns)) {
+		m.checkWord("columns/"+header, m.Columns[header], append(fields(), ignore))
+		field := m.field(header)
+		if other, taken := columnOf[field]; taken && field != "" && !list.IsRepeatable(field) {
+			m.doc.AddMistake("columns/"+header, "the columns %.40q and %.40q are both the %s: set one to ignore", other, header, field)
+		}
+		columnOf[field] = header
+	}
+	for header, order := range m.Dates {
+		m.checkWord("dates/"+header, order, append(list.DateOrders(), list.Unknown))
+	}
+	for prefix, inside := range m.Paths {
+		if !list.IsInside(list.CleanPath(inside)) {
+			m.doc.AddMistake("path_prefixes/"+prefix, "%.60q must be a folder inside that of the pictures, or a dot; --pictures names another", inside)
+		}
+	}
+	return m, m.mistakes()
+}
+
+func (m *mapping) checkWord(path, word string, allowed []string) {
+	if !slices.Contains(allowed, word) {
+		m.doc.AddMistake(path, "%.40q must be one of %s%s", word, cli.JoinCommas(allowed), strictyaml.DidYouMean(word, allowed))
+	}
+}
+
+// flagWord returns yes and no for YAML's own words.
+func flagWord(word string) string {
+	switch word {
+	case "true":
+		return list.Yes
+	case "false":
+		return list.No
+	}
+	return word
+}
+
+func (m *mapping) mistakes() error {
+	if err := m.doc.Err(); err != nil {
+		return &cli.InputError{File: m.name, Err: err}
+	}
+	return nil
+}
+
+// checkAgainst returns the mistakes that only a file's columns show. refusal is the error of reading that file, or nil.
+func (m *mapping) checkAgainst(columns []list.Column, refusal error) error {
+	if m.doc == nil || len(columns) == 0 {
+		return nil
+	}
+	fieldOf := func(section, header string) string {
+		i := slices.IndexFunc(columns, func(c list.Column) bool { return c.Header == list.HeaderKey(header) })
+		if i < 0 {
+			if section != "columns" || errors.As(refusal, new(*list.ColumnsError)) {
+				m.doc.AddMistake(section+"/"+header, "the file has no column %.40q: correct or remove it", header)
+			}
+			return ""
+		}
+		return columns[i].Field
+	}
+	for header := range m.Columns {
+		fieldOf("columns", header)
+	}
+	for header := range m.Dates {
+		fieldOf("dates", header)
+	}
+	for header, values := range m.Values {
+		if allowed := list.MeaningsOf(fieldOf("values", header)); allowed != nil {
+			for text, meaning := range values {
+				m.checkWord("values/"+header+"/"+text, flagWord(meaning), append(allowed, list.Unknown))
+			}
+		}
+	}
+	return m.mistakes()
+}
+
+// field returns what a column of the mapping is read as, or "".
+func (m *mapping) field(header string) string {
+	if m.Columns[header] == ignore {
+		return ""
+	}
+	return m.Columns[header]
+}
+
+func (m *mapping) meanings() list.Meanings {
+	all := list.Meanings{
+		Encoding:     m.Encoding,
+		Sheet:        m.Sheet,
+		Values:       map[string]map[string]string{},
+		Dates:        map[string]string{},
+		Paths:        map[string]string{},
+		Perpetrators: flagWord(m.Perpetrators) == list.Yes,
+	}
+	for header, values := range m.Values {
+		meanings := map[string]string{}
+		for text, meaning := range values {
+			meanings[strings.Join(strings.Fields(text), " ")] = flagWord(meaning)
+		}
+		all.Values[list.HeaderKey(header)] = meanings
+	}
+	for header, order := range m.Dates {
+		all.Dates[list.HeaderKey(header)] = order
+	}
+	for prefix, inside := range m.Paths {
+		if inside != list.Unknown {
+			all.Paths[prefix] = inside
+		}
+	}
+	return all
+}

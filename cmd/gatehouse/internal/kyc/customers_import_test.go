@@ -1,0 +1,103 @@
+package kyc
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/appliance/kyc/imports"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/cmd/gatehouse/internal/archive"
+)
+
+func planFile(t *testing.T, name string) (*archive.File, *imports.Plan) {
+	t.Helper()
+	file, err := new(archive.Flags).Read(t.Context(), archive.Request{Name: name, Check: checkReference})
+	require.NoError(t, err, "reading %s", name)
+	plan, err := imports.NewPlan(t.Context(), nil, file.CustomerFile, os.ReadFile, time.Now(), func(int, int) {})
+	require.NoError(t, err, "planning %s", name)
+	return file, plan
+}
+
+// sendTo sends forty rows to a node for which a row takes as long as work says, given the rows in flight. Like a real one, it ends a
+// request that has stalled.
+func sendTo(t *testing.T, work func(flying int64) time.Duration) (answered int, err error) {
+	t.Chdir(t.TempDir())
+	text := "reference,name\n"
+	for i := range 40 {
+		text += fmt.Sprintf("%d,Anna Berg\n", i)
+	}
+	require.NoError(t, os.WriteFile("c.csv", []byte(text), 0o600))
+	_, plan := planFile(t, "c.csv")
+	synctest.Test(t, func(t *testing.T) {
+		const stall = 2 * time.Minute
+		var flying atomic.Int64
+		put := func(context.Context, client.CustomerRow) (*api.ImportedCustomer, error) {
+			defer flying.Add(-1)
+			took := work(flying.Add(1))
+			if time.Sleep(min(took, stall)); took > stall || took == 0 {
+				return nil, client.ErrUnreachable
+			}
+			return &api.ImportedCustomer{Result: imports.Created}, nil
+		}
+		err = (&rowSender{put: put, plan: plan}).sendAll(t.Context(), func(i int, _ *api.ImportedCustomer) error {
+			assert.Equal(t, answered, i, "the row that is reported next")
+			answered++
+			return nil
+		}, func(int, int) {})
+	})
+	return answered, err
+}
+
+func TestASlowNodeSlowsTheImport(t *testing.T) {
+	var calls, most atomic.Int64
+	answered, err := sendTo(t, func(flying int64) time.Duration {
+		if calls.Add(1) <= 20 {
+			most.Store(max(most.Load(), flying))
+			return time.Second
+		}
+		return time.Duration(flying) * 100 * time.Second
+	})
+	require.NoError(t, err)
+	assert.Equal(t, 40, answered, "rows that were answered")
+	assert.Greater(t, most.Load(), int64(1), "rows in flight while the node was quick")
+}
+
+func TestAnImportEndsWhenTheNodeIsGone(t *testing.T) {
+	_, err := sendTo(t, func(int64) time.Duration { return 0 })
+	assert.ErrorIs(t, err, client.ErrUnreachable)
+	assert.ErrorContains(t, err, "the node has taken no row for 2m")
+}
+
+func TestBadRowsCanBeCorrectedAndSentAgain(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const text = "Ref;Name;Outcome;Risk\n1;Anna Berg;approved;7\n2;Bo Lind;approved;low\n-3;Cy Holm;approved;-\n-3;Cy Holm;fraud;7\n"
+	require.NoError(t, os.WriteFile("c.csv", []byte(text), 0o600))
+	file, plan := planFile(t, "c.csv")
+	path, err := writeBadRows(t.Context(), ".", file, plan.Bad)
+	require.NoError(t, err)
+	written, err := os.ReadFile(path)
+	require.NoError(t, err)
+	assert.Contains(t, string(written), "import problem,Ref,Name,Outcome,Risk\r\n\"FRAUD, line 4:", "the file of bad rows")
+
+	require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(string(written), ",7\r", ",high\r")), 0o600))
+	_, corrected := planFile(t, path)
+	require.Len(t, corrected.Customers, 2, "customers in the corrected file; bad rows: %v", corrected.Bad)
+	c := corrected.Customers[0]
+	assert.Equal(t, []string{"-3", list.StatusFraud}, []string{c.Reference, c.History.Status}, "the first customer")
+	assert.Empty(t, c.Unread, "cells of ignored columns")
+
+	path, err = writeBadRows(t.Context(), ".", file, plan.Bad)
+	require.NoError(t, err)
+	assert.Equal(t, "bad-rows-2.csv", path, "the file beside one that was corrected")
+}

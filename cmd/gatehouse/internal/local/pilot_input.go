@@ -1,0 +1,77 @@
+package local
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/workstation/pilot"
+	"gatehouse/cmd/gatehouse/internal/archive"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// pilotInput holds the flags that say how a pilot reads its file.
+type pilotInput struct {
+	archive archive.Flags
+	groupBy []string
+}
+
+func (o *pilotInput) define(fs *flag.FlagSet) {
+	o.archive.Define(fs)
+	cli.ListVar(fs, &o.groupBy, "by", "also show the rates by the column with this `HEADER`; may be repeated")
+}
+
+// readInput also returns the folder of the pictures.
+func (o *pilotOptions) readInput(ctx context.Context, c *cli.Call, name string) (in *pilot.Input, dir string, err error) {
+	if archive.IsFolder(name) {
+		if o.archive.IsSet() || len(o.groupBy) > 0 {
+			return nil, "", cli.Usagef("--by, --column, --mapping and --pictures need a file of customers, and %s is a folder", name)
+		}
+		if in, err = pilot.FromFolder(name); err != nil {
+			return nil, "", &cli.InputError{File: name, Err: err}
+		}
+		return in, name, nil
+	}
+	file, err := o.archive.Read(ctx, archive.Request{
+		Name:    name,
+		Out:     o.out,
+		Draft:   archive.IfNeeded,
+		Pilot:   true,
+		GroupBy: o.groupBy,
+		Check: func(f *list.CustomerFile) (err error) {
+			in, err = pilot.FromFile(f, time.Now())
+			return err
+		},
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	warnOfFile(c, file)
+	return in, file.Pictures, nil
+}
+
+// warnOfFile says what would spoil the figures, before the models run for hours.
+func warnOfFile(c *cli.Call, file *archive.File) {
+	var ignored []string
+	for _, column := range file.Columns {
+		if column.Field == "" && column.Header != "" && column.Header != list.ProblemColumn && !slices.Contains(file.Groups, column) {
+			ignored = append(ignored, column.Header)
+		}
+	}
+	if len(ignored) > 0 {
+		c.Warn("ignored columns: " + cli.JoinCommas(ignored) + "; --column HEADER=FIELD reads one")
+	}
+	if !slices.ContainsFunc(file.Columns, func(column list.Column) bool { return column.Field == "onboarded" }) {
+		c.Warn("there is no column onboarded, so documents that have expired since are rejected")
+	}
+	if len(file.Bad) > 0 {
+		c.Warn(fmt.Sprintf("%s cannot be read, the first in line %d: %s", cli.Plural(len(file.Bad), "row"), file.Bad[0].Line, file.Bad[0].Problem))
+	}
+	c.Warn(file.Warnings...)
+	if file.Mapping != "" {
+		c.Warn(fmt.Sprintf("to settle that, edit %s, and run the pilot with --mapping %[1]s", file.Mapping))
+	}
+}
