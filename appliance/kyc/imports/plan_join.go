@@ -14,8 +14,8 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 )
 
-// maxIdentities limits the different names and dates of birth under one reference, which are compared in pairs. It equals
-// the limit on a row's values, as does that on the cells of ignored columns.
+// maxIdentities limits the different names and dates of birth under one reference, which are compared in pairs, and the
+// values of the joined customer. A single row may have as many.
 const maxIdentities = 50
 
 // areRepetitions reports whether rows say the same of a customer. Release 0.6.0 sent each of them, and an import that it

@@ -168,7 +168,9 @@ func (r *customerReader) settleOrders() {
 		}
 	}
 	for header, order := range r.Survey.Dates {
-		r.Survey.Dates[header] = cmp.Or(order, common)
+		if r.Survey.Dates[header] = cmp.Or(order, common); order == "" && common != Unknown {
+			r.Survey.Inferred = append(r.Survey.Inferred, header)
+		}
 	}
 }
 

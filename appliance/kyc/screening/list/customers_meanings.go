@@ -34,6 +34,8 @@ type Survey struct {
 	Values   map[string]map[string]*Value // by column and text, up to maxValues in a column
 	// Dates holds the columns whose dates depend on an order, with the one that the file shows, or Unknown.
 	Dates map[string]string
+	// Inferred holds those of them whose order only other columns show.
+	Inferred []string
 	// Paths holds some of the paths to which no prefix of Meanings.Paths applies, from each drive and folder.
 	Paths []string
 }

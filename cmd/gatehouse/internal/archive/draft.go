@@ -52,7 +52,7 @@ func newDraft(s *list.Survey, given *mapping, pictures string) *draft {
 	}
 	d.addColumns(columns)
 	d.addValues(columns, s.Values)
-	d.addDates(columns, s.Dates)
+	d.addDates(columns, s)
 	d.addPaths(s.Paths, pictures)
 	d.entries = append(d.entries, entry{
 		key:   "perpetrators",
@@ -137,12 +137,15 @@ rejected, applicant, former and customer prevails.`, all)
 // maxAsked limits the values that a question names.
 const maxAsked = 8
 
-func (d *draft) addDates(columns []list.Column, orders map[string]string) {
+func (d *draft) addDates(columns []list.Column, s *list.Survey) {
 	var all []entry
 	for _, c := range columns {
-		order, depends := orders[c.Header]
+		order, depends := s.Dates[c.Header]
 		if order = cmp.Or(order, list.Unknown); depends {
 			all = append(all, entry{key: c.Header, value: order})
+		}
+		if slices.Contains(s.Inferred, c.Header) {
+			all[len(all)-1].beside = "CHECK: only other columns show this"
 		}
 		if depends && order == list.Unknown {
 			d.ask("the order of the dates in the column %.40q is unknown", c.Header)

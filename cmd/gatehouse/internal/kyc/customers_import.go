@@ -182,7 +182,9 @@ func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Cli
 
 // authorise proposes or approves the import of some files, unless that has been done.
 func (o *importOptions) authorise(ctx context.Context, n *client.Client, files api.CustomerImportFiles) (*api.CustomerImport, error) {
-	m, err := findImport(ctx, n, func(m api.CustomerImport) bool { return m.Files == files && m.State != state.ImportUndone })
+	m, err := findImport(ctx, n, func(m api.CustomerImport) bool {
+		return m.Files.Digest == files.Digest && m.Files.FileSha256 == files.FileSha256 && m.State != state.ImportUndone
+	})
 	switch {
 	case err != nil:
 		return nil, err
