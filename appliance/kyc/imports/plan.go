@@ -59,7 +59,6 @@ func (t tree) ReadHashes(indexes []int64) (all []tlog.Hash, _ error) {
 // and may be nil if the caller sets Files.FileSha256. NewPlan calls progress after each row.
 func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read func(path string) ([]byte, error), now time.Time,
 	progress func(done, total int)) (*Plan, error) {
-	sum := sha256.Sum256(content)
 	n := len(file.Customers)
 	p := &Plan{Bad: slices.Clone(file.Bad), Joined: map[int][]int{}, read: read}
 	p.Customers, p.hashes = make([]*list.Customer, 0, n), make(tree, 0, tlog.StoredHashCount(int64(n)))
@@ -85,7 +84,8 @@ func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read 
 		progress(i+1, n)
 	}
 	root, err := tlog.TreeHash(int64(len(p.Customers)), p.hashes)
-	p.Files.Rows, p.Files.Digest, p.Files.FileSha256 = len(p.Customers), fmt.Sprintf("%x", root[:]), fmt.Sprintf("%x", sum)
+	p.Files.Rows, p.Files.Digest = len(p.Customers), fmt.Sprintf("%x", root[:])
+	p.Files.FileSha256 = fmt.Sprintf("%x", sha256.Sum256(content))
 	return p, err
 }
 

@@ -33,7 +33,8 @@ func areRepetitions(rows []*list.Customer) bool {
 		}
 	}
 	first := plain(*rows[0])
-	return StatusOf(rows[0]) == list.StatusCustomer && !slices.ContainsFunc(rows[1:], func(c *list.Customer) bool { return !reflect.DeepEqual(plain(*c), first) })
+	differs := func(c *list.Customer) bool { return !reflect.DeepEqual(plain(*c), first) }
+	return StatusOf(rows[0]) == list.StatusCustomer && !slices.ContainsFunc(rows[1:], differs)
 }
 
 // StatusOf returns one of list.Statuses.
@@ -49,8 +50,12 @@ func join(rows []*list.Customer) (*list.Customer, error) {
 	c := &list.Customer{Line: line, Reference: rows[0].Reference, History: joinHistories(rows)}
 	for _, r := range rows {
 		c.Kind, c.EarlierReference = cmp.Or(c.Kind, r.Kind), cmp.Or(c.EarlierReference, r.EarlierReference)
-		c.Names, c.Births, c.Nationalities = unite(c.Names, r.Names), unite(c.Births, r.Births), unite(c.Nationalities, r.Nationalities)
-		c.Documents, c.Parties, c.Unread = unite(c.Documents, r.Documents), unite(c.Parties, r.Parties), unite(c.Unread, r.Unread)
+		c.Names = unite(c.Names, r.Names)
+		c.Births = unite(c.Births, r.Births)
+		c.Nationalities = unite(c.Nationalities, r.Nationalities)
+		c.Documents = unite(c.Documents, r.Documents)
+		c.Parties = unite(c.Parties, r.Parties)
+		c.Unread = unite(c.Unread, r.Unread)
 		c.PlaceholderBirth, c.UnknownNationality = c.PlaceholderBirth || r.PlaceholderBirth, c.UnknownNationality || r.UnknownNationality
 		c.Unread = c.Unread[:min(len(c.Unread), maxIdentities)]
 		if len(c.Names)+len(c.Births)+len(c.Nationalities)+len(c.Documents)+len(c.Parties) > maxIdentities {
@@ -82,7 +87,8 @@ func checkOnePerson(rows []*list.Customer) error {
 			continue
 		}
 		for _, o := range distinct {
-			if o.Kind != c.Kind && o.Kind != "" && c.Kind != "" || person.Differ(identities(o), identities(c)) == person.OtherIdentity {
+			isOtherKind := o.Kind != c.Kind && o.Kind != "" && c.Kind != ""
+			if isOtherKind || person.Differ(identities(o), identities(c)) == person.OtherIdentity {
 				return fmt.Errorf("lines %d and %d have this reference for wholly different people: give each their own", o.Line, c.Line)
 			}
 		}
@@ -135,7 +141,7 @@ func joinHistories(rows []*list.Customer) *list.History {
 		}
 		isOpen = isOpen || r.Ended.IsZero() // or it is unknown when it ended, which must not shorten the retention
 		h.LastReview, h.Expiry = later(h.LastReview, r.LastReview), later(h.Expiry, r.Expiry)
-		if h.Onboarded.IsZero() || !r.Onboarded.IsZero() && r.Onboarded.Before(h.Onboarded) {
+		if h.Onboarded.IsZero() || (!r.Onboarded.IsZero() && r.Onboarded.Before(h.Onboarded)) {
 			h.Onboarded = r.Onboarded
 		}
 	}
@@ -143,7 +149,8 @@ func joinHistories(rows []*list.Customer) *list.History {
 		h.Ended = time.Time{}
 	}
 	if from := picturedRow(rows); from != nil {
-		h.Front, h.Back, h.Selfie = from.Front, from.Back, from.Selfie
+		h.Front, h.Back = from.Front, from.Back
+		h.Selfie = from.Selfie
 	}
 	return h
 }

@@ -40,7 +40,7 @@ func People(dir string) (all []Person, err error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), ".") || !e.IsDir() && e.Type() != fs.ModeSymlink {
+		if strings.HasPrefix(e.Name(), ".") || (!e.IsDir() && e.Type() != fs.ModeSymlink) {
 			continue
 		}
 		files, err := fs.ReadDir(root.FS(), e.Name())
@@ -76,7 +76,7 @@ func (p *Person) assignPictures(files []fs.DirEntry) {
 		isAmbiguous = isAmbiguous || *slot != ""
 		*slot = path.Join(p.Reference, f.Name())
 	}
-	if isAmbiguous || hasUnknown && (p.Front == "" || p.Selfie == "") {
+	if isAmbiguous || (hasUnknown && (p.Front == "" || p.Selfie == "")) {
 		p.Err = ErrUnclear
 	}
 }

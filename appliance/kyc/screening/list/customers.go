@@ -142,7 +142,8 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 		g := &builder{countries: country.NewNames(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
 		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name, keepAll: o.History}, dates: dateReader{order: order}}
 		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(usual), first: map[string]int{}, now: now}
-		r.bad, r.numbered, r.prefixes = map[int]BadRow{}, numbered, cleanPrefixes(o.Meanings.Paths)
+		r.bad, r.numbered = map[int]BadRow{}, numbered
+		r.prefixes = cleanPrefixes(o.Meanings.Paths)
 		r.innerRoots, r.outerRoots = map[string]int{}, map[string]int{}
 		err := read(r, ctx, f)
 		if unknown := (*ColumnsError)(nil); errors.As(err, &unknown) {
@@ -179,7 +180,7 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	if err != nil {
 		return ErrEncoding
 	}
-	l, err := r.fieldOf.findHeader(textfile.TrimMark(head))
+	l, header, err := r.findHeader(textfile.TrimMark(head))
 	if err != nil {
 		return err
 	}
@@ -191,7 +192,9 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	if err := r.setHeader(t.header[:t.width]); err != nil {
 		return t.withLine(err)
 	}
-	r.Survey.Header = headerAsWritten(textfile.TrimMark(head), l, t.header[:t.width])
+	if r.Survey.Header = t.header[:t.width]; len(header) >= len(r.Survey.Header) {
+		r.Survey.Header = header[:t.width] // in its own case
+	}
 	t.badRow = func(line int, err error) {
 		if totalLabelAt(t.row) < 0 {
 			r.refuseRow(line, t.row, err)
@@ -211,19 +214,6 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 			return t.withLine(err)
 		}
 	}
-}
-
-// headerAsWritten returns the header of a text in its own case, given the one in lower case.
-func headerAsWritten(head []byte, l layout, lower []string) []string {
-	c := newCSVReader(bytes.NewReader(head), l.comma)
-	var row []string
-	for range l.skip + 1 {
-		row, _ = c.Read() // the length is checked below
-	}
-	if len(row) < len(lower) || headerKey(row[0]) != headerKey(lower[0]) {
-		return lower
-	}
-	return row[:len(lower)]
 }
 
 // refuseRow reports a row whose cells do not fit the header.
@@ -262,6 +252,7 @@ func (r *customerReader) readWorkbook(ctx context.Context, f File) error {
 
 func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) error {
 	header, titles := 0, 0
+	var above []string // the fullest row before the header
 	return w.eachRow(ctx, s, func(row int, cells []string) error {
 		switch r.own.line = row; {
 		case header > 0 && len(cells) > len(r.fields):
@@ -271,7 +262,11 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 		case header > 0:
 			r.showReferences(w, cells)
 			return r.addRow(row, cells)
-		case r.fieldOf.count(cells) == 0:
+		case r.fieldOf.count(cells) == 0 || (r.History && isBelowHeader(cells, above)):
+			above = fullerRow(above, cells)
+			if len(above) > len(r.own.likely) && r.own.Sheet == "" && len(w.sheets) > 1 {
+				r.Survey.Sheet = s.Name
+			}
 			r.own.likely = fullerRow(r.own.likely, cells)
 			if titles++; titles == maxOwnTitleRows {
 				return errNoHeader
@@ -280,7 +275,8 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 		case r.own.Sheet != "":
 			return formatErrorf("the sheets %.40q and %.40q both hold names: put the rows on one sheet, or send each as a file of its own", r.own.Sheet, s.Name)
 		}
-		header, r.own.Sheet, r.Survey.Header = row, s.Name, cells
+		header, r.own.Sheet = row, s.Name
+		r.Survey.Header = cells
 		if len(w.sheets) > 1 {
 			r.Survey.Sheet = s.Name
 		}
@@ -388,7 +384,7 @@ func (r *customerReader) setHeader(cells []string) error {
 	for i, cell := range cells {
 		r.fields[i] = r.columns[i].Field
 		// Release 0.6.0 ignored the standing, and an import that it began must find the same rows.
-		isIgnored := r.fields[i] == "" && r.columns[i].Header != ProblemColumn || isStandingField(r.fields[i])
+		isIgnored := (r.fields[i] == "" && r.columns[i].Header != ProblemColumn) || isStandingField(r.fields[i])
 		if isIgnored && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
 			r.unknown = append(r.unknown, i)
 		}
@@ -429,7 +425,8 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 	clear(r.cells)
 	copy(r.cells, cells)
 	c := Customer{Line: line, Reference: trimmed(cmp.Or(r.cell("reference"), r.cell("other_reference"))), EarlierReference: r.earlier}
-	if r.own.line = line; r.History {
+	r.own.line = line
+	if r.History {
 		c.Kind, c.History = Kind(r.readOptionalCode("type")), r.readHistory()
 	} else if c.Kind = kindOfWord(r.cell("type")); c.Kind == "" && r.cell("type") != "" {
 		r.own.report("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type"))

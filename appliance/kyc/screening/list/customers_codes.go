@@ -89,7 +89,8 @@ func isBlank(text, field string) bool {
 func (r *customerReader) findNumbered() (found bool) {
 	for _, c := range r.columns {
 		seen := r.Survey.Values[c.Header]
-		if c.Field != "fraud" && c.Field != "pep" || seen["1"] == nil || r.numbered[c.Header] || r.Meanings.Values[c.Header]["1"] != "" {
+		isFlag := c.Field == "fraud" || c.Field == "pep"
+		if !isFlag || seen["1"] == nil || r.numbered[c.Header] || r.Meanings.Values[c.Header]["1"] != "" {
 			continue
 		}
 		for text := range seen {

@@ -101,12 +101,16 @@ func (r *customerReader) orderDate(c Column, text string) (string, error) {
 	order := r.Meanings.Dates[c.Header]
 	var first, second, last, separator string
 	if m := yearLast.FindStringSubmatch(text); m != nil {
-		first, separator, second, last = m[1], m[2], m[3], m[4]
+		first, separator = m[1], m[2]
+		second, last = m[3], m[4]
 	} else if m := packedDate.FindStringSubmatch(text); m != nil && !placeholderYear.MatchString(text) && strings.Trim(text, "0") != "" {
-		if d, err := parseUnambiguousDate(text); err == nil && d.Year >= 1900 && d.Year < 2200 || order == YearFirst && len(text) == 8 {
+		d, err := parseUnambiguousDate(text)
+		beginsWithYear := err == nil && d.Year >= 1900 && d.Year < 2200
+		if beginsWithYear || (order == YearFirst && len(text) == 8) {
 			return text, nil
 		}
-		first, second, last = m[1], m[2], m[3]
+		first, second = m[1], m[2]
+		last = m[3]
 	} else {
 		return text, nil
 	}
@@ -123,7 +127,7 @@ func (r *customerReader) orderDate(c Column, text string) (string, error) {
 		text, err = r.isoDate(c, last, first, second)
 	case order == YearFirst && len(last) == 2:
 		text, err = r.isoDate(c, first, second, last)
-	case separator == "" || separator == "-" && len(last) == 2: // the year may come first
+	case separator == "" || (separator == "-" && len(last) == 2): // the year may come first
 		r.Survey.Dates[c.Header] = Unknown
 		return "", errors.New("can be read in several orders: give the column's in the mapping")
 	default:
@@ -168,7 +172,8 @@ func (r *customerReader) settleOrders() {
 		}
 	}
 	for header, order := range r.Survey.Dates {
-		if r.Survey.Dates[header] = cmp.Or(order, common); order == "" && common != Unknown {
+		r.Survey.Dates[header] = cmp.Or(order, common)
+		if order == "" && common != Unknown {
 			r.Survey.Inferred = append(r.Survey.Inferred, header)
 		}
 	}
@@ -228,7 +233,8 @@ func (r *customerReader) readDay(i int) time.Time {
 		return time.Time{}
 	}
 	c, cell := r.columns[i], clean(r.cells[i])
-	if cell == "" || isPlaceholder(cell, c.Field) && (c.Field != "closed" || !strings.EqualFold(cell, "x")) { // a cross may say that it is closed
+	isTicked := c.Field == "closed" && strings.EqualFold(cell, "x")
+	if cell == "" || (isPlaceholder(cell, c.Field) && !isTicked) {
 		return time.Time{}
 	}
 	text, err := r.standardDate(c, cell)

@@ -51,7 +51,8 @@ var (
 	pepHeader    = regexp.MustCompile(`(^|\PL|is|ist)(pep|prp)|(^|\PL)ppe(\PL|$)|politi[csqe]|polity`)
 	closedHeader = regexp.MustCompile(`clos(e|ing|ure)|(^|\PL)(cls|clsd|exit|end|ende|ended|fin)(\PL|$)|terminat|offboard|enddate|schlie(ss|ß)|geschlossen|` +
 		`aufl(ö|oe)s|aufgel|k(ü|ue)ndig|beend|cl[oô]tur|r[ée]sili|cierre|baja|chiusura|encerr|einddatum|zamkni`)
-	statusHeader = regexp.MustCompile(`statu[st]|(^|\PL)(stat|sts|stato|[ée]tat)(\PL|$)|.state$|estado|outcome|d[ée]cisi|r[ée]sult|ergebnis|entscheid|situa[cç]|esito`)
+	statusHeader = regexp.MustCompile(`statu[st]|(^|\PL)(stat|sts|stato|[ée]tat)(\PL|$)|.state$|estado|` +
+		`outcome|d[ée]cisi|r[ée]sult|ergebnis|entscheid|situa[cç]|esito`)
 	// personalHeader matches a status that says nothing about the relationship.
 	personalHeader = regexp.MustCompile(`marital|civil|famil|employ|residen|tax|address|estate`)
 )

@@ -81,7 +81,7 @@ func pastOutcome(outcome string, statuses []string) string {
 		return Rejected
 	case outcome == Review || says(Review):
 		return Review
-	case outcome == Approved || outcome == StatusFormer || says(Approved, StatusCustomer, StatusFormer) && !says(StatusApplicant):
+	case outcome == Approved || outcome == StatusFormer || (says(Approved, StatusCustomer, StatusFormer) && !says(StatusApplicant)):
 		return Approved
 	}
 	return ""

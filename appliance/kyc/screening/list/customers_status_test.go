@@ -95,3 +95,11 @@ func TestPrefixesLeadIntoTheFolder(t *testing.T) {
 		assert.Contains(t, problem, "outside the folder", "problem of %q", path)
 	}
 }
+
+func TestARowIsNotTakenForAnUnknownHeader(t *testing.T) {
+	var s list.Survey
+	text := "Export\nKD;WER;ART2;STAND\n1;Anna Berg;Person;Active\n2;Acme;Company;Closed\n"
+	_, err := list.ReadCustomers(t.Context(), "c.csv", []byte(text), list.CustomerOptions{History: true, Survey: &s}, midnight(2026, 1, 1))
+	require.ErrorContains(t, err, "no header")
+	assert.Equal(t, "kd", s.Columns[0].Header, "the first column")
+}

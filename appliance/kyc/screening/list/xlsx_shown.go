@@ -84,7 +84,8 @@ func renderSection(tokens []string, value string, isNumber bool) (string, bool) 
 		case isNumber && token == "," && len(value) <= 3 && i > 0 && tokens[i-1] == "#" && i+1 < len(tokens) && tokens[i+1] == "#": // no thousands
 		default:
 			var ok bool
-			if parts[i], ok = formatLiteralOf(token); !ok || isNumber && token == "/" && slices.Contains(tokens, "?") { // a fraction
+			isFraction := isNumber && token == "/" && slices.Contains(tokens, "?")
+			if parts[i], ok = formatLiteralOf(token); !ok || isFraction {
 				return "", false
 			}
 		}

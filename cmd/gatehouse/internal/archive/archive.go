@@ -102,7 +102,8 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 	}
 	file.options = f.options(given, file.Pictures)
 	o, survey := file.options, &list.Survey{}
-	o.Survey, o.Pilot, o.GroupBy = survey, r.Pilot, r.GroupBy
+	o.Survey = survey
+	o.Pilot, o.GroupBy = r.Pilot, r.GroupBy
 	file.CustomerFile, err = list.ReadCustomers(ctx, r.Name, content, o, time.Now())
 	if err == nil {
 		err = r.Check(file.CustomerFile)
@@ -118,7 +119,8 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 	d := newDraft(survey, given, file.Pictures)
 	file.Warnings = d.questions
 	var writeErr error
-	if r.Draft == Always || r.Draft == IfNeeded && (err != nil || len(d.questions) > 0) {
+	isNeeded := err != nil || len(d.questions) > 0
+	if r.Draft == Always || (r.Draft == IfNeeded && isNeeded) {
 		file.Mapping, writeErr = d.write(r.Out)
 	}
 	if edited := filepath.Join(r.Out, MappingFile); f.Mapping == "" && isEdited(edited) {
@@ -166,7 +168,8 @@ func (f *Flags) advice(file *File, questions int) string {
 
 func refusal(name string, err error, advice string) error {
 	if placed, ok := errors.AsType[*list.Error](err); ok {
-		if err = placed.Err; placed.Line > 0 {
+		err = placed.Err
+		if placed.Line > 0 {
 			err = fmt.Errorf("line %d: %w", placed.Line, err)
 		}
 	}

@@ -141,7 +141,8 @@ func (d *draft) addDates(columns []list.Column, s *list.Survey) {
 	var all []entry
 	for _, c := range columns {
 		order, depends := s.Dates[c.Header]
-		if order = cmp.Or(order, list.Unknown); depends {
+		order = cmp.Or(order, list.Unknown)
+		if depends {
 			all = append(all, entry{key: c.Header, value: order})
 		}
 		if slices.Contains(s.Inferred, c.Header) {

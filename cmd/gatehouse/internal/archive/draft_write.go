@@ -30,7 +30,8 @@ const (
 // write adds to the given mapping what it lacks, or else writes a new one into a folder. It returns the name of the file, or ""
 // if the folder holds a mapping with edits.
 func (d *draft) write(dir string) (name string, err error) {
-	name, text, mode := d.given.name, "", fs.FileMode(0o600)
+	name = d.given.name
+	text, mode := "", fs.FileMode(0o600)
 	if name == "" {
 		if name = filepath.Join(dir, MappingFile); isEdited(name) {
 			return "", nil

@@ -155,7 +155,7 @@ func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Cli
 		return err
 	}
 	defer report.discard()
-	isFaulty, of := len(plan.Bad) > 0 && !o.skipBadRows || len(plan.Customers) == 0, ""
+	isFaulty, of := (len(plan.Bad) > 0 && !o.skipBadRows) || len(plan.Customers) == 0, ""
 	if !isFaulty && !o.dryRun {
 		if r.Import, err = o.authorise(ctx, n, plan.Files); err != nil || r.Import.State == state.ImportProposed {
 			return err
@@ -170,7 +170,7 @@ func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Cli
 			return err
 		}
 	}
-	if isFaulty || r.Results[imports.Refused] > 0 && !o.skipBadRows {
+	if isFaulty || (r.Results[imports.Refused] > 0 && !o.skipBadRows) {
 		c.Exit = cli.ExitFailure
 	}
 	if err := report.commit(); err != nil || !o.skipBadRows || len(r.leftOut) == 0 {

@@ -69,7 +69,8 @@ func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *impor
 		}
 	}
 	for _, c := range plan.Customers {
-		if r.Statuses[imports.StatusOf(c)]++; c.History.PEP {
+		r.Statuses[imports.StatusOf(c)]++
+		if c.History.PEP {
 			r.PEPs++
 		}
 	}
@@ -188,7 +189,8 @@ func newImportReport(dir string, plan *imports.Plan, result *importResult, total
 }
 
 func (r *importReport) leaveOut(b list.BadRow) {
-	if r.leftOut = append(r.leftOut, b); b.Fraud {
+	r.leftOut = append(r.leftOut, b)
+	if b.Fraud {
 		r.FraudLeftOut++
 	}
 }
@@ -250,7 +252,8 @@ func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLost
 		shown, status = &r.fraudProblems, list.StatusFraud
 	}
 	if got.Problem != nil {
-		if r.Problems++; len(*shown) < maxShownProblems {
+		r.Problems++
+		if len(*shown) < maxShownProblems {
 			*shown = append(*shown, describeBadRow(list.BadRow{Line: c.Line, Problem: *got.Problem}))
 		}
 	}
