@@ -103,3 +103,9 @@ func TestARowIsNotTakenForAnUnknownHeader(t *testing.T) {
 	require.ErrorContains(t, err, "no header")
 	assert.Equal(t, "kd", s.Columns[0].Header, "the first column")
 }
+
+func TestACodePageCanBeNamed(t *testing.T) {
+	c, problem := readOne(t, "name\nMicha\xb3 \xa3\xeacki\n", list.CustomerOptions{Meanings: list.Meanings{Encoding: "Windows-1250"}})
+	require.Empty(t, problem, "problem of the row")
+	assert.Equal(t, []string{"Michał Łęcki"}, c.Names, "names")
+}

@@ -108,6 +108,15 @@ func TestAnExportIsReadByEditingTheMapping(t *testing.T) {
 	assert.NotContains(t, file.Bad[0].Problem, "outside", "problem of the row with an absolute path")
 }
 
+func TestNoSuggestionLeadsToAnotherCustomersPicture(t *testing.T) {
+	b := newBank(t)
+	b.write("bilder/selfie.jpg", "a picture")
+	b.write("export.csv", "name,selfie\nAnna Berg,D:/K-1/selfie.jpg\n")
+	_, err := b.dryRun()
+	require.NoError(t, err)
+	assert.Regexp(t, `'D:/K-1': unknown .*'bilder'`, b.mapping(), "the prefix whose picture has only the same name")
+}
+
 func TestTheDigestCoversTheMapping(t *testing.T) {
 	b := newBank(t)
 	b.explain()

@@ -134,7 +134,7 @@ approved makes a customer, and review an applicant. Where a row's columns differ
 rejected, applicant, former and customer prevails.`, all)
 }
 
-// maxAsked limits the values that a question names.
+// maxAsked limits the values that a question names, and the prefixes that one run suggests.
 const maxAsked = 8
 
 func (d *draft) addDates(columns []list.Column, s *list.Survey) {
@@ -162,26 +162,34 @@ func (d *draft) addPaths(paths []string, dir string) {
 		return // the command reports that
 	}
 	defer pictures.Close()
-	var all []entry
-	var lost []string
-	isCovered := func(name string) bool {
-		return slices.ContainsFunc(all, func(e entry) bool {
-			return strings.HasPrefix(strings.ToLower(list.CleanPath(name)), strings.ToLower(list.CleanPath(e.key))+"/")
-		})
-	}
+	var sure, unsure, all []entry
+	hasPlain := false // a path that needs no prefix
 	for _, name := range paths {
 		switch prefix, inside, found := pictures.Locate(name); {
-		case !found && !list.IsInside(list.CleanPath(name)):
-			lost = append(lost, name)
-		case prefix != "" && !slices.ContainsFunc(all, func(e entry) bool { return strings.EqualFold(list.CleanPath(e.key), list.CleanPath(prefix)) }):
-			all = append(all, entry{key: prefix, value: quote(inside), beside: "a picture was found there"})
-			d.ask("paths that begin with %s need that prefix, which the mapping suggests", prefix)
+		case found && prefix == "":
+			hasPlain = true
+		case inside == ".":
+			sure = append(sure, entry{key: prefix, value: quote(inside), beside: "a picture was found there"})
+		case found: // it may be another customer's, whose file has the same name
+			unsure = append(unsure, entry{key: prefix, value: list.Unknown, beside: "CHECK: a picture of that name is in " + quote(inside)})
+		case !list.IsInside(list.CleanPath(name)):
+			prefix = name[:max(0, strings.LastIndexAny(name, `/\`))]
+			unsure = append(unsure, entry{key: prefix, value: list.Unknown, beside: "no picture was found; check --pictures"})
 		}
 	}
-	if i := slices.IndexFunc(lost, func(name string) bool { return !isCovered(name) }); i >= 0 {
-		prefix := lost[i][:max(0, strings.LastIndexAny(lost[i], `/\`))]
-		all = append(all, entry{key: prefix, value: list.Unknown, beside: "no picture was found; check --pictures"})
-		d.ask("paths that begin with %s lead to no picture in %s", prefix, dir)
+	fold := func(prefix string) string { return strings.ToLower(list.CleanPath(prefix)) + "/" }
+	for _, e := range append(sure, unsure...) {
+		isCovered := slices.ContainsFunc(all, func(o entry) bool { return strings.HasPrefix(fold(e.key), fold(o.key)) })
+		isMissingFile := hasPlain && list.IsInside(list.CleanPath(e.key))
+		if isCovered || isMissingFile || len(all) == maxAsked {
+			continue
+		}
+		all = append(all, e)
+		if e.value == list.Unknown {
+			d.ask("it is unknown where paths that begin with %s lead in the folder %q", e.key, dir)
+		} else {
+			d.ask("paths that begin with %s need that prefix, which the mapping suggests", e.key)
+		}
 	}
 	d.addSection("path_prefixes", "How the file's paths begin, and the folder inside --pictures for which that stands. A dot is that folder itself.", all)
 }
