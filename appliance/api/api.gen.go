@@ -2424,7 +2424,9 @@ type CustomerImportForm struct {
 
 	// Row A JSON object with `reference` and the array `names`. Optional are `type` and `risk`; the arrays `births`, `nationalities`,
 	// `documents` and `parties`; the times `onboarded`, `last_review` and `document_expiry`; `pictures`, which maps the name of
-	// each part to its SHA-256; and `ignored`, the header and the text of each ignored cell that could be a name
+	// each part to its SHA-256; and `ignored`, the header and the text of each ignored cell that could be a name. Anybody but a
+	// customer has a `status` (`former`, `applicant`, `rejected` or `fraud`), and may have the time `ended`. `perpetrator: true` confirms a
+	// fraud, and `pep: true` marks a PEP. `earlier_reference` is what release 0.6.0 read from the reference's cell
 	Row string `json:"row"`
 
 	// Selfie A photograph of the customer
@@ -3122,7 +3124,7 @@ type ImportedCustomer struct {
 	// Problem Why the row or a picture was left out
 	Problem *string `json:"problem,omitempty"`
 
-	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `pictures_needed` if a new row came without them
+	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `skipped` if only a finalised upgrade can store the row's status; `pictures_needed` if a new row came without them
 	Result string `json:"result"`
 
 	// Screening `clear`, `alert` or `not screened`

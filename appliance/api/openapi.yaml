@@ -8596,7 +8596,9 @@ components:
           description: |
             A JSON object with `reference` and the array `names`. Optional are `type` and `risk`; the arrays `births`, `nationalities`,
             `documents` and `parties`; the times `onboarded`, `last_review` and `document_expiry`; `pictures`, which maps the name of
-            each part to its SHA-256; and `ignored`, the header and the text of each ignored cell that could be a name
+            each part to its SHA-256; and `ignored`, the header and the text of each ignored cell that could be a name. Anybody but a
+            customer has a `status` (`former`, `applicant`, `rejected` or `fraud`), and may have the time `ended`. `perpetrator: true` confirms a
+            fraud, and `pep: true` marks a PEP. `earlier_reference` is what release 0.6.0 read from the reference's cell
         import: {type: string}
         proof: {type: string, description: "The row's index, from 0, and then the hashes of its inclusion proof in base64, separated by spaces"}
         selfie: {type: string, format: binary, description: A photograph of the customer}

@@ -103,7 +103,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 	worker := verification.NewPipeline(verification.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
 		Connectors: c.Connectors, Trust: anchors, Standing: people, MemoBytes: c.MemoBytes})
-	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier})
+	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies})
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
 		Peers: c.Peers, PrecheckTimeout: c.PrecheckTimeout})

@@ -151,8 +151,17 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 			return refuse(Exists)
 		}
 	}
-	m := &command.CustomerImport{Id: of.Id, Digest: of.Digest, FileSha256: of.FileSha256, Rows: of.Rows, Pictures: of.Pictures, Fraud: of.Fraud,
-		LegalBasis: of.LegalBasis, State: ImportProposed, Proposal: &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}}
+	m := &command.CustomerImport{
+		Id:         of.Id,
+		Digest:     of.Digest,
+		FileSha256: of.FileSha256,
+		Rows:       of.Rows,
+		Pictures:   of.Pictures,
+		Fraud:      of.Fraud,
+		LegalBasis: of.LegalBasis,
+		State:      ImportProposed,
+		Proposal:   &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()},
+	}
 	if m.Pictures == 0 && m.Fraud == 0 {
 		m.State = ImportApproved
 	}

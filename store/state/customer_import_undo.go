@@ -14,44 +14,62 @@ import (
 // maxUndone limits the customers that one entry of an undo changes, so that verifications do not wait for it.
 const maxUndone = 16
 
-// continueUndo takes an import away from the next customers. A confirmed finding ends one step before its row goes, because the
-// follow-up needs the face to find the customers whom it has reached.
+// continueUndo takes an import away from the next customers.
 func (a *applier) continueUndo(m *command.CustomerImport) error {
 	ids, more := a.keySuffixes(sessions, tenantPrefix(a.Tenant), m.UndoneThrough, maxRowsScanned)
-	limit, waiting := m.Erased+m.Kept+maxUndone, uint64(0)
+	limit, waiting := m.Erased+m.Kept+maxUndone, map[string]bool{} // by subject
 	for _, id := range ids {
-		if m.Erased+m.Kept+waiting == limit {
+		if m.Erased+m.Kept+uint64(len(waiting)) == limit {
 			return nil
 		}
 		s, err := a.loadLiveSession(id)
-		if err == nil && ImportEntry(s, m.Id) != nil {
+		if err == nil && ImportEntry(s, m.Id) != nil && !waiting[s.Subject] {
 			var mustWait bool
-			if mustWait, err = a.dismissImportedFinding(s, m); mustWait {
-				waiting++
-			} else if err == nil {
-				err = a.undoRow(m, s)
+			if mustWait, err = a.undoSubject(m, s.Subject); mustWait {
+				waiting[s.Subject] = true
 			}
 		}
 		if err != nil {
 			return err
 		}
-		if waiting == 0 {
+		if len(waiting) == 0 {
 			m.UndoneThrough = id
 		}
 	}
-	if !more && waiting == 0 {
+	if !more && len(waiting) == 0 {
 		m.State, m.UndoneThrough = ImportUndone, ""
 	}
 	return nil
 }
 
-// undoRow erases a customer who exists only because of an import. Any other loses what the import has added.
-func (a *applier) undoRow(m *command.CustomerImport, s *command.Session) error {
+// undoSubject takes an import away from a subject's record and application. If that ends a confirmed finding, the rest must wait for
+// the next step, because the follow-up needs the face to find the customers whom it has reached.
+func (a *applier) undoSubject(m *command.CustomerImport, subject string) (mustWait bool, err error) {
+	var rows []*command.Session
+	for _, id := range sessionsOfSubject(a, a.Tenant, subject) {
+		s, err := a.loadLiveSession(id)
+		if err != nil {
+			return false, err
+		}
+		if ImportEntry(s, m.Id) == nil {
+			continue
+		}
+		if mustWait, err := a.dismissImportedFinding(s, m); mustWait || err != nil {
+			return mustWait, err
+		}
+		rows = append(rows, s)
+	}
+	return false, a.undoRows(m, rows)
+}
+
+// undoRows erases somebody who exists only because of an import. Anybody else loses what the import has added.
+func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) error {
+	s := rows[0]
 	u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
 	if err != nil {
 		return err
 	}
-	untouched, err := a.isUntouched(u, s)
+	untouched, err := a.isUntouched(u, rows)
 	if err != nil {
 		return err
 	}
@@ -65,19 +83,29 @@ func (a *applier) undoRow(m *command.CustomerImport, s *command.Session) error {
 	}
 	m.Kept++
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
-	return a.withdrawImportEntry(s, m.Id)
+	for _, s := range rows {
+		err = cmp.Or(err, a.withdrawImportEntry(s, m.Id))
+	}
+	return err
 }
 
-// isUntouched reports whether nobody has done anything with a customer since one import created them. An alert that nobody has
-// worked on does not count.
-func (a *applier) isUntouched(u *command.Subject, s *command.Session) (bool, error) {
-	c, err1 := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
-	judged, err2 := loadJudgements(a, s.Tenant, []string{u.Id})
-	byStaff := func(step *command.Step) bool { return step.Action != StepReopen || step.Reason == "" }
-	isWorked := len(judged) > 0 || len(c.GetComments()) > 0 || slices.ContainsFunc(c.GetSteps(), byStaff)
-	isAlone := len(s.Imported.Entries) == 1 && len(sessionsOfPerson(a, s.Tenant, u.Id)) == 1 && len(linkedSubjects(a, s.Tenant, u.Id)) == 1
-	isAnnotated := len(u.Notes) > 0 || len(Attachments(s)) > 0 || a.hasAnyHold(u) || !hasImportedRelationship(u, s)
-	return s.Imported.NewSubject && isAlone && !isWorked && !isAnnotated, errors.Join(err1, err2)
+// isUntouched reports whether nobody has done anything with a person since one import created them with some rows. An alert that nobody
+// has worked on does not count, nor does a case that only a finding of the undone import had opened.
+func (a *applier) isUntouched(u *command.Subject, rows []*command.Session) (bool, error) {
+	judged, err := loadJudgements(a, u.Tenant, []string{u.Id})
+	isAlone := len(sessionsOfPerson(a, u.Tenant, u.Id)) == len(rows) && len(linkedSubjects(a, u.Tenant, u.Id)) == 1
+	isAnnotated := len(u.Notes) > 0 || a.hasAnyHold(u) || !hasImportedRelationship(u, rows[0])
+	is := rows[0].Imported.NewSubject && isAlone && !isAnnotated && len(judged) == 0
+
+	byStaff := func(step *command.Step) bool {
+		return (step.Action != StepReopen || step.Reason == "") && step.Reason != StepReasonDismissed
+	}
+	for _, s := range rows {
+		c, failed := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+		isWorked := len(c.GetComments()) > 0 || slices.ContainsFunc(c.GetSteps(), byStaff)
+		is, err = is && !isWorked && len(s.Imported.Entries) == 1 && len(Attachments(s)) == 0, errors.Join(err, failed)
+	}
+	return is, err
 }
 
 // withdrawImportEntry takes an import's status, risk, dates and face from a record. Pictures that are needed as evidence stay, but are

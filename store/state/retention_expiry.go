@@ -82,7 +82,8 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 				return true, err == nil
 			}
 			if ns := retainedFrom(s); ns != 0 {
-				if g.EndedNs = max(g.EndedNs, ns); s.Imported.NewSubject && s.Subject == u.Id {
+				g.EndedNs = max(g.EndedNs, ns)
+				if s.Imported.NewSubject && s.Subject == u.Id {
 					createdNs = 0 // the bank has had the data before
 				}
 				return false, true

@@ -23,7 +23,8 @@ func (w *world) applied(f *importFile, got *api.ImportedCustomer) {
 		return
 	}
 	v := first(w.visits, func(v *visit) bool { return v.kind == kept && v.name == "" })
-	v.name, v.application, v.day = f.name, f, w.days
+	v.name, v.application = f.name, f
+	v.day = w.days
 	v.read, v.isTainted = f.row, true
 	if got.Result == imports.Created {
 		f.created = w.now

@@ -53,7 +53,8 @@ func (m *model) mayVouchFor(v *visit) bool {
 	if some(v.laterFiles(), func(f *importFile) bool { return f.face() != "" && f.face() != v.face }) {
 		return false
 	}
-	return m.allowsImportedFaces && v.isImportedFace() && v.files[len(v.files)-1].status == "" && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
+	isCustomer := v.isImportedFace() && v.files[len(v.files)-1].status == ""
+	return m.allowsImportedFaces && isCustomer && !some(m.visitsOf(v), func(o *visit) bool { return o.isVerified() || o.withdrawn })
 }
 
 func (w *world) bring(s step) error {
@@ -176,7 +177,8 @@ func (w *world) checkImportedRecord(v *visit, f *importFile, before *customers.R
 	w.expect("H: an import lowers no risk", ruleset.CompareRatings(r.Risk, before.Risk) >= 0 || exposes, "that of %s was %s, and is %s", v, before.Risk, r.Risk)
 	isCorrection := len(v.files) == 1 && some(w.files, func(o *importFile) bool { return o.undone && o.reference == f.reference }) // the undo has left no date
 	isApproved := some(w.visitsOf(v), func(o *visit) bool { return o.isVerified() && o.state == state.Approved })
-	mayMove := before.NextReview.IsZero() || r.NextReview.IsZero() || isCorrection && !isApproved || exposes && ruleset.CompareRatings(r.Risk, before.Risk) < 0
+	mayMove := before.NextReview.IsZero() || r.NextReview.IsZero() || (isCorrection && !isApproved)
+	mayMove = mayMove || (exposes && ruleset.CompareRatings(r.Risk, before.Risk) < 0)
 	w.expect("H: an import postpones no review", mayMove || !r.NextReview.After(before.NextReview),
 		"that of %s was on %v, and is on %v", v, before.NextReview, r.NextReview)
 	w.expect("H: an import undoes no withdrawal", r.ConsentWithdrawn.Equal(before.ConsentWithdrawn), "that of %s has changed", v)

@@ -117,7 +117,8 @@ func (a *attempt) examinePresenter(ctx context.Context) (isProven bool, err erro
 		return false, err
 	}
 
-	if a.pictures.document = scan.Document; selfie.Template.Vector != nil {
+	a.pictures.document = scan.Document
+	if selfie.Template.Vector != nil {
 		second := a.secondTemplate(ctx, a.caller.Tenant, set, a.pictures)
 		a.pictures.face = &faces.Probe{Template: selfie.Template, Second: func() face.Template { return second }}
 	} else if selfie.Fault != "" {
@@ -150,7 +151,8 @@ func (a *attempt) markFraud(ctx context.Context, isProven bool) error {
 		a.pictures.face, a.out.Notes = nil, append(a.out.Notes, "the photograph is the same file as another customer's")
 	}
 
-	if a.marks = marks; len(a.pictures.files) == 0 && a.record.GetMarks() != nil { // its pictures stay, and so does what they show
+	a.marks = marks
+	if len(a.pictures.files) == 0 && a.record.GetMarks() != nil { // its pictures stay, and so does what they show
 		a.marks = proto.CloneOf(a.record.Marks)
 		a.marks.Documents, a.marks.OtherIdentity = marks.Documents, marks.OtherIdentity
 	}

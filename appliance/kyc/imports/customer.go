@@ -138,7 +138,8 @@ func (a *attempt) run(ctx context.Context, customer *list.Customer) (err error) 
 // readFile sets the result as far as it follows from the state alone.
 func (a *attempt) readFile(v *state.View) (err error) {
 	tenant, subject := a.caller.Tenant, a.found.Subject()
-	if a.record = a.found.Record(); a.row.isApplication() {
+	a.record = a.found.Record()
+	if a.row.isApplication() {
 		if a.record, err = findApplication(v, tenant, subject); err != nil {
 			return err
 		}

@@ -82,8 +82,13 @@ func (s *Service) describe(m *command.CustomerImport) *api.CustomerImport {
 	out := &api.CustomerImport{Id: m.Id, State: m.State, LegalBasis: opt.Of(m.LegalBasis), Erased: int(m.Erased), Kept: int(m.Kept),
 		ProposedBy: m.Proposal.GetBy().GetId(), ProposedAt: time.Unix(0, m.Proposal.GetAtNs()).UTC(), ApprovedBy: opt.Of(m.ApprovedBy.GetId()),
 		ClosesAt: time.Unix(0, state.ImportClosesNs(m)).UTC(),
-		Files: api.CustomerImportFiles{Digest: hex.EncodeToString(m.Digest), FileSha256: hex.EncodeToString(m.FileSha256), Rows: int(m.Rows),
-			Pictures: int(m.Pictures), Fraud: int(m.Fraud)}}
+		Files: api.CustomerImportFiles{
+			Digest:     hex.EncodeToString(m.Digest),
+			FileSha256: hex.EncodeToString(m.FileSha256),
+			Rows:       int(m.Rows),
+			Pictures:   int(m.Pictures),
+			Fraud:      int(m.Fraud),
+		}}
 	switch {
 	case m.State != state.ImportApproved:
 	case m.Undo != nil:
@@ -167,8 +172,8 @@ func (s *Service) Change(ctx context.Context, c access.Caller, in api.CustomerIm
 }
 
 func (s *Service) supportsStatuses() bool {
-	is, _ := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.SupportsImportedStatuses(), nil }) // the commit meets the same error
-	return is
+	is, _ := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.SupportsImportedStatuses(), nil })
+	return is // the commit meets any error too
 }
 
 // cleanUp removes from this node the pictures and faces that a command has deleted.

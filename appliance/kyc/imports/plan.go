@@ -35,8 +35,8 @@ type Submission struct {
 type Plan struct {
 	Files     api.CustomerImportFiles
 	Customers []*list.Customer
-	// Joined holds the lines of a customer's further rows, by that of the first.
-	Joined map[int][]int
+	// Joined holds the lines of a customer's further rows.
+	Joined map[*list.Customer][]int
 	// Bad holds the rows that cannot be sent, with all other rows of their customers.
 	Bad []list.BadRow
 
@@ -60,7 +60,7 @@ func (t tree) ReadHashes(indexes []int64) (all []tlog.Hash, _ error) {
 func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read func(path string) ([]byte, error), now time.Time,
 	progress func(done, total int)) (*Plan, error) {
 	n := len(file.Customers)
-	p := &Plan{Bad: slices.Clone(file.Bad), Joined: map[int][]int{}, read: read}
+	p := &Plan{Bad: slices.Clone(file.Bad), Joined: map[*list.Customer][]int{}, read: read}
 	p.Customers, p.hashes = make([]*list.Customer, 0, n), make(tree, 0, tlog.StoredHashCount(int64(n)))
 	spoiled := map[string][]int{} // indexes of Bad, by reference
 	for i, b := range p.Bad {
@@ -108,9 +108,9 @@ func findSeveral(all []list.Customer) map[string][]*list.Customer {
 	return several
 }
 
-// addCustomer adds the rows of a reference as one customer, or else to Bad. spoiled holds the indexes of those that are there already.
+// addCustomer adds the rows of a reference, or else puts them into Bad. spoiled holds the indexes of those that are there already.
 func (p *Plan) addCustomer(rows []*list.Customer, spoiled []int, now time.Time) {
-	c, problems := rows[0], make([]error, len(rows))
+	problems := make([]error, len(rows))
 	var s Submission
 	for i, r := range rows {
 		s, problems[i] = p.check(r, now)
@@ -121,28 +121,52 @@ func (p *Plan) addCustomer(rows []*list.Customer, spoiled []int, now time.Time) 
 		shared = errOtherRow(rows[i].Line)
 	case len(spoiled) > 0:
 		shared = errOtherRow(p.Bad[spoiled[0]].Line)
-	case len(rows) > 1:
-		if c, shared = join(rows); shared == nil {
-			s, shared = p.check(c, now)
-		}
+	case len(rows) > 1 || rows[0].History.HasAccount:
+		shared = p.addJoined(splitFraud(rows), now)
+	default:
+		shared = p.addLeaf(rows[0], s)
 	}
 	if shared == nil {
-		shared = p.addLeaf(c, s)
-	}
-	if shared == nil {
-		for _, r := range rows[1:] {
-			p.Joined[c.Line] = append(p.Joined[c.Line], r.Line)
-		}
 		return
 	}
+
 	isFraud := slices.ContainsFunc(rows, func(r *list.Customer) bool { return StatusOf(r) == list.StatusFraud }) ||
 		slices.ContainsFunc(spoiled, func(i int) bool { return p.Bad[i].Fraud })
 	for _, i := range spoiled {
 		p.Bad[i].Fraud = isFraud
 	}
 	for i, r := range rows {
-		p.Bad = append(p.Bad, list.BadRow{Line: r.Line, Problem: cmp.Or(problems[i], shared).Error(), References: []string{r.Reference}, Fraud: isFraud})
+		p.Bad = append(p.Bad, list.BadRow{
+			Line:       r.Line,
+			Problem:    cmp.Or(problems[i], shared).Error(),
+			References: []string{r.Reference},
+			Fraud:      isFraud,
+			IsOptional: len(rows) == 1 && len(spoiled) == 0 && StatusOf(r) == list.StatusRejected,
+		})
 	}
+}
+
+// addJoined adds one leaf for each group of rows, or none if one cannot be joined.
+func (p *Plan) addJoined(groups [][]*list.Customer, now time.Time) (err error) {
+	joined, loaded := make([]*list.Customer, len(groups)), make([]Submission, len(groups))
+	for i, rows := range groups {
+		if joined[i], err = join(rows); err != nil {
+			return err
+		}
+		if loaded[i], err = p.check(joined[i], now); err != nil {
+			return err
+		}
+	}
+
+	for i, c := range joined {
+		if err := p.addLeaf(c, loaded[i]); err != nil {
+			return err
+		}
+		for _, r := range groups[i][1:] {
+			p.Joined[c] = append(p.Joined[c], r.Line)
+		}
+	}
+	return nil
 }
 
 func errOtherRow(line int) error { return fmt.Errorf("line %d of the same customer is bad", line) }

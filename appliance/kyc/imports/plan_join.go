@@ -40,6 +40,29 @@ func areRepetitions(rows []*list.Customer) bool {
 // StatusOf returns one of list.Statuses.
 func StatusOf(c *list.Customer) string { return cmp.Or(c.History.Status, list.StatusCustomer) }
 
+// splitFraud returns the rows of a reference as one group or, if a customer is connected with a fraud, as the customer's and then the
+// fraud's. They may be its victim, and must stay screened. They get no picture of a fraud's row, which may show the impostor.
+func splitFraud(rows []*list.Customer) [][]*list.Customer {
+	var own, frauds []*list.Customer
+	for _, r := range rows {
+		if StatusOf(r) != list.StatusFraud {
+			own = append(own, r)
+			continue
+		}
+		frauds = append(frauds, r)
+		if r.History.HasAccount {
+			account, h := *r, r.History
+			account.History = &list.History{Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Risk: h.Risk, PEP: h.PEP}
+			own = append(own, &account)
+		}
+	}
+
+	if len(frauds) == 0 || !slices.ContainsFunc(own, func(r *list.Customer) bool { return StatusOf(r) == list.StatusCustomer }) {
+		return [][]*list.Customer{rows}
+	}
+	return [][]*list.Customer{own, frauds}
+}
+
 // join makes one customer of the rows of a reference, whatever their order. It has the line of the first.
 func join(rows []*list.Customer) (*list.Customer, error) {
 	if err := checkOnePerson(rows); err != nil {

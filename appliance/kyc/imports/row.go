@@ -43,9 +43,23 @@ type row struct {
 
 func encodeRow(c *list.Customer, pictures map[string][]byte) ([]byte, error) {
 	h := c.History
-	r := row{Reference: c.Reference, Kind: c.Kind, Names: c.Names, Nationalities: c.Nationalities, Documents: c.Documents, Parties: c.Parties,
-		Risk: h.Risk, Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Pictures: digestsOf(pictures),
-		EarlierReference: c.EarlierReference, Ended: h.Ended, Perpetrator: h.Perpetrator, PEP: h.PEP}
+	r := row{
+		Reference:        c.Reference,
+		Kind:             c.Kind,
+		Names:            c.Names,
+		Nationalities:    c.Nationalities,
+		Documents:        c.Documents,
+		Parties:          c.Parties,
+		Risk:             h.Risk,
+		Onboarded:        h.Onboarded,
+		LastReview:       h.LastReview,
+		Expiry:           h.Expiry,
+		Pictures:         digestsOf(pictures),
+		EarlierReference: c.EarlierReference,
+		Ended:            h.Ended,
+		Perpetrator:      h.Perpetrator,
+		PEP:              h.PEP,
+	}
 	if h.Status != list.StatusCustomer {
 		r.Status = h.Status
 	}

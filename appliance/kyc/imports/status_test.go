@@ -238,3 +238,18 @@ func TestStatusesWaitForTheUpgrade(t *testing.T) {
 	_, err := b.CustomerImports.Change(t.Context(), b.Officer, api.CustomerImportChange{Step: state.StepPropose, Files: &plan.Files}, nil)
 	assert.ErrorContains(t, err, "finalised", "proposing a file with fraud")
 }
+
+func TestCustomerWithAFraudStaysACustomer(t *testing.T) {
+	b := newBank(t)
+	b.AllowImportedFaces()
+	of, got := b.Import(emeka.Row("K-1", rafael.Selfie()).As(banktest.Perpetrator), emeka.Row("K-1", emeka.Selfie()))
+	r := b.record(*got[0].Subject)
+	assert.Equal(t, customers.Monitored, r.Status, "the status of an impostor's victim")
+	assert.True(t, len(r.Standing.Findings) == 1 && r.Standing.Findings[0].OfStranger, "want one finding, about a stranger; got %v", r.Standing.Findings)
+	assert.True(t, b.passes("K-1", emeka), "whether the victim re-authenticates")
+	b.UndoImport(of)
+
+	of, got = b.Import(ingrid.Row("K-2", ingrid.Selfie()), ingrid.Row("K-2", ingrid.Selfie()).As(banktest.Perpetrator))
+	assert.Equal(t, customers.UnderReview, b.record(*got[0].Subject).Status, "the status of a customer who is the fraudster")
+	assert.Equal(t, 1, b.UndoImport(of).Erased, "the people whom the undo has erased")
+}

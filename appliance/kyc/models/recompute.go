@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/audit"
@@ -37,6 +38,7 @@ type RecomputerConfig struct {
 	Store    *records.Store
 	Models   packs.Source
 	Verifier *measurement.Verifier
+	Policies *policy.Manager // for the layouts of imported scans
 }
 
 // Recomputer gives the stored faces the template that they lack during a model migration, from their selfies. It is

@@ -106,7 +106,11 @@ func (r *Recomputer) embedderOfScan(ctx context.Context, row *command.Session) (
 		return nil, err
 	}
 	return func(p *packs.Pack) (face.Template, error) {
-		found, err := r.Verifier.WithEngine(p.Engine).FindFiledFace(ctx, in)
+		active, err := r.Policies.For(row.Tenant, p.Calibration())
+		if err != nil {
+			return face.Template{}, err
+		}
+		found, err := r.Verifier.WithLayouts(active.Layouts).WithEngine(p.Engine).FindFiledFace(ctx, in)
 		return found.Template, err
 	}, nil
 }

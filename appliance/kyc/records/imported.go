@@ -49,7 +49,8 @@ func OpenImportedFacts(u *keys.Subject, row *command.Session) (all []ImportedFac
 		if f.At = time.Unix(0, e.AtNs).UTC(); !e.Pictures {
 			f.Face = ""
 		}
-		if f.Status = e.Status; e.EndedNs != 0 {
+		f.Status = e.Status
+		if e.EndedNs != 0 {
 			f.Ended = time.Unix(0, e.EndedNs).UTC()
 		}
 		all = append(all, f)

@@ -68,7 +68,8 @@ func (s *Service) recheckFindings(ctx context.Context, p *Standing) error {
 		if err != nil {
 			return err
 		}
-		if err := s.propose(ctx, f.session.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Rechecked: f.Source, Unfounded: isUnfounded, Basis: r.Basis}); err != nil {
+		found := &command.FollowUp{Rechecked: f.Source, Unfounded: isUnfounded, Basis: r.Basis}
+		if err := s.propose(ctx, f.session.Tenant, command.Type_FOLLOW_UP, found); err != nil {
 			return err
 		}
 	}

@@ -94,7 +94,8 @@ func otherUndecided(v *state.View, row *command.Session) ([]*command.Session, er
 	}
 	all, err := v.SessionsOfPerson(row.Tenant, row.Subject)
 	return slices.DeleteFunc(all, func(other *command.Session) bool {
-		return other.Id == row.Id || other.Subject != row.Subject || other.Outcome != "" || state.IsConsentWithdrawn(subject, other)
+		isUndecided := other.Outcome == "" && !state.IsMonitoring(other) // nobody has sent an imported scan here
+		return other.Id == row.Id || other.Subject != row.Subject || !isUndecided || state.IsConsentWithdrawn(subject, other)
 	}), err
 }
 

@@ -44,9 +44,19 @@ func (s *Server) importCustomer(r *request) (*api.ImportedCustomer, error) {
 func importedFactsResponse(all []records.ImportedFacts) *[]api.ImportedFacts {
 	var out []api.ImportedFacts
 	for _, f := range all {
-		out = append(out, api.ImportedFacts{Import: f.Import, At: f.At, LegalBasis: opt.Of(f.LegalBasis), Face: opt.Of(f.Face), Risk: opt.Of(f.Risk),
-			Onboarded: opt.Of(f.Onboarded), LastReview: opt.Of(f.LastReview), DocumentExpiry: opt.Of(f.Expiry),
-			Status: opt.Of(f.Status), Ended: opt.Of(f.Ended), Pep: opt.Of(f.PEP)})
+		out = append(out, api.ImportedFacts{
+			Import:         f.Import,
+			At:             f.At,
+			LegalBasis:     opt.Of(f.LegalBasis),
+			Face:           opt.Of(f.Face),
+			Risk:           opt.Of(f.Risk),
+			Onboarded:      opt.Of(f.Onboarded),
+			LastReview:     opt.Of(f.LastReview),
+			DocumentExpiry: opt.Of(f.Expiry),
+			Status:         opt.Of(f.Status),
+			Ended:          opt.Of(f.Ended),
+			Pep:            opt.Of(f.PEP),
+		})
 	}
 	return opt.Slice(out)
 }

@@ -15,7 +15,6 @@ import (
 const (
 	badRow       = "the row has a mistake"
 	noDocument   = "it has no picture of a document"
-	noSelfie     = "it has no selfie"
 	unopened     = "a picture is missing or cannot be opened"
 	undecodable  = "a picture cannot be decoded"
 	unclearFiles = "it is unclear which picture is which"
@@ -60,7 +59,11 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 	}
 	none := &list.History{Groups: make([]string, len(f.Groups))}
 	for _, b := range f.Bad {
-		in.rows = append(in.rows, row{line: b.Line, past: none, skipped: badRow, detail: b.Problem})
+		past := none
+		if b.Fraud {
+			past = &list.History{Status: list.StatusFraud, Groups: none.Groups}
+		}
+		in.rows = append(in.rows, row{line: b.Line, past: past, skipped: badRow, detail: b.Problem})
 	}
 	slices.SortFunc(in.rows, func(a, b row) int { return a.line - b.line })
 	return in, nil

@@ -1,6 +1,7 @@
 package banktest
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -41,29 +42,26 @@ func (p Person) Row(reference string, pictures ...Picture) Row {
 // Plan writes a file of customers that differs from every earlier one, and reads it for an import.
 func (b *Bank) Plan(rows ...Row) *imports.Plan {
 	b.t.Helper()
-	content := fmt.Appendf(nil, "reference,name,birth_date,documents,risk,last_review,selfie,document_front,export %d\n", b.shots.Add(1))
+	content := fmt.Appendf(nil, "reference,name,birth_date,documents,risk,last_review,selfie,document_front,status,closed,pep,export %d\n", b.shots.Add(1))
 	var pictures []Picture
+	options := list.CustomerOptions{History: true}
 	for _, r := range rows {
 		paths := map[string]string{}
 		for _, p := range r.Pictures {
 			paths[p.Slot], pictures = fmt.Sprintf("%d.jpg", len(pictures)), append(pictures, b.Take(p))
 		}
-		content = fmt.Appendf(content, "%s,%s,%s,%s,%s,%s,%s,%s,\n", r.Reference, r.Person.Name(), r.Person.Birth, r.Person.Number, r.Risk, r.LastReview,
-			paths[state.SlotSelfie], paths[state.SlotFront])
+		if r.Status == Perpetrator {
+			r.Status, options.Meanings.Perpetrators = list.StatusFraud, true
+		}
+		var closed string
+		if !r.Ended.IsZero() {
+			closed = r.Ended.Format(time.DateOnly)
+		}
+		content = fmt.Appendf(content, "%s,%s,%s,%s,%s,%s,%s,%s,%s,%s,%t,\n", r.Reference, r.Person.Name(), r.Person.Birth, r.Person.Number, r.Risk,
+			r.LastReview, paths[state.SlotSelfie], paths[state.SlotFront], cmp.Or(r.Status, list.StatusCustomer), closed, r.PEP)
 	}
-	file, err := list.ReadCustomers(b.t.Context(), "customers.csv", content, list.CustomerOptions{History: true, Unique: true}, b.Cluster.Now())
+	file, err := list.ReadCustomers(b.t.Context(), "customers.csv", content, options, b.Cluster.Now())
 	require.NoError(b.t, err, "reading the file of customers")
-	fraud := 0
-	for i, r := range rows {
-		h := file.Customers[i].History
-		h.Status, h.Ended, h.PEP = r.Status, r.Ended, r.PEP
-		if h.Perpetrator = r.Status == Perpetrator; h.Perpetrator {
-			h.Status = list.StatusFraud
-		}
-		if h.Status == list.StatusFraud {
-			fraud++
-		}
-	}
 	read := func(path string) ([]byte, error) {
 		var i int
 		_, err := fmt.Sscanf(path, "%d.jpg", &i)
@@ -72,7 +70,6 @@ func (b *Bank) Plan(rows ...Row) *imports.Plan {
 	plan, err := imports.NewPlan(b.t.Context(), content, file, read, b.Cluster.Now(), func(int, int) {})
 	require.NoError(b.t, err, "planning the import")
 	require.Empty(b.t, plan.Bad, "bad rows")
-	plan.Files.Fraud = fraud
 	return plan
 }
 
@@ -107,7 +104,7 @@ func (b *Bank) Import(rows ...Row) (of string, results []*api.ImportedCustomer) 
 	b.t.Helper()
 	plan := b.Plan(rows...)
 	of = b.ApproveImport(plan)
-	for i := range rows {
+	for i := range plan.Customers {
 		result, err := b.SendRow(plan, of, i)
 		require.NoError(b.t, err, "importing row %d", i)
 		results = append(results, result)

@@ -43,13 +43,17 @@ type History struct {
 	Ended time.Time
 	// Perpetrator means that a person with StatusFraud has committed the fraud, and is not its victim or only suspected.
 	Perpetrator bool
-	PEP         bool
+	// HasAccount means that a person with StatusFraud is still a customer too, as a victim may be.
+	HasAccount bool
+	PEP        bool
 }
 
 // BadRow is a row that was left out, with all that is wrong with it. Problem may quote its cells.
 type BadRow struct {
-	Line    int
-	Problem string
+	// IsOptional means that it is the only row of a rejected applicant. Release 0.6.0 skipped those, so it must not stop an import.
+	IsOptional bool
+	Line       int
+	Problem    string
 	// References holds the customer's reference, if the row has one. A row whose cells have shifted may have two.
 	References []string
 	Fraud      bool // the row, or another of its customer, is marked as fraud

@@ -62,6 +62,8 @@ func (r *customerReader) readStanding(h *History) {
 
 	const advice = "correct the row, or map that status to none"
 	switch isActive := slices.Contains(said, StatusCustomer) && !slices.Contains(said, StatusFormer); {
+	case h.Status == StatusFraud:
+		h.HasAccount = isActive && h.Ended.IsZero() && !says(StatusRejected) && !says(Review) && !says(StatusApplicant)
 	case isActive && h.Status == StatusRejected:
 		r.reportIn("status", "the person was rejected, but has the status of a customer: %s", advice)
 	case isActive && h.Status == StatusFormer && !h.Ended.IsZero():

@@ -71,7 +71,8 @@ Example:
 		Manual: `
 One person from compliance proposes it, which pauses the import, and another approves it.
 That erases the customers whom the import has created and nothing has touched since. The
-others are listed. They stay under monitoring, but lose the import's face, risk and dates.
+others are listed. They stay under monitoring, but lose the import's status, face, risk
+and dates. Its findings end, and so do the cases that only they have opened.
 If it is interrupted, run it again. An import that is not approved yet is withdrawn at once.
 
 Examples:
@@ -155,7 +156,7 @@ func (o *importOptions) carryOut(ctx context.Context, c *cli.Call, n *client.Cli
 		return err
 	}
 	defer report.discard()
-	isFaulty, of := (len(plan.Bad) > 0 && !o.skipBadRows) || len(plan.Customers) == 0, ""
+	isFaulty, of := (r.Results[badRow] > 0 && !o.skipBadRows) || len(plan.Customers) == 0, ""
 	if !isFaulty && !o.dryRun {
 		if r.Import, err = o.authorise(ctx, n, plan.Files); err != nil || r.Import.State == state.ImportProposed {
 			return err

@@ -23,9 +23,8 @@ import (
 
 // These are the results of rows that are not sent.
 const (
-	badRow     = "bad"
-	skippedRow = "skipped"
-	joinedRow  = "joined" // it is sent as part of an earlier row
+	badRow    = "bad"
+	joinedRow = "joined" // it is sent as part of an earlier row
 )
 
 // maxShownProblems limits the problems that are printed. The file of rows has all.
@@ -180,10 +179,14 @@ func newImportReport(dir string, plan *imports.Plan, result *importResult, total
 			c.Reference = bad.References[0]
 		}
 		r.leaveOut(bad)
-		err = cmp.Or(err, r.write(c, &api.ImportedCustomer{Result: badRow, Problem: &bad.Problem}, bad.Fraud))
+		result := &api.ImportedCustomer{Result: badRow, Problem: &bad.Problem}
+		if bad.IsOptional {
+			result.Result, result.Notes = imports.Skipped, []string{"the bank has rejected this person"}
+		}
+		err = cmp.Or(err, r.write(c, result, bad.Fraud))
 	}
 	for _, line := range totals {
-		err = cmp.Or(err, r.write(&list.Customer{Line: line}, &api.ImportedCustomer{Result: skippedRow, Notes: []string{"the row is a total"}}, false))
+		err = cmp.Or(err, r.write(&list.Customer{Line: line}, &api.ImportedCustomer{Result: imports.Skipped, Notes: []string{"the row is a total"}}, false))
 	}
 	return r, err
 }
@@ -224,17 +227,17 @@ func (r *importReport) add(i int, got *api.ImportedCustomer) error {
 	if c.PlaceholderBirth {
 		got.Notes = append(got.Notes, "the date of birth is a placeholder, and was treated as unknown")
 	}
-	if got.Problem != nil && got.Face == nil && got.Result != imports.Refused && got.Result != imports.Expired {
+	if got.Problem != nil && got.Face == nil && got.Result != imports.Refused && got.Result != imports.Skipped {
 		*got.Problem += ", so the row's pictures are left out"
 	}
 	isRefused, isFraud := got.Result == imports.Refused, imports.StatusOf(c) == list.StatusFraud
 	err := r.write(c, got, isRefused && isFraud)
 	joined := &api.ImportedCustomer{Result: joinedRow, Subject: got.Subject, Notes: []string{fmt.Sprintf("the row is part of line %d", c.Line)}}
-	for _, line := range r.plan.Joined[c.Line] {
+	for _, line := range r.plan.Joined[c] {
 		err = cmp.Or(err, r.write(&list.Customer{Line: line, Reference: c.Reference, History: c.History}, joined, false))
 	}
 	if isRefused {
-		for _, line := range append([]int{c.Line}, r.plan.Joined[c.Line]...) {
+		for _, line := range append([]int{c.Line}, r.plan.Joined[c]...) {
 			r.leaveOut(list.BadRow{Line: line, Problem: cli.ValueOr(got.Problem, got.Result), Fraud: isFraud})
 		}
 	}

@@ -38,6 +38,13 @@ func (s *rowSender) sendAll(ctx context.Context, done func(int, *api.ImportedCus
 		turn, next := previous, make(chan struct{})
 		previous = next
 		group.Go(func() error {
+			if i > 0 && s.plan.Customers[i-1].Reference == s.plan.Customers[i].Reference { // a customer comes before their fraud
+				select {
+				case <-turn:
+				case <-inGroup.Done():
+					return nil
+				}
+			}
 			result, err := s.send(inGroup, i)
 			if err != nil { // at once, so that the rows before it end too
 				return fmt.Errorf("line %d: %w", s.plan.Customers[i].Line, err)
