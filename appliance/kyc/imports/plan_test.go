@@ -38,8 +38,8 @@ func TestRowsOfAReferenceMakeOneHistory(t *testing.T) {
 		"customer,2010,,,a":      {"approved,2010-01-01,2015-01-01,,a", "approved,2021-01-01,,,"},
 		"customer,2010,,,b":      {"approved,2010-01-01,,,a", "approved,2021-01-01,,,b"},
 		"former,2010,2024,,b":    {"approved,2010-01-01,2024-01-01,,a", "approved,2012-01-01,2015-01-01,,b"},
-		"fraud,2010,,,b":         {"approved,2010-01-01,,,a", "fraud,2012-01-01,,,b"},
-		"fraud,2010,,,":          {"approved,2010-01-01,,,a", "fraud,2012-01-01,,,"},
+		"fraud,2010,,,b":         {"approved,2010-01-01,2011-01-01,,a", "fraud,2012-01-01,,,b"},
+		"fraud,2010,,,":          {"approved,2010-01-01,2011-01-01,,a", "fraud,2012-01-01,,,"},
 		"applicant,2022,,,a":     {"rejected,2020-01-01,,,a", "pending,2022-01-01,,,"},
 		"customer,,,medium,same": {"approved,,,low,same", ",,,medium,same"},
 	} {
@@ -55,8 +55,23 @@ func TestRowsOfAReferenceMakeOneHistory(t *testing.T) {
 	}
 }
 
+func TestFraudIsAddedToACustomer(t *testing.T) {
+	p := planOf(t, "1,Otto Hill,1980-03-04,fraud,,,,b", "1,Anna Berg,1970-01-02,approved,,,,a")
+	var got []string
+	for _, c := range p.Customers {
+		got = append(got, StatusOf(c), c.Names[0], c.History.Selfie)
+	}
+	assert.Equal(t, []string{"customer", "Anna Berg", "a", "fraud", "Otto Hill", "b"}, got, "the leaves; bad rows: %v", p.Bad)
+}
+
+func TestABadRejectionStopsNothing(t *testing.T) {
+	p := planOf(t, "1,Anna Berg,,rejected,,,,missing", "2,Bo Lind,,fraud,,,,missing")
+	require.Len(t, p.Bad, 2, "the bad rows")
+	assert.Equal(t, []bool{true, false}, []bool{p.Bad[0].IsOptional, p.Bad[1].IsOptional}, "whether a rejection and a fraud may be skipped")
+}
+
 func TestOneBadRowKeepsItsCustomerOut(t *testing.T) {
-	for _, bad := range []string{"1,Anna Berg,1970-01-02,7,,,,", "1,Anna Berg,1970-01-02,,,,,missing", "1,Anna Berg", "1,Otto Hill,1980-03-04,,,,,",
+	for _, bad := range []string{"1,Anna Berg,1970-01-02,7,,,,", "1,Anna Berg,1970-01-02,,,,,missing", "1,Anna Berg", "1,Otto Hill,1980-03-04,rejected,,,,",
 		"1,Anna Berg,2030-01-01,,,,,"} {
 		p := planOf(t, bad, "2,Bo Lind,,,,,,", "1,Anna Berg,1970-01-02,fraud,,,,")
 		require.Len(t, p.Customers, 1, "customers beside %q", bad)

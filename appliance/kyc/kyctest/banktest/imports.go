@@ -105,6 +105,7 @@ func (b *Bank) Import(rows ...Row) (of string, results []*api.ImportedCustomer) 
 	plan := b.Plan(rows...)
 	of = b.ApproveImport(plan)
 	for i := range plan.Customers {
+		b.Cluster.Advance(time.Millisecond) // so that the ids are in the order of the rows
 		result, err := b.SendRow(plan, of, i)
 		require.NoError(b.t, err, "importing row %d", i)
 		results = append(results, result)

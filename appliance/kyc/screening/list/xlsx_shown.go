@@ -14,8 +14,11 @@ const maxFormat = 255
 // formatToken matches one element of a number format.
 var formatToken = regexp.MustCompile(`(?is)"[^"]*"|\[[^\]]*\]|[\\_*].|general|.`)
 
+// plainFormat matches a format that only groups thousands or adds decimals.
+var plainFormat = regexp.MustCompile(`^(#,##)?0(\.0+)?(_.)?(;|$)`)
+
 // shown returns a cell of the current row as a spreadsheet shows it, given the text that eachRow has for it. If the cell's
-// format cannot be rendered, or depends on the reader's locale, it returns text and that format.
+// format cannot be rendered, it returns text and that format.
 func (w *workbook) shown(column int, text string) (_, unrendered string) {
 	if column >= len(w.row) || text == "" {
 		return text, ""
@@ -45,6 +48,9 @@ func (w *workbook) shown(column int, text string) (_, unrendered string) {
 		}
 		digits := strconv.FormatFloat(n, 'f', -1, 64)
 		rendered, ok = renderSection(sections[0], digits, true)
+		if !ok && plainFormat.MatchString(f.code) { // separators differ by locale, and are no part of a reference
+			rendered, ok = text, true
+		}
 		ok = ok && !strings.ContainsAny(digits, "-.") && (n > 0 || len(sections) < 3)
 	}
 	if !ok {

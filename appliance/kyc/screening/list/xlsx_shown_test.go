@@ -24,13 +24,15 @@ func TestACellIsReadAsItIsShown(t *testing.T) {
 		{`[Blue]0_);\(0\)`, "", "7", "7"},
 		{`"C"General`, "", "7", "C7"},
 		{`#,##0`, "", "418", "418"},
+		{`#,##0`, "", "1234", "1234"},
+		{`0.00`, "", "7", "7"},
 		{`"K-"@`, "str", "a1", "K-a1"},
 		{`"K-"000`, "str", "a1", "a1"},
 	} {
 		got, unrendered := showCell(c[0], c[1], c[2])
 		assert.Equal(t, []string{c[3], ""}, []string{got, unrendered}, "cell %q", c)
 	}
-	for _, code := range []string{`#,##0`, `0.00`, `0%`, `[<=999]000;0-000`, `0.00E+00`, `# ?/?`, `"K"`, `h:mm`} {
+	for _, code := range []string{`"K-"#,##0`, `0%`, `[<=999]000;0-000`, `0.00E+00`, `# ?/?`, `"K"`, `h:mm`} {
 		_, unrendered := showCell(code, "", "1234")
 		assert.Equal(t, code, unrendered, "the format that is named")
 	}
@@ -44,7 +46,7 @@ func TestAReferenceKeepsWhatWasReadBefore(t *testing.T) {
 		"xl/workbook.xml":            `<workbook><sheets><sheet name="S" id="1"/></sheets></workbook>`,
 		"xl/_rels/workbook.xml.rels": `<R><Relationship Id="1" Target="s.xml"/><Relationship Id="2" Type="styles" Target="f.xml"/></R>`,
 		"xl/f.xml": `<S><numFmts><numFmt numFmtId="164" formatCode="\K-00000"/></numFmts>` +
-			`<cellXfs><xf numFmtId="164"/><xf numFmtId="4"/></cellXfs></S>`,
+			`<cellXfs><xf numFmtId="164"/><xf numFmtId="9"/></cellXfs></S>`,
 		"xl/s.xml": `<S><row>` + text("name") + text("ref") + `</row><row>` + text("Anna Berg") + `<c><v>418</v></c></row>` +
 			`<row>` + text("Bo Lind") + `<c s="1"><v>7</v></c></row></S>`,
 	} {
@@ -57,7 +59,7 @@ func TestAReferenceKeepsWhatWasReadBefore(t *testing.T) {
 	f, err := ReadCustomers(t.Context(), "c.xlsx", b.Bytes(), CustomerOptions{History: true}, time.Unix(2e9, 0))
 	require.NoError(t, err)
 	assert.Equal(t, []string{"K-00418", "00418"}, []string{f.Customers[0].Reference, f.Customers[0].EarlierReference}, "references")
-	assert.Contains(t, f.Bad[0].Problem, `"#,##0.00"`, "problem of the reference with decimals")
+	assert.Contains(t, f.Bad[0].Problem, `"0%"`, "problem of the reference that is a percentage")
 }
 
 func FuzzShownCell(f *testing.F) {

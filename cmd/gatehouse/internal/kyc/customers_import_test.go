@@ -92,9 +92,9 @@ func TestBadRowsCanBeCorrectedAndSentAgain(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(string(written), ",7\r", ",high\r")), 0o600))
 	_, corrected := planFile(t, path)
-	require.Len(t, corrected.Customers, 2, "customers in the corrected file; bad rows: %v", corrected.Bad)
-	c := corrected.Customers[0]
-	assert.Equal(t, []string{"-3", list.StatusFraud}, []string{c.Reference, c.History.Status}, "the first customer")
+	require.Len(t, corrected.Customers, 3, "leaves in the corrected file; bad rows: %v", corrected.Bad)
+	c := corrected.Customers[1]
+	assert.Equal(t, []string{"-3", list.StatusFraud}, []string{c.Reference, c.History.Status}, "the fraud of the first customer")
 	assert.Empty(t, c.Unread, "cells of ignored columns")
 
 	path, err = writeBadRows(t.Context(), ".", file, plan.Bad)
