@@ -3121,7 +3121,7 @@ type ImportedCustomer struct {
 	FalsePairs float64  `json:"false_pairs"`
 	Notes      []string `json:"notes"`
 
-	// Problem Why the row or a picture was left out
+	// Problem Why the row or a picture was left out, or that its face replaces another person's
 	Problem *string `json:"problem,omitempty"`
 
 	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `skipped` if only a finalised upgrade can store the row's status; `pictures_needed` if a new row came without them

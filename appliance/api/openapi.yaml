@@ -8611,7 +8611,7 @@ components:
         result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `skipped` if only a finalised upgrade can store the row's status; `pictures_needed` if a new row came without them"}
         subject: {type: string}
         face: {type: string, description: "Where the imported face is from: `photograph` or `document`"}
-        problem: {type: string, description: Why the row or a picture was left out}
+        problem: {type: string, description: "Why the row or a picture was left out, or that its face replaces another person's"}
         notes: {type: array, items: {type: string}}
         screening: {type: string, description: "`clear`, `alert` or `not screened`"}
         case: {type: string, description: The open case}

@@ -394,7 +394,7 @@ func (w *world) reopened(v *visit) {
 	w.corrected = v.person
 	for _, o := range w.visitsOf(v) {
 		if o.before.isCleared() && o.inCase {
-			w.raise(o, doubt, o == v)
+			w.raise(o, doubt, o == v && o.application == nil)
 		}
 	}
 	w.screenReopened(v)

@@ -263,6 +263,9 @@ func (w *world) observe() {
 	known := len(w.visits)
 	require.NoError(w.t, store.State.View(func(view *state.View) error {
 		rows, err := view.Sessions(kyctest.Bank, "", 1000)
+		slices.SortStableFunc(rows, func(a, b *command.Session) int { // one step can bring an application and its impostor's record
+			return cmp.Compare(min(1, len(a.AlertsOf)), min(1, len(b.AlertsOf)))
+		})
 		for _, row := range rows {
 			if w.followImpostor(row) {
 				continue

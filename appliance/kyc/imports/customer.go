@@ -55,6 +55,7 @@ type attempt struct {
 	marks     *command.Marks // of an application with the status fraud
 	// hasPictures means that the record is to have the row's pictures, and areExpired that their retention has ended.
 	hasPictures, areExpired bool
+	warning                 string // a problem that leaves nothing out, and is not stored
 	out                     api.ImportedCustomer
 }
 
@@ -74,6 +75,7 @@ func (s *Service) Import(ctx context.Context, c access.Caller, in Submission) (*
 			return nil, err
 		}
 		if err := a.run(ctx, customer); !records.IsListsChanged(err) && !records.IsModelsChanged(err) && !records.ShouldRetry(ctx, err) {
+			a.out.Problem = cmp.Or(a.out.Problem, opt.Of(a.warning))
 			return &a.out, err
 		}
 	}
@@ -261,6 +263,12 @@ func (a *attempt) resolve(c standing.ImportConflicts) {
 		a.out.Face = new(faceSource(a.pictures.files[state.SlotSelfie] != nil))
 		if state.HasImportedFace(a.found.Record()) {
 			a.out.Notes = append(a.out.Notes, "the pictures replace those of an earlier import")
+		}
+		if c.Replaced {
+			a.warning = "the row replaces an imported face by another person's; check that it is the right one"
+		}
+		if len(c.Passed) > 0 {
+			a.warning += ". The earlier one has passed these re-authentications: " + strings.Join(c.Passed, ", ")
 		}
 	}
 }

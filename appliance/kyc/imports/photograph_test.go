@@ -29,9 +29,10 @@ func (b bank) swap() (of string, returned []*session.Session) {
 func TestCorrectedPhotographEndsItsSuspicions(t *testing.T) {
 	right := []banktest.Row{emeka.Row("K-1", emeka.Selfie()), ingrid.Row("K-2", ingrid.Selfie())}
 	for name, correct := range map[string]func(bank, string){
-		"a corrected file": func(b bank, _ string) { b.Import(right...) },
-		"an undo":          func(b bank, of string) { b.UndoImport(of) },
-		"both":             func(b bank, of string) { b.UndoImport(of); b.Import(right...) },
+		"a corrected file":   func(b bank, _ string) { b.Import(right...) },
+		"in the other order": func(b bank, _ string) { b.Import(right[1], right[0]) },
+		"an undo":            func(b bank, of string) { b.UndoImport(of) },
+		"both":               func(b bank, of string) { b.UndoImport(of); b.Import(right...) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBank(t)
@@ -77,4 +78,15 @@ func TestTwoVotesCorrectAPhotograph(t *testing.T) {
 	require.NoError(t, b.CatchUp(t.Context()), "following up")
 	assert.True(t, b.passes("K-1", emeka), "whether the customer re-authenticates")
 	assert.Empty(t, b.record(shown.Subject).Standing.Findings, "the findings of the other person after the correction")
+}
+
+func TestCorrectionNamesWhatTheWrongFaceHasPassed(t *testing.T) {
+	b := newBank(t)
+	b.AllowImportedFaces()
+	b.importOne(emeka.Row("K-1", rafael.Selfie()))
+	s := b.Reauthenticate("K-1", rafael.Selfie())
+	got := b.importOne(emeka.Row("K-1", emeka.Selfie()))
+	require.NotNil(t, got.Problem, "the warning of the corrected row")
+	assert.Contains(t, *got.Problem, s.Id, "the warning of the corrected row")
+	assert.Nil(t, b.importOne(emeka.Row("K-1", emeka.Selfie())).Problem, "the warning for a newer photograph of the same person")
 }

@@ -41,9 +41,13 @@ func areRepetitions(rows []*list.Customer) bool {
 func StatusOf(c *list.Customer) string { return cmp.Or(c.History.Status, list.StatusCustomer) }
 
 // splitFraud returns the rows of a reference as one group or, if a customer is connected with a fraud, as the customer's and then the
-// fraud's. They may be its victim, and must stay screened. They get no picture of a fraud's row, which may show the impostor.
+// fraud's. They may be its victim, and must stay screened. They get the pictures of an open account with a fraud only if they have no
+// others, because those may show an impostor, but a customer without a face could be taken over.
 func splitFraud(rows []*list.Customer) [][]*list.Customer {
 	var own, frauds []*list.Customer
+	hasPictures := slices.ContainsFunc(rows, func(r *list.Customer) bool {
+		return StatusOf(r) == list.StatusCustomer && r.History.Selfie+r.History.Front+r.History.Back != ""
+	})
 	for _, r := range rows {
 		if StatusOf(r) != list.StatusFraud {
 			own = append(own, r)
@@ -53,6 +57,10 @@ func splitFraud(rows []*list.Customer) [][]*list.Customer {
 		if r.History.HasAccount {
 			account, h := *r, r.History
 			account.History = &list.History{Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Risk: h.Risk, PEP: h.PEP}
+			if !hasPictures {
+				account.History.Front, account.History.Back = h.Front, h.Back
+				account.History.Selfie = h.Selfie
+			}
 			own = append(own, &account)
 		}
 	}
@@ -151,10 +159,11 @@ func byPrecedence(a, b *list.Customer) int {
 // joinHistories is given rows in the order of their precedence.
 func joinHistories(rows []*list.Customer) *list.History {
 	first := rows[0].History
-	h := &list.History{Status: first.Status, Outcome: first.Outcome, Perpetrator: first.Perpetrator, Onboarded: first.Onboarded}
+	h := &list.History{Status: first.Status, Outcome: first.Outcome, Onboarded: first.Onboarded}
 	ratings, isOpen := []string{"", "low", "medium", "high"}, false
 	for _, c := range rows {
 		r := c.History
+		h.Perpetrator = h.Perpetrator || r.Perpetrator
 		h.PEP, h.Ended = h.PEP || r.PEP, later(h.Ended, r.Ended)
 		if slices.Index(ratings, r.Risk) > slices.Index(ratings, h.Risk) {
 			h.Risk = r.Risk

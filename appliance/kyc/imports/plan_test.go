@@ -89,3 +89,12 @@ func TestRowsOfPlainCustomersAreThoseOfTheEarlierRelease(t *testing.T) {
 	const want = `{"reference":"1","names":["Anna Berg"],"births":["1970-03-25"],"risk":"low","onboarded":"2020-01-02T00:00:00Z"}`
 	assert.Equal(t, want, string(s.Row), "the leaf")
 }
+
+func TestOpenAccountWithAFraudKeepsItsFace(t *testing.T) {
+	now, content := time.Unix(2e9, 0), []byte("reference,name,status,fraud,selfie\n1,Anna Berg,active,yes,a\n")
+	file, err := list.ReadCustomers(t.Context(), "c.csv", content, list.CustomerOptions{History: true}, now)
+	require.NoError(t, err, "reading the file")
+	groups := splitFraud([]*list.Customer{&file.Customers[0]})
+	require.Len(t, groups, 2, "the customer and the fraud")
+	assert.Equal(t, list.History{Selfie: "a"}, *groups[0][0].History, "the customer's history")
+}

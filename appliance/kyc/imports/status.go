@@ -11,11 +11,15 @@ import (
 // applyRetention leaves out what the tenant's retention would delete at once of somebody who is not on file.
 func (a *attempt) applyRetention(v *state.View) error {
 	r, err := v.Retention(a.caller.Tenant)
-	if err != nil || r.Periods == nil || a.row.endedNs() == 0 {
+	periods := r.GetPeriods()
+	if r.GetFromNs() != 0 { // others are approved, and apply within a day
+		periods = r.Next
+	}
+	if err != nil || periods == nil || a.row.endedNs() == 0 {
 		return err
 	}
 
-	switch dates, now := state.DatesAfter(a.row.endedNs(), r.Periods), a.store.Now().UnixNano(); {
+	switch dates, now := state.DatesAfter(a.row.endedNs(), periods), a.store.Now().UnixNano(); {
 	case dates.ResultsNs <= now:
 		a.out.Result, a.out.Notes = Expired, append(a.out.Notes, "the person is past their retention, and is not imported")
 	case max(dates.PicturesNs, dates.TemplatesNs) <= now && len(a.row.Pictures) > 0:
@@ -39,7 +43,7 @@ func (a *attempt) noteStatus(v *state.View) error {
 	case p.Status == standing.Former:
 	case isVerified:
 		a.out.Notes = append(a.out.Notes, "the person was verified here, and stays a customer; 'gatehouse subject relationship' ends that")
-	case a.row.isApplication() && record != nil && record.MonitoringEndedNs == 0:
+	case a.row.isApplication() && a.row.Status != state.ImportedFraud && record != nil && record.MonitoringEndedNs == 0:
 		a.out.Notes = append(a.out.Notes, "an earlier file has made this person a customer, and they stay one; undo that import, or end their monitoring")
 	}
 	return nil

@@ -50,8 +50,9 @@ func OpenImportedFacts(u *keys.Subject, row *command.Session) (all []ImportedFac
 			f.Face = ""
 		}
 		f.Status = e.Status
-		if e.EndedNs != 0 {
-			f.Ended = time.Unix(0, e.EndedNs).UTC()
+		ended := time.Unix(0, e.EndedNs).UTC()
+		if e.EndedNs != 0 && !ended.Equal(f.Onboarded) && !ended.Equal(f.LastReview) { // which stand in for an application's end
+			f.Ended = ended
 		}
 		all = append(all, f)
 	}

@@ -62,6 +62,9 @@ func (f *Finding) keyOf(way Way) string { return f.key + "/" + string(way) }
 // IsImported reports whether the finding is from the bank's archive.
 func (f *Finding) IsImported() bool { return f.Kind == Fraud && state.IsApplication(f.session) }
 
+// IsPassedOn reports whether the finding is only the doubt that another has cast on a customer.
+func (f *Finding) IsPassedOn() bool { return state.IsPassedOn(f.row) }
+
 // isReplay reports whether the finding's selfie may show somebody who was not there.
 func (f *Finding) isReplay() bool {
 	return f.row != nil && (f.row.Replayed || f.session.Marks.GetReplayed() && !state.ShowsPresenter(f.session, f.row))

@@ -16,6 +16,10 @@ import (
 type ImportConflicts struct {
 	Identity, Face bool // under the row's reference
 	Holder         bool // the document is on file with another face
+	// Replaced means that the imported face, which the row's would replace, is another person's. Passed holds the re-authentications
+	// that were approved with it.
+	Replaced bool
+	Passed   []string
 }
 
 // CompareImport compares a row with what is on file, apart from the pictures that it would replace. The applicant's session is
@@ -40,7 +44,19 @@ func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConf
 	}
 
 	changes := person.Compare(record, p)
-	return ImportConflicts{Identity: changes.Has(person.WholeIdentity), Face: changes.Has(person.OtherFace), Holder: changes.Has(person.OtherHolder)}, nil
+	c = ImportConflicts{Identity: changes.Has(person.WholeIdentity), Face: changes.Has(person.OtherFace), Holder: changes.Has(person.OtherHolder)}
+	if !state.HasImportedFace(a.Session) {
+		return c, nil
+	}
+
+	k, err := s.compare(ctx, a, a.Session, fromTemplate)
+	c.Replaced = similarityOf(k) == person.Different
+	for _, x := range r.own[0].Sessions {
+		if c.Replaced && x.FaceSession == a.Session.Id && x.State == state.Approved && x.SubmittedNs >= a.Session.Imported.FaceNs {
+			c.Passed = append(c.Passed, x.Id)
+		}
+	}
+	return c, err
 }
 
 // MarkApplication returns what the row of an application says about who came, if a finding is to rest on it. The applicant has the face

@@ -36,6 +36,9 @@ func (s *Service) compareFace(ctx context.Context, a *Applicant, record person.R
 			return k, nil
 		}
 	}
+	if x := a.Session; len(known) > 0 && x.State == state.InReview && state.IsStranger(x) { // a picture is gone, but the rules have seen both
+		p.Similarity, p.ComparedWith = person.Different, known[0]
+	}
 	return nil, nil
 }
 

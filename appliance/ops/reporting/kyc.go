@@ -88,6 +88,7 @@ type Session struct {
 	Monitored         *records.Customer `json:"monitored_customer,omitempty"`
 	AlertsOf          string            `json:"alerts_of,omitempty"` // the detached session whose alerts the record keeps
 	MonitoringEndedAt time.Time         `json:"monitoring_ended_at,omitzero"`
+	isApplication     bool              // of an import
 	// Imports holds what imports have said. PicturesUndone means that the pictures are from one that was undone.
 	Imports        []records.ImportedFacts `json:"imports,omitempty"`
 	PicturesUndone bool                    `json:"pictures_undone,omitempty"`

@@ -22,6 +22,9 @@ func (x *Session) kind() string {
 	if len(x.Imports) > 0 {
 		return "Imported record"
 	}
+	if x.isApplication {
+		return "Imported application"
+	}
 	if x.Monitored != nil {
 		return "Monitoring record"
 	}
@@ -53,6 +56,11 @@ func (x *Session) outcome() document.Notice {
 	}
 	if x.AlertsOf != "" {
 		n.Text = join("\n", "These findings are from the verification "+x.AlertsOf+", under another customer's reference.", n.Text)
+	} else if x.isApplication {
+		n.Text = join("\n", "The application is from the bank's archive, and has made nobody a customer.", n.Text)
+		if x.State == state.Unmonitored {
+			n.Title = "Imported"
+		}
 	} else if x.Monitored != nil {
 		n.Text = join("\n", "The customer is from a file of the bank. No identity was verified here.", n.Text)
 	}

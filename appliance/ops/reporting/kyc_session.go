@@ -56,6 +56,9 @@ func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Ses
 
 // addInput adds what the bank has sent.
 func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (err error) {
+	if state.IsApplication(row) { // it was never monitored
+		x.MonitoringEndedAt, x.isApplication = time.Time{}, true
+	}
 	if state.IsMonitoring(row) {
 		if x.Imports, err = records.OpenImportedFacts(u, row); err != nil {
 			return err

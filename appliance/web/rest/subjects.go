@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/audit"
+	"gatehouse/store/state"
 )
 
 func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
@@ -21,6 +22,9 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 	out.LastScreenedAt, out.ScreenedLists = opt.Of(u.LastScreened.At), opt.Slice(u.LastScreened.Lists)
 	if m := u.Monitoring; m != nil {
 		out.Monitoring = &api.Monitoring{Session: m.Id, State: m.State, Since: timeFromNs(m.CreatedNs), EndedAt: opt.Time(m.MonitoringEndedNs)}
+		if state.IsApplication(m) { // it was never monitored
+			out.Monitoring.EndedAt = nil
+		}
 	}
 	if p := u.Person; p.Relationship != "" {
 		out.Relationship = &api.Relationship{State: api.RelationshipState(p.Relationship), Since: timeFromNs(p.RelationshipNs)}

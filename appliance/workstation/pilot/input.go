@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
@@ -47,7 +48,14 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 		return nil, &list.ColumnsError{Err: errors.New("no header is known to mean document_front"), Columns: f.Columns}
 	}
 	in := &Input{rows: make([]row, 0, len(f.Customers)+len(f.Bad)), groupBy: f.Groups}
+	seen := map[[6]string]bool{}
 	for _, c := range f.Customers {
+		h := c.History
+		onboarding := [6]string{c.Reference, h.Front, h.Back, h.Selfie, h.Outcome, strconv.FormatBool(h.Status == list.StatusFraud)}
+		if seen[onboarding] { // a further account
+			continue
+		}
+		seen[onboarding] = c.Reference != "" && h.Front != ""
 		r := row{line: c.Line, reference: c.Reference, past: c.History}
 		if c.Kind != list.Organisation && measurement.CheckExpectedName(c.Names[0]) == nil {
 			r.expected.Name = c.Names[0]
@@ -57,13 +65,15 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 		}
 		in.rows = append(in.rows, r)
 	}
-	none := &list.History{Groups: make([]string, len(f.Groups))}
 	for _, b := range f.Bad {
-		past := none
+		r := row{line: b.Line, past: &list.History{Outcome: b.Outcome, Groups: make([]string, len(f.Groups))}, skipped: badRow, detail: b.Problem}
 		if b.Fraud {
-			past = &list.History{Status: list.StatusFraud, Groups: none.Groups}
+			r.past.Status = list.StatusFraud
 		}
-		in.rows = append(in.rows, row{line: b.Line, past: past, skipped: badRow, detail: b.Problem})
+		if len(b.References) == 1 {
+			r.reference = b.References[0]
+		}
+		in.rows = append(in.rows, r)
 	}
 	slices.SortFunc(in.rows, func(a, b row) int { return a.line - b.line })
 	return in, nil

@@ -230,7 +230,8 @@ func TestAnInterruptedPilotKeepsWhatHasNotChanged(t *testing.T) {
 }
 
 func TestThePageHasFiguresAndNobodysName(t *testing.T) {
-	r, page, columns := finish(t, simulate(t, honestRows(200)+honest(3, "Tiny")+"K-900,Emeka Zoltowska,,2015-03-01,approved,p900,p7,Tiny\n"))
+	secondAccount, returning := honest(3, "Tiny"), strings.Replace(honest(3, "Tiny"), "p3,p3", "p3,p03", 1)
+	r, page, columns := finish(t, simulate(t, honestRows(200)+secondAccount+returning+"K-900,Emeka Zoltowska,,2015-03-01,approved,p900,p7,Tiny\n"))
 	assert.Equal(t, []string{"", "9"}, columns["same_face_as_row"][200:], "a returning customer, and a second identity")
 	assert.InDelta(t, 0.6, r.Duplicates.ExpectedFalse, 0.4, "at most half the rows times the FPIR")
 	assert.Equal(t, stricter, columns["agreement"][201])

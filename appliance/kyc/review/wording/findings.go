@@ -27,6 +27,8 @@ func Standing(f *standing.Finding, codes []string) string {
 		return withReasons("An applicant does not fit a photograph from the bank’s archive, which may be wrong", codes)
 	case len(codes) > 0:
 		text = "Suspected of fraud"
+	case f.IsPassedOn():
+		text = "In doubt, because of another finding or an escalation"
 	default:
 		text = "In doubt, because the verification was reopened or escalated"
 	}

@@ -111,6 +111,7 @@ type customerReader struct {
 	now     time.Time
 
 	earlier                string            // the current row's EarlierReference
+	outcome                BadRow            // the line and the outcome of the row that was last read
 	bad                    map[int]BadRow    // by line, without the problem
 	numbered               map[string]bool   // the flags in which 1 is a code, by header
 	prefixes               map[string]string // see cleanPrefixes
@@ -424,6 +425,7 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 	}
 	clear(r.cells)
 	copy(r.cells, cells)
+	r.clearPlaceholders()
 	c := Customer{Line: line, Reference: trimmed(cmp.Or(r.cell("reference"), r.cell("other_reference"))), EarlierReference: r.earlier}
 	r.own.line = line
 	if r.History {

@@ -15,6 +15,8 @@ const (
 	None = "none"
 	Yes  = "yes"
 	No   = "no"
+	// Perpetrator is fraud that the person has committed, whatever Meanings.Perpetrators says.
+	Perpetrator = "perpetrator"
 )
 
 // OtherValues stands, in Meanings.Values, for every text of a column that is not empty and has no other meaning.
@@ -27,8 +29,10 @@ const maxValues = 1000
 func MeaningsOf(field string) []string {
 	switch field {
 	case "outcome", "status":
-		return []string{Approved, Review, StatusCustomer, StatusFormer, StatusApplicant, StatusRejected, StatusFraud, None}
-	case "fraud", "pep":
+		return []string{Approved, Review, StatusCustomer, StatusFormer, StatusApplicant, StatusRejected, StatusFraud, Perpetrator, None}
+	case "fraud":
+		return []string{Yes, No, Perpetrator}
+	case "pep":
 		return []string{Yes, No}
 	case "risk":
 		return []string{"low", "medium", "high", None}
@@ -36,6 +40,15 @@ func MeaningsOf(field string) []string {
 		return []string{string(Person), string(Organisation), string(Vessel), string(Aircraft), None}
 	}
 	return nil
+}
+
+// clearPlaceholders empties the cells of the current row that the mapping calls None, in columns that are not coded.
+func (r *customerReader) clearPlaceholders() {
+	for i, c := range r.columns {
+		if given := r.Meanings.Values[c.Header]; given != nil && MeaningsOf(c.Field) == nil && given[clean(r.cells[i])] == None {
+			r.cells[i] = ""
+		}
+	}
 }
 
 // readCode returns the meaning of the current row's cell in a coded column, and reports one that is Unknown.

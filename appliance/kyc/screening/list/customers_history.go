@@ -56,7 +56,8 @@ type BadRow struct {
 	Problem    string
 	// References holds the customer's reference, if the row has one. A row whose cells have shifted may have two.
 	References []string
-	Fraud      bool // the row, or another of its customer, is marked as fraud
+	Outcome    string // as in History, if it could be read
+	Fraud      bool   // the row, or another of its customer, is marked as fraud
 }
 
 // HistoryFields returns what a column can be read as with CustomerOptions.History, beside CustomerFields.
@@ -168,7 +169,8 @@ func (r *customerReader) withoutBadRows() (*CustomerFile, error) {
 	findings, _ := r.own.findingsAt(r.now)
 	for _, b := range r.own.births { // they are found to be in the future only now
 		if i, found := slices.BinarySearchFunc(r.all, b.line, func(c Customer, line int) int { return c.Line - line }); found {
-			r.bad[b.line] = BadRow{References: []string{r.all[i].Reference}, Fraud: r.all[i].History.Status == StatusFraud}
+			h := r.all[i].History
+			r.bad[b.line] = BadRow{References: []string{r.all[i].Reference}, Outcome: h.Outcome, Fraud: h.Status == StatusFraud}
 		}
 	}
 	isBad := map[int]bool{}

@@ -47,7 +47,7 @@ type Value struct {
 }
 
 var (
-	fraudHeader  = regexp.MustCompile(`fraud|betrug|frode|oszust|bedr[äa]geri|dolandır|мошен|black.?list|block.?list|sperrliste`)
+	fraudHeader  = regexp.MustCompile(`fraud|(^|\PL)frd|betrug|frode|oszust|bedr[äa]geri|dolandır|мошен|black.?list|block.?list|sperr`)
 	pepHeader    = regexp.MustCompile(`(^|\PL|is|ist)(pep|prp)|(^|\PL)ppe(\PL|$)|politi[csqe]|polity`)
 	closedHeader = regexp.MustCompile(`clos(e|ing|ure)|(^|\PL)(cls|clsd|exit|end|ende|ended|fin)(\PL|$)|terminat|offboard|enddate|schlie(ss|ß)|geschlossen|` +
 		`aufl(ö|oe)s|aufgel|k(ü|ue)ndig|beend|cl[oô]tur|r[ée]sili|cierre|baja|chiusura|encerr|einddatum|zamkni`)
@@ -72,6 +72,11 @@ func (c Column) SeemsToHold() string {
 		return "closed"
 	}
 	return ""
+}
+
+// IsAccountNumber reports whether a header names an account, which serves as the reference if no other column does.
+func (c Column) IsAccountNumber() bool {
+	return customerField(c.Header) == "id" && wordKey(c.Header) != "id"
 }
 
 // HeaderKey returns a header as a Column has it.

@@ -14,7 +14,7 @@ var (
 		`spouse|guardian|applicant|inhaber|berechtigte|bevollmachtigte|vertreter|geschaftsfuhrer|titula[ir]|beneficiair|mandataire|apoderado`)
 	// detailHeader matches the wordKey of a column that holds no name, even if it is about a party.
 	detailHeader = regexp.MustCompile(`addres|adres|anschrift|street|strasse|city|town|^ort$|country|^land$|zip$|postcode|postal|^plz|mail|phone|` +
-		`date|datum|^dob|dob$|since$|status|type$|percent|share$|id$|number$|no$|nr$|branch|filiale|product|segment|currency|balance|flag$`)
+		`date|datum|^dob|dob$|since$|status|type?$|percent|share$|id$|number$|no$|nr$|branch|filiale|product|segment|currency|balance|flag$`)
 	// nameHeader matches the wordKey of a column that holds names, whatever else it says.
 	nameHeader = regexp.MustCompile(`name|^nom|nombre|manager`)
 	// givenHeader and familyHeader match the columns of a name that is split in two, and formerHeader that of the customer's

@@ -28,14 +28,22 @@ func (r *customerReader) readStanding(h *History) {
 	var said []string // by the columns of the status
 	var closed time.Time
 	isFraud := false
+	read := func(i int) string {
+		meaning := r.readCode(i)
+		if meaning == Perpetrator {
+			h.Perpetrator = true
+			return StatusFraud
+		}
+		return meaning
+	}
 	for i, c := range r.columns {
 		switch c.Field {
 		case "outcome":
-			outcome = r.readCode(i)
+			outcome = read(i)
 		case "status":
-			said = append(said, r.readCode(i))
+			said = append(said, read(i))
 		case "fraud":
-			isFraud = r.readCode(i) == Yes || isFraud
+			isFraud = slices.Contains([]string{Yes, StatusFraud}, read(i)) || isFraud
 		case "pep":
 			h.PEP = r.readCode(i) == Yes || h.PEP
 		case "closed":
@@ -50,7 +58,7 @@ func (r *customerReader) readStanding(h *History) {
 	}
 	switch {
 	case isFraud || says(StatusFraud):
-		h.Status, h.Perpetrator = StatusFraud, r.Meanings.Perpetrators
+		h.Status, h.Perpetrator = StatusFraud, h.Perpetrator || r.Meanings.Perpetrators
 	case says(StatusRejected):
 		h.Status = StatusRejected
 	case says(Review) || says(StatusApplicant):
@@ -59,6 +67,7 @@ func (r *customerReader) readStanding(h *History) {
 		h.Status = StatusFormer
 	}
 	h.Outcome = pastOutcome(outcome, said)
+	r.outcome = BadRow{Line: r.own.line, Outcome: h.Outcome}
 
 	const advice = "correct the row, or map that status to none"
 	switch isActive := slices.Contains(said, StatusCustomer) && !slices.Contains(said, StatusFormer); {
@@ -81,9 +90,9 @@ func pastOutcome(outcome string, statuses []string) string {
 	switch {
 	case outcome == Rejected || outcome == StatusFraud || says(Rejected):
 		return Rejected
-	case outcome == Review || says(Review):
+	case outcome == Review || outcome == StatusApplicant || says(Review, StatusApplicant):
 		return Review
-	case outcome == Approved || outcome == StatusFormer || (says(Approved, StatusCustomer, StatusFormer) && !says(StatusApplicant)):
+	case outcome == Approved || outcome == StatusFormer || says(Approved, StatusCustomer, StatusFormer):
 		return Approved
 	}
 	return ""
@@ -92,6 +101,9 @@ func pastOutcome(outcome string, statuses []string) string {
 // noteBadRow records whose row a bad one is. If it has too many or too few cells, they are counted from both ends.
 func (r *customerReader) noteBadRow(line int, cells []string) {
 	var b BadRow
+	if r.outcome.Line == line {
+		b = r.outcome
+	}
 	for _, shift := range slices.Compact([]int{0, len(cells) - len(r.columns)}) {
 		var reference, other string
 		for i, c := range r.columns {
@@ -105,7 +117,7 @@ func (r *customerReader) noteBadRow(line int, cells []string) {
 				other = trimmed(text)
 			case "outcome", "status", "fraud":
 				meaning := r.meaningOf(c, clean(text))
-				b.Fraud = b.Fraud || meaning == StatusFraud || meaning == Yes
+				b.Fraud = b.Fraud || slices.Contains([]string{StatusFraud, Yes, Perpetrator}, meaning)
 			}
 		}
 		if reference = cmp.Or(reference, other); reference != "" && !slices.Contains(b.References, reference) {

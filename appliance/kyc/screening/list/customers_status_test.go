@@ -32,7 +32,7 @@ func TestColumnsMakeOneStatus(t *testing.T) {
 		"approved,active,2026-06-30,":  "customer/approved",
 		"approved,closed,,":            "former/approved",
 		"pending,open,,":               "applicant/review",
-		"abandoned,closed,,":           "applicant/",
+		"abandoned,closed,,":           "applicant/review",
 		"declined,closed,,":            "rejected/rejected",
 		"Fraud,closed,,":               "fraud/rejected",
 		"approved,active,,Y":           "fraud/approved",
@@ -108,4 +108,17 @@ func TestACodePageCanBeNamed(t *testing.T) {
 	c, problem := readOne(t, "name\nMicha\xb3 \xa3\xeacki\n", list.CustomerOptions{Meanings: list.Meanings{Encoding: "Windows-1250"}})
 	require.Empty(t, problem, "problem of the row")
 	assert.Equal(t, []string{"Michał Łęcki"}, c.Names, "names")
+}
+
+func TestAnExportsOwnWords(t *testing.T) {
+	const text = "ref,name,mark,party_typ,selfie\n1,Anna Berg,C,I,S/D\n2,Bo Lind,S,I,b.jpg\nTotal de registros:,,2,,\n2 rows selected.\n"
+	o := list.CustomerOptions{History: true, Mapping: list.Mapping{Columns: []list.Column{{Header: "mark", Field: "fraud"}}}}
+	o.Meanings.Values = map[string]map[string]string{"mark": {"C": list.Perpetrator, "S": list.Yes}, "selfie": {"S/D": list.None}}
+	f, err := list.ReadCustomers(t.Context(), "c.csv", []byte(text), o, time.Unix(2e9, 0))
+	require.NoError(t, err, "reading the file")
+	require.Len(t, f.Customers, 2, "the customers; bad rows: %v", f.Bad)
+	assert.Equal(t, list.History{Status: list.StatusFraud, Perpetrator: true}, *f.Customers[0].History, "a perpetrator without a selfie")
+	assert.Equal(t, list.History{Status: list.StatusFraud, Selfie: "b.jpg"}, *f.Customers[1].History, "a suspect")
+	assert.Equal(t, []int{4, 5}, f.Totals, "the lines that sum up")
+	assert.Empty(t, f.Columns[3].Field, "the field of a party's type")
 }

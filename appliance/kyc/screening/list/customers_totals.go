@@ -10,18 +10,23 @@ import (
 )
 
 // amountPattern matches a sum or a count, with its unit.
-const amountPattern = `(?:\PL|customers|clients|records|rows|kunden|clientes|eur|usd|gbp|chf)*$`
+const amountPattern = `(?:\PL|customers|clients|records|rows|kunden|datensätze|clientes|(?:de )?registros|eur|usd|gbp|chf)*$`
 
 var (
 	totalLabel = regexp.MustCompile(`(?i)^[\s*]*(?:(?:grand |sub-?)?totals?|total général|sum|count|anzahl|(?:gesamt|zwischen)?summe|gesamt(?:ergebnis)?)` +
 		amountPattern)
-	amount = regexp.MustCompile(`(?i)^` + amountPattern)
+	// rowCount matches the last line of a database's spool.
+	rowCount = regexp.MustCompile(`(?i)^\s*\(?\d+ rows?(?: selected| affected)?[.)]?\s*$`)
+	amount   = regexp.MustCompile(`(?i)^` + amountPattern)
 )
 
 // totalLabelAt returns the column of a word such as Total if the row begins with it and has only amounts after it, or -1.
 func totalLabelAt(cells []string) int {
 	i := slices.IndexFunc(cells, func(cell string) bool { return clean(cell) != "" })
-	if i < 0 || !totalLabel.MatchString(cells[i]) || slices.ContainsFunc(cells[i+1:], func(cell string) bool { return !amount.MatchString(cell) }) {
+	if i < 0 || !(totalLabel.MatchString(cells[i]) || rowCount.MatchString(cells[i])) {
+		return -1
+	}
+	if slices.ContainsFunc(cells[i+1:], func(cell string) bool { return !amount.MatchString(cell) }) {
 		return -1
 	}
 	return i

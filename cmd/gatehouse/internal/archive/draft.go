@@ -58,7 +58,7 @@ func newDraft(s *list.Survey, given *mapping, pictures string) *draft {
 		key:   "perpetrators",
 		value: list.No,
 		above: "Have the people who are marked as fraud committed it? With yes, their findings are confirmed.\n" +
-			"Keep no if any may be a victim or only suspected: their findings are then open.",
+			"Keep no if any may be a victim or only suspected: their findings are then open. A value can mean perpetrator too.",
 	})
 	return d
 }
@@ -77,12 +77,20 @@ func (d *draft) addColumns(columns []list.Column) {
 	var all []entry
 	for _, c := range columns {
 		e := entry{key: c.Header, value: cmp.Or(c.Field, ignore)}
-		if field := c.SeemsToHold(); field != "" {
+		if field := c.SeemsToHold(); field != "" && !d.given.isIrrelevant(c.Header) {
 			if field == "status" {
 				field = "outcome or status"
 			}
 			e.beside = "CHECK: this may be " + field
-			d.ask("the column %.40q is IGNORED, but may be the field %s; without it, anybody counts as an ordinary customer", c.Header, field)
+			d.ask("the column %.40q is IGNORED, but may be the field %s; without it, anybody counts as an ordinary customer. "+
+				"If it is not, write %s", c.Header, field, irrelevant)
+		}
+		isNamePart := func(o list.Column) bool { return o.Field == "given_name" || o.Field == "surname" }
+		switch {
+		case c.Field == "reference" && c.IsAccountNumber():
+			e.beside = "CHECK: a customer with two accounts becomes two people; prefer a customer's number"
+		case c.Field == "name" && slices.ContainsFunc(columns, isNamePart):
+			e.beside = "CHECK: beside another part of the name, this may be surname or given_name"
 		}
 		all = append(all, e)
 	}
@@ -90,7 +98,9 @@ func (d *draft) addColumns(columns []list.Column) {
   reference         your ID for the customer; the rows of one reference make one history
   other_reference   stands in where that is empty, such as an application's number
   name              or given_name, middle_name and surname, or company
-  aliases, birth_date, nationalities, documents (their numbers), party, type
+  aliases, birth_date, nationalities, documents (their numbers)
+  type              person or organisation
+  party             the name of somebody else to screen, such as a joint holder
   document_front, document_back, selfie     paths of pictures
   onboarded, last_review, document_expiry   days
   outcome           of the onboarding
@@ -131,7 +141,8 @@ func (d *draft) addValues(columns []list.Column, found map[string]map[string]*li
 	d.addSection("values", `What the values of coded columns mean. Replace each unknown, or its rows are bad. '' is an empty cell,
 and a line for '(other)' covers all unknown values of its column. none leaves it to the other columns.
 approved makes a customer, and review an applicant. Where a row's columns differ, the first of fraud,
-rejected, applicant, former and customer prevails.`, all)
+rejected, applicant, former and customer prevails. perpetrator is a fraud whose finding is confirmed.
+For any other column, you can add a placeholder that means none.`, all)
 }
 
 // maxAsked limits the values that a question names, and the prefixes that one run suggests.

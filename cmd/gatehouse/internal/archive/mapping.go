@@ -19,6 +19,8 @@ const (
 	maxMapping = 4 << 20
 	// ignore is the field of a column that is not read.
 	ignore = "ignore"
+	// irrelevant is ignore for a column that only seems to matter, and ends the warning about it.
+	irrelevant = "irrelevant"
 )
 
 // mapping is the file in which a person explains an export. It may leave out anything.
@@ -59,7 +61,7 @@ func parseMapping(name string, text []byte) (*mapping, error) {
 	}
 	columnOf := map[string]string{}
 	for _, header := range slices.Sorted(maps.Keys(m.Columns)) {
-		m.checkWord("columns/"+header, m.Columns[header], append(fields(), ignore))
+		m.checkWord("columns/"+header, m.Columns[header], append(fields(), ignore, irrelevant))
 		field := m.field(header)
 		if other, taken := columnOf[field]; taken && field != "" && !list.IsRepeatable(field) {
 			m.doc.AddMistake("columns/"+header, "the columns %.40q and %.40q are both the %s: set one to ignore", other, header, field)
@@ -123,9 +125,14 @@ func (m *mapping) checkAgainst(columns []list.Column, refusal error) error {
 		fieldOf("dates", header)
 	}
 	for header, values := range m.Values {
-		if allowed := list.MeaningsOf(fieldOf("values", header)); allowed != nil {
-			for text, meaning := range values {
-				m.checkWord("values/"+header+"/"+text, flagWord(meaning), append(allowed, list.Unknown))
+		field := fieldOf("values", header)
+		allowed := append(list.MeaningsOf(field), list.Unknown)
+		if len(allowed) == 1 { // the column is not coded
+			allowed = []string{list.None}
+		}
+		for text, meaning := range values {
+			if field != "" {
+				m.checkWord("values/"+header+"/"+text, flagWord(meaning), allowed)
 			}
 		}
 	}
@@ -134,10 +141,20 @@ func (m *mapping) checkAgainst(columns []list.Column, refusal error) error {
 
 // field returns what a column of the mapping is read as, or "".
 func (m *mapping) field(header string) string {
-	if m.Columns[header] == ignore {
+	if m.Columns[header] == ignore || m.Columns[header] == irrelevant {
 		return ""
 	}
 	return m.Columns[header]
+}
+
+// isIrrelevant reports whether a person has looked at the column with a list.HeaderKey, and set it aside.
+func (m *mapping) isIrrelevant(key string) bool {
+	for header, field := range m.Columns {
+		if field == irrelevant && list.HeaderKey(header) == key {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *mapping) meanings() list.Meanings {

@@ -38,9 +38,11 @@ type importResult struct {
 	// Results and Screening count the rows by the columns of those names.
 	Results   map[string]int `json:"results"`
 	Screening map[string]int `json:"screening"`
-	// Statuses and PEPs count the people who are sent, each once.
+	// Statuses and PEPs count the people who are sent. A customer with a fraud has both statuses.
 	Statuses map[string]int `json:"statuses"`
 	PEPs     int            `json:"peps"`
+	// Perpetrators counts those with the status fraud whose finding is confirmed.
+	Perpetrators int `json:"perpetrators"`
 	// FraudLeftOut counts the bad and refused rows of people who are marked as fraud.
 	FraudLeftOut         int      `json:"fraud_left_out"`
 	Faces                int      `json:"faces"`
@@ -55,6 +57,7 @@ type importResult struct {
 	BadRowsFile          string   `json:"bad_rows_file,omitempty"`
 	FolderFile           string   `json:"folder_file,omitempty"` // lists the folder that was given
 
+	pictures                string        // their folder
 	leftOut                 []list.BadRow // the bad and the refused
 	problems, fraudProblems []string      // the first
 }
@@ -62,16 +65,28 @@ type importResult struct {
 func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *importResult {
 	r := &importResult{DryRun: dryRun, Results: map[string]int{}, Screening: map[string]int{}, Statuses: map[string]int{}}
 	r.Warnings, r.Mapping = file.Warnings, file.Mapping
+	r.pictures = file.Pictures
 	for _, c := range file.Columns {
 		if c.Header != list.ProblemColumn {
 			r.Columns = append(r.Columns, api.ListColumn{Header: c.Header, Field: cli.NonZero(c.Field)})
 		}
 	}
-	for _, c := range plan.Customers {
+	accused := 0 // customers whose fraud follows their own row
+	for i, c := range plan.Customers {
 		r.Statuses[imports.StatusOf(c)]++
+		if c.History.Perpetrator {
+			r.Perpetrators++
+		}
+		if c.History.Perpetrator && i > 0 && plan.Customers[i-1].Reference == c.Reference {
+			accused++
+		}
 		if c.History.PEP {
 			r.PEPs++
 		}
+	}
+	if accused > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the mapping confirms the fraud under the reference of %s with an open account; check that none is the victim",
+			cli.Plural(accused, "customer")))
 	}
 	return r
 }
@@ -93,6 +108,7 @@ func (r *importResult) describe() string {
 	w.FieldIf(r.FolderFile != "", "folder", "read into %s, where you can correct the names", r.FolderFile)
 	writeListReading(&w, &api.ListReading{Columns: r.Columns})
 	w.NonEmpty("statuses", describeCounts(r.Statuses))
+	w.FieldIf(r.Statuses[list.StatusFraud] > 0, "findings", "%d confirmed, %d open", r.Perpetrators, r.Statuses[list.StatusFraud]-r.Perpetrators)
 	w.FieldIf(r.PEPs > 0, "PEPs", "%d", r.PEPs)
 	if r.Import != nil && r.Import.State == state.ImportProposed {
 		w.FieldIf(r.Results[badRow] > 0, "left out", "%s", cli.Plural(r.Results[badRow], "bad row"))
@@ -109,7 +125,8 @@ func (r *importResult) describe() string {
 	more := r.Problems - len(r.problems) - len(r.fraudProblems)
 	w.FieldIf(more > 0, "problem", "and %d more", more)
 	w.Each("written", r.Files)
-	w.FieldIf(r.BadRowsFile != "", "left out", "%s; correct its %s, and import it with the same mapping", r.BadRowsFile, cli.Plural(len(r.leftOut), "row"))
+	w.FieldIf(r.BadRowsFile != "", "left out", "%s; correct its %s, and import it with the same mapping and --pictures %s",
+		r.BadRowsFile, cli.Plural(len(r.leftOut), "row"), r.pictures)
 	w.FieldIf(r.Mapping != "", "mapping", "%s; check it, and give it to every run with --mapping", r.Mapping)
 	return w.String()
 }
