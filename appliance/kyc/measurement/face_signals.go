@@ -11,7 +11,11 @@ import (
 
 func (v *verification) addSelfieSignals(l *signalList, spent map[string]float64) {
 	took := spent["face"]
-	l.addSelfie(v.faces, v.selfie, took)
+	faces := v.faces
+	if v.foreground > 0 && v.liveness != nil && v.liveness.Verdict == face.Live {
+		faces = v.foreground
+	}
+	l.addSelfie(faces, v.selfie, took)
 	for _, n := range face.QualityNames() {
 		if q, ok := v.quality[n]; ok {
 			l.addValue("selfie.quality."+n, q.Value, q.Unit, q.Passed)

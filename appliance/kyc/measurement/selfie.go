@@ -85,7 +85,7 @@ func (v *verification) findSelfieFace(ctx context.Context, in Evidence) (*shot, 
 	}
 	defer v.clock.startStage("face")()
 	found, err := p.detectFaces(ctx, v.v.engine.Faces, 0)
-	v.faces = len(found)
+	v.faces, v.foreground = len(found), len(face.Foreground(found))
 	if v.faces > 0 {
 		v.selfie, err = p.align(v.v.engine.Faces, found[0])
 	}

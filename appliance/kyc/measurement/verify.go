@@ -326,6 +326,7 @@ type verification struct {
 	cutOff bool
 
 	faces             int
+	foreground        int // those of the faces that are no bystanders
 	selfie            *alignedFace
 	picture           *picture.Picture // the selfie, kept until it is compared
 	quality           face.Quality
