@@ -110,11 +110,9 @@ func checkMovement(asked Kind, track []pose) Finding {
 
 // checkRecording returns why the frames do not show one face throughout a step, or "".
 func checkRecording(step Step, timesMS []int64, seen []sighting) Finding {
-	// companionSize is the size of a face at 60 cm, when the customer's is at 35 cm. The next in a queue is further away.
-	const companionSize = 0.6
 	companions := 0
 	for _, s := range seen {
-		if s.second >= companionSize {
+		if s.hasCompany {
 			companions++
 		}
 	}

@@ -15,8 +15,8 @@ type sighting struct {
 	picture *picture.Picture
 	face    face.Face
 	pose    pose
-	// second is the size of the next largest face, relative to this one. It is 0 if the frame was not searched.
-	second float64
+	// hasCompany is true if the frame was searched, and shows another face that is no bystander's.
+	hasCompany bool
 }
 
 // track follows the face through the frames with the mesh. The detector, which costs more and also sees other people, searches
@@ -25,12 +25,14 @@ type sighting struct {
 func track(ctx context.Context, faces *face.Analyser, k Kind, pictures []*picture.Picture, timesMS []int64) (seen []sighting, err error) {
 	for i, p := range pictures {
 		s := sighting{index: i, picture: p}
-		if i == len(pictures)/2 || i == len(pictures)-1 || len(seen) == 0 {
-			s.face, s.second, err = faces.DetectInFrame(ctx, p)
+		if len(seen) == 0 {
+			s.face, s.hasCompany, err = faces.DetectInFrame(ctx, p)
+		} else if i == len(pictures)/2 || i == len(pictures)-1 {
+			s.face, s.hasCompany, err = faces.DetectAgainInFrame(ctx, p, &seen[0].face)
 		} else if k == Colours && i%3 != 0 {
 			continue
 		} else if s.face, err = faces.FollowInFrame(ctx, p, &seen[len(seen)-1].face); errors.Is(err, face.ErrNoFace) {
-			s.face, s.second, err = faces.DetectInFrame(ctx, p)
+			s.face, s.hasCompany, err = faces.DetectAgainInFrame(ctx, p, &seen[0].face)
 		}
 		if errors.Is(err, face.ErrNoFace) || err == nil && !isUsable(&s.face) {
 			continue

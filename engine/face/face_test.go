@@ -267,6 +267,23 @@ func TestLivenessNeedsSurroundings(t *testing.T) {
 	assert.Less(t, l.ContextRatio, 1.5, "ContextRatio")
 }
 
+// Bars neither speak against a face, nor count as its surroundings.
+func TestLivenessIgnoresBars(t *testing.T) {
+	a := enginetest.Shared(t).Faces
+	p := sample(t, "obama2")
+	p = p.Extract(480, 640, picture.Crop(0, 0, float64(p.Width), float64(p.Width)*4/3, 480, 640), picture.Replicate)
+	assess := func(p *picture.Picture) face.Liveness {
+		padded := p.Extract(p.Width+600, p.Height, picture.Affine(1, 0, -300, 0, 1, 0), picture.Black)
+		l, _, err := a.AssessSelfie(ctx, padded, largest(t, a, padded))
+		require.NoError(t, err)
+		return l
+	}
+	assert.Equal(t, face.Live, assess(p).Verdict, "the verdict between bars")
+	b := largest(t, a, p).Box
+	narrow := p.Extract(int(1.2*b.W), p.Height, picture.Affine(1, 0, b.X-0.1*b.W, 0, 1, 0), picture.Replicate)
+	assert.Equal(t, face.NotAssessable, assess(narrow).Verdict, "the verdict with bars up to the face")
+}
+
 func TestFuse(t *testing.T) {
 	a := enginetest.Shared(t).Faces
 	live, doubt, attack := face.Liveness{Live: .95, Verdict: face.Live}, face.Liveness{Live: .4, Verdict: face.Unsure},

@@ -1,31 +1,53 @@
 package face
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"slices"
 
 	"gatehouse/engine/picture"
 )
 
-// DetectInFrame returns the largest face of an upright video frame, and the size of the second largest relative to
-// it, or 0 if there is none. Unlike Detect, it runs the detector once whatever the frame shows, so its cost is fixed.
-// Error: ErrNoFace.
-func (a *Analyser) DetectInFrame(ctx context.Context, p *picture.Picture) (f Face, second float64, err error) {
+// DetectInFrame returns the largest face of an upright video frame, and whether it has company: another face in the Foreground.
+// Unlike Detect, it runs the detector once whatever the frame shows, so its cost is fixed. Error: ErrNoFace.
+func (a *Analyser) DetectInFrame(ctx context.Context, p *picture.Picture) (f Face, hasCompany bool, err error) {
+	return a.DetectAgainInFrame(ctx, p, nil)
+}
+
+// DetectAgainInFrame is DetectInFrame for a later frame of a video that began with the face first. Of the faces in the Foreground it
+// returns the nearest to that one, so that a passer-by does not take its place. Error: ErrNoFace, also if only bystanders are left.
+func (a *Analyser) DetectAgainInFrame(ctx context.Context, p *picture.Picture, first *Face) (f Face, hasCompany bool, err error) {
 	v := newRotatedView(p, 0)
 	boxes, err := a.detectBoxes(ctx, v, picture.Identity(), v.small.Width, v.small.Height)
 	if err != nil {
-		return f, 0, err
+		return f, false, err
 	}
-	largestFirst(boxes)
-	if len(boxes) == 0 || boxes[0].area() == 0 {
-		return f, 0, ErrNoFace
+	var found []Face
+	for _, b := range largestFirst(boxes) {
+		if box := b.scaled(v.scale).box(); b.area() > 0 {
+			found = append(found, Face{Score: b.score, Box: box, box: box})
+		}
 	}
-	if len(boxes) > 1 {
-		second = math.Sqrt(boxes[1].area() / boxes[0].area())
+	if f, hasCompany, err = chooseTracked(found, first); err == nil {
+		err = a.locateInFrame(ctx, v, &f, cropOfBox(f.box))
 	}
-	f = Face{Score: boxes[0].score, box: boxes[0].scaled(v.scale).box()}
-	err = a.locateInFrame(ctx, v, &f, cropOfBox(f.box))
-	return f, second, err
+	return f, hasCompany, err
+}
+
+// chooseTracked returns the face to follow among those of a frame, which are largest first. first is nil at the start.
+func chooseTracked(found []Face, first *Face) (f Face, hasCompany bool, err error) {
+	found = Foreground(found)
+	if len(found) == 0 || first != nil && found[0].box.isBehind(first.box) {
+		return f, false, ErrNoFace
+	}
+	if first == nil {
+		return found[0], len(found) > 1, nil
+	}
+	distance := func(b Box) float64 {
+		return math.Hypot(b.X+b.W/2-first.box.X-first.box.W/2, b.Y+b.H/2-first.box.Y-first.box.H/2)
+	}
+	return slices.MinFunc(found, func(x, y Face) int { return cmp.Compare(distance(x.box), distance(y.box)) }), len(found) > 1, nil
 }
 
 // FollowInFrame locates the face of an earlier frame in p, at a fraction of the cost of DetectInFrame. Error: ErrNoFace, if the

@@ -27,7 +27,7 @@ type Liveness struct {
 	Spoof2D float64 `json:"spoof_2d"`
 	// Spoof3D is 0 for models that do not distinguish attack types; Spoof2D then covers all attacks.
 	Spoof3D float64 `json:"spoof_3d"`
-	// ContextRatio is the picture's size divided by the face box's, along the axis where that is smaller.
+	// ContextRatio is the picture's size, without padding, divided by the face box's, along the axis where that is smaller.
 	ContextRatio float64 `json:"context_ratio"`
 	Verdict      Verdict `json:"verdict"`
 	Threshold    float64 `json:"threshold"`
@@ -50,7 +50,8 @@ func (l Liveness) ScoresAsAttack() bool {
 // boxScale is the side of the crop, in face boxes, for a model without a pack.LivenessConfig.
 const boxScale = 2.7
 
-// AssessLiveness assesses one face by the mean probabilities of the pack's liveness models.
+// AssessLiveness assesses one face by the mean probabilities of the pack's liveness models. Digital bars and borders do not count
+// as its surroundings.
 func (a *Analyser) AssessLiveness(ctx context.Context, p *picture.Picture, f *Face) (Liveness, error) {
 	cal := &a.calibration.Liveness
 	l := Liveness{Threshold: cal.Live, Verdict: NotAssessable}
@@ -59,14 +60,17 @@ func (a *Analyser) AssessLiveness(ctx context.Context, p *picture.Picture, f *Fa
 		return l, nil
 	}
 	l.Defect = f.Defect(aligned)
-	p = p.Rotate(f.quarterTurns)
+	p, box, err := a.locateInContent(ctx, p, f)
+	if err != nil {
+		return Liveness{}, err
+	}
 	w, h := float64(p.Width), float64(p.Height)
-	if f.box.W <= 0 || f.box.H <= 0 {
+	if box.W <= 0 || box.H <= 0 {
 		return l, nil
 	}
-	l.ContextRatio = min((h-1)/f.box.H, (w-1)/f.box.W)
+	l.ContextRatio = min((h-1)/box.H, (w-1)/box.W)
 	for _, n := range a.liveness {
-		crops := livenessCrops(n, f.box, w, h)
+		crops := livenessCrops(n, box, w, h)
 		weight := 1 / float64(len(a.liveness)*len(crops))
 		for _, crop := range crops {
 			live, flat, solid, err := classifyLiveness(ctx, n, p, crop)

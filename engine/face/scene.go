@@ -24,10 +24,11 @@ func (a *Analyser) AssessSelfie(ctx context.Context, p *picture.Picture, f *Face
 // ConcludeLiveness completes the liveness l of the face f in a selfie, with the selfie's checks and a look at the whole picture.
 // It comes after FuseLiveness, so that further frames cannot outweigh either.
 func (a *Analyser) ConcludeLiveness(ctx context.Context, p *picture.Picture, f *Face, l Liveness, v Visibility) (Liveness, error) {
-	if l = l.withChecks(v); l.Verdict != Live {
+	if l = l.withChecks(v); l.Verdict == NotAssessable {
 		return l, nil
 	}
-	logit, err := a.assessScene(ctx, p.Rotate(f.quarterTurns))
+	p, _ = f.withoutPadding(p)
+	logit, err := a.assessScene(ctx, p)
 	if err != nil {
 		return Liveness{}, err
 	}
@@ -65,15 +66,19 @@ func (a *Analyser) assessScene(ctx context.Context, p *picture.Picture) (logit f
 
 // withScene adds the scene's logit to that of a live face's score. It never raises the score, so that hiding a bezel gains nothing.
 // Nor does it lower it below the threshold of an attack, because the layer was fitted on drawings and must accuse nobody.
+// A face that has not passed keeps its score.
 func (l Liveness) withScene(logit, attack float64) Liveness {
 	const surest = 0.995 // sharp screens reach this too, so a higher score says no more
 	if logit >= 0 {
 		return l
 	}
-	lowered := max(attack, 1/(1+(1/min(l.Live, surest)-1)*math.Exp(-logit)))
-	l.Live, l.Spoof2D = lowered, l.Spoof2D+l.Live-lowered
-	if l.Live < l.Threshold {
-		l.Verdict, l.Framed = Unsure, true
+	if l.Verdict == Live {
+		lowered := max(attack, 1/(1+(1/min(l.Live, surest)-1)*math.Exp(-logit)))
+		l.Live, l.Spoof2D = lowered, l.Spoof2D+l.Live-lowered
+		if l.Live < l.Threshold {
+			l.Verdict, l.Framed = Unsure, true
+		}
 	}
+	l.Background = l.Verdict != Live
 	return l
 }

@@ -20,6 +20,17 @@ func TestSceneOnlyLowersAndNeverAccuses(t *testing.T) {
 	}
 }
 
+func TestBackgroundDoesNotTellAnAttackFromADoubt(t *testing.T) {
+	for verdict, score := range map[Verdict]float64{Live: 0.9, Unsure: 0.5, Attack: 0.1} {
+		l := Liveness{Live: score, Verdict: verdict, Threshold: 0.7}
+		assert.Equal(t, l, l.withScene(2, 0.3), "%s in a harmless scene", verdict)
+		got := l.withScene(-4, 0.3)
+		assert.True(t, got.Background, "Background of %s in a suspect scene", verdict)
+		assert.Equal(t, verdict == Attack, got.Verdict == Attack, "whether %s is an attack in a suspect scene", verdict)
+	}
+	assert.False(t, Liveness{Live: 0.99, Verdict: Live, Threshold: 0.7}.withScene(-1, 0.3).Background, "Background of a face that passes anyway")
+}
+
 func TestOnlyGreyCancelsAnAttack(t *testing.T) {
 	for name, c := range map[string]struct {
 		checks Visibility

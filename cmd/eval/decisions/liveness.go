@@ -15,7 +15,8 @@ import (
 	"gatehouse/engine/specimen"
 )
 
-// Liveness counts what the look at the whole frame changes, and the honest people who are taken for an attack.
+// Liveness counts what the look at the whole frame changes, and the honest people who are taken for an attack. It then does
+// the same with bars, with bystanders and from closer by.
 func Liveness(ctx context.Context, r *figure.Report, o rig.Options) error {
 	r.Declare(figure.Goal("honest_failed_by_scene_pct", "%", 1, "<=", 1))
 	if found, _ := filepath.Glob(filepath.Join(o.Data, recordingsDir, "*.mp4")); len(found) == 0 {
@@ -68,7 +69,7 @@ func Liveness(ctx context.Context, r *figure.Report, o rig.Options) error {
 	}
 	r.Measure("honest_failed_by_scene_pct", worst)
 	r.Table(table)
-	return nil
+	return measureFramings(ctx, r, e, o.Data)
 }
 
 // addVerdicts adds a row, and returns the percentage that failed only by the whole frame.
