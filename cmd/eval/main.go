@@ -49,7 +49,7 @@ func commands() []command {
 		{"scripts", "read real Cyrillic names, and verify drawn Vietnamese and Kazakh cards", decisions.Scripts},
 		{"challenge", "count the real people and the attacks that pass the liveness challenge", decisions.Challenge},
 		{"selfies", "count the people, animals and covered faces that the selfie checks accept", accuracy.Selfies},
-		{"liveness", "count the people and the screens that passive liveness fails by the whole frame", decisions.Liveness},
+		{"liveness", "count the people and the screens that passive liveness fails, also with bars and bystanders", decisions.Liveness},
 		{"accuracy", "measure faces and documents on the evaluation data; skipped where that is absent", accuracy.Run},
 		{"calibrate", "fit the newest built-in pack's calibration anew, and write it into cmd/assets", accuracy.Calibrate},
 		{"zones", "read partly occluded and intact MRZs; over an hour", accuracy.MRZs},

@@ -35,8 +35,8 @@ type Liveness struct {
 	Defect Defect `json:"obstacle,omitempty"`
 	// Framed is true if the face would have passed, but the whole picture seems to show a screen or a print around it.
 	Framed bool `json:"framed,omitempty"`
-	// Background is true if the face has not passed, and what surrounds the person speaks against the picture. It does not depend on
-	// whether the verdict is Attack or Unsure, so that advice can rest on it.
+	// Background is true if the face has not passed, and the look at the whole picture speaks against it. Unlike Framed, it does not
+	// depend on whether the verdict is Attack or Unsure, so that advice can rest on it without telling an attacker which it is.
 	Background bool `json:"background,omitempty"`
 	// Inconclusive is true if the score is that of an attack, but comes from a model that gives it to many live faces too.
 	Inconclusive bool `json:"inconclusive,omitempty"`
