@@ -38,7 +38,7 @@ func (a *Analyser) DetectAgainInFrame(ctx context.Context, p *picture.Picture, f
 // chooseTracked returns the face to follow among those of a frame, which are largest first. first is nil at the start.
 func chooseTracked(found []Face, first *Face) (f Face, hasCompany bool, err error) {
 	found = Foreground(found)
-	if len(found) == 0 || first != nil && found[0].box.isBehind(first.box) {
+	if len(found) == 0 || (first != nil && found[0].box.isBehind(first.box)) {
 		return f, false, ErrNoFace
 	}
 	if first == nil {

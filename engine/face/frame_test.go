@@ -11,7 +11,8 @@ func TestTrackStaysWithTheCustomer(t *testing.T) {
 		b := Box{x - side/2, 240 - side/2, side, side}
 		return Face{Box: b, box: b}
 	}
-	customer, behind, passing, photograph := at(320, 100), at(500, 59), at(100, 120), at(150, 200)
+	customer, behind := at(320, 100), at(500, 59)
+	passing, photograph := at(100, 120), at(150, 200)
 	for name, c := range map[string]struct {
 		found      []Face
 		first      *Face

@@ -149,11 +149,13 @@ func (m margin) shareOfBar(line, level int) float64 {
 
 // stepInto returns the mean difference between a line and the one before, and the share of it that is an edge.
 func (m margin) stepInto(line int) (height, share float64) {
-	n, sum, edges := min(m.length, lineSamples), 0, 0
+	n := min(m.length, lineSamples)
+	var sum, edges int
 	for i := range n {
 		d := colourDifference(m.sample(line, i, n), m.sample(line-1, i, n))
 		contrast := colourDifference(m.sample(min(line+rippleReach, m.lines-1), i, n), m.bar)
-		if sum += d; d >= max(edgeLevel, contrast/rippleRatio) {
+		sum += d
+		if d >= max(edgeLevel, contrast/rippleRatio) {
 			edges++
 		}
 	}

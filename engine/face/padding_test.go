@@ -17,7 +17,8 @@ import (
 func surround(content image.Rectangle, around func(x, y int) []byte) *picture.Picture {
 	p, r := picture.New(320, 240), rand.New(rand.NewPCG(1, 1))
 	for i := range p.Width * p.Height {
-		x, y, grain := i%p.Width, i/p.Width, byte(r.IntN(20))
+		x, y := i%p.Width, i/p.Width
+		grain := byte(r.IntN(20))
 		copy(p.Pix[3*i:], []byte{150 + grain, byte(60+y/2) + grain, 90 + grain})
 		if !image.Pt(x, y).In(content) {
 			copy(p.Pix[3*i:], around(x, y))
@@ -47,7 +48,8 @@ func compressed(t *testing.T, p *picture.Picture) *picture.Picture {
 }
 
 func TestPaddingIsFound(t *testing.T) {
-	pillars, letterbox, border := image.Rect(101, 0, 219, 240), image.Rect(0, 43, 320, 197), image.Rect(21, 35, 290, 219)
+	pillars, letterbox := image.Rect(101, 0, 219, 240), image.Rect(0, 43, 320, 197)
+	border := image.Rect(21, 35, 290, 219)
 	for name, c := range map[string]struct {
 		content image.Rectangle
 		around  func(x, y int) []byte
@@ -67,7 +69,7 @@ func TestPaddingIsFound(t *testing.T) {
 		got := findContent(compressed(t, p))
 		assert.True(t, got.In(c.content.Inset(-1)) && c.content.Inset(2).In(got), "%s, compressed: got %v, want about %v", name, got, c.content)
 	}
-	dark := surround(image.Rectangle{}, where(func(x, y int) bool { return y < 43 || y >= 197 || y > 150 && x > 30 }))
+	dark := surround(image.Rectangle{}, where(func(x, y int) bool { return y < 43 || y >= 197 || (y > 150 && x > 30) }))
 	assert.Equal(t, letterbox, findContent(dark), "the content, with black clothes at one bar")
 }
 
