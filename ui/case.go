@@ -39,6 +39,7 @@ type Case struct {
 	Pictures              []Picture
 	Selfie                string      // its path, if there is one
 	SetAside              []Picture   // of documents that the customer was told to replace
+	Stills                []Picture   // selfies and frames that were replaced, but may show an attack
 	Earlier               []Picture   // pictures that were replaced
 	Before                []*Decision // the rules' decisions on those pictures
 	Groups                []HitGroup  // screening hits
@@ -189,4 +190,9 @@ type ScreeningEvent struct {
 	What, Who, Rationale       string
 	List, Version, Entry, Name string
 	Category, Score            string
+}
+
+// NumberedPictures returns how many pictures the case has so far, each of which has a number.
+func (c *Case) NumberedPictures() int {
+	return len(c.Pictures) + len(c.SetAside) + len(c.Stills) + len(c.Earlier)
 }

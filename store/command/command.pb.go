@@ -2107,12 +2107,13 @@ func (x *CreateSession) GetSubject() *Subject {
 }
 
 type AddEvidence struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Evidence      *Evidence              `protobuf:"bytes,2,opt,name=evidence,proto3" json:"evidence,omitempty"`
-	Repeated      bool                   `protobuf:"varint,3,opt,name=repeated,proto3" json:"repeated,omitempty"` // the request may have been made before: nothing else may be in the slot
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Session              string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Evidence             *Evidence              `protobuf:"bytes,2,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Repeated             bool                   `protobuf:"varint,3,opt,name=repeated,proto3" json:"repeated,omitempty"`                                                       // the request may have been made before: nothing else may be in the slot
+	MaxReauthentications uint32                 `protobuf:"varint,430,opt,name=max_reauthentications,json=maxReauthentications,proto3" json:"max_reauthentications,omitempty"` // as in Submit
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *AddEvidence) Reset() {
@@ -2166,11 +2167,19 @@ func (x *AddEvidence) GetRepeated() bool {
 	return false
 }
 
+func (x *AddEvidence) GetMaxReauthentications() uint32 {
+	if x != nil {
+		return x.MaxReauthentications
+	}
+	return 0
+}
+
 type AdvanceChallenge struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
 	Challenge     *Challenge             `protobuf:"bytes,2,opt,name=challenge,proto3" json:"challenge,omitempty"`
 	Frames        []*Evidence            `protobuf:"bytes,3,rep,name=frames,proto3" json:"frames,omitempty"`
+	IsAttack      bool                   `protobuf:"varint,430,opt,name=is_attack,json=isAttack,proto3" json:"is_attack,omitempty"` // the try has ended, and has clearly shown a print or a screen
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2224,6 +2233,13 @@ func (x *AdvanceChallenge) GetFrames() []*Evidence {
 		return x.Frames
 	}
 	return nil
+}
+
+func (x *AdvanceChallenge) GetIsAttack() bool {
+	if x != nil {
+		return x.IsAttack
+	}
+	return false
 }
 
 type Challenge struct {
@@ -12541,6 +12557,7 @@ type Evidence struct {
 	Challenged    bool                   `protobuf:"varint,132,opt,name=challenged,proto3" json:"challenged,omitempty"`               // a frame that the server kept from a challenge; no upload can set or replace it
 	About         []byte                 `protobuf:"bytes,240,opt,name=about,proto3" json:"about,omitempty"`                          // of an attachment, sealed: its name, and whether the data copy has it
 	By            *Actor                 `protobuf:"bytes,241,opt,name=by,proto3" json:"by,omitempty"`                                // of an attachment; set by the state
+	Judged        string                 `protobuf:"bytes,430,opt,name=judged,proto3" json:"judged,omitempty"`                        // what liveness said of a selfie on arrival, or of a challenge's try; empty: nobody has looked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12692,6 +12709,13 @@ func (x *Evidence) GetBy() *Actor {
 		return x.By
 	}
 	return nil
+}
+
+func (x *Evidence) GetJudged() string {
+	if x != nil {
+		return x.Judged
+	}
+	return ""
 }
 
 type Result struct {
@@ -22016,15 +22040,17 @@ const file_command_proto_rawDesc = "" +
 	"\buntil_ns\x18\x02 \x01(\x03R\auntilNs\"{\n" +
 	"\rCreateSession\x124\n" +
 	"\asession\x18\x01 \x01(\v2\x1a.gatehouse.command.SessionR\asession\x124\n" +
-	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\"|\n" +
+	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\"\xb2\x01\n" +
 	"\vAddEvidence\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
 	"\bevidence\x18\x02 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x1a\n" +
-	"\brepeated\x18\x03 \x01(\bR\brepeated\"\x9d\x01\n" +
+	"\brepeated\x18\x03 \x01(\bR\brepeated\x124\n" +
+	"\x15max_reauthentications\x18\xae\x03 \x01(\rR\x14maxReauthentications\"\xbb\x01\n" +
 	"\x10AdvanceChallenge\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12:\n" +
 	"\tchallenge\x18\x02 \x01(\v2\x1c.gatehouse.command.ChallengeR\tchallenge\x123\n" +
-	"\x06frames\x18\x03 \x03(\v2\x1b.gatehouse.command.EvidenceR\x06frames\"\xa1\x01\n" +
+	"\x06frames\x18\x03 \x03(\v2\x1b.gatehouse.command.EvidenceR\x06frames\x12\x1c\n" +
+	"\tis_attack\x18\xae\x03 \x01(\bR\bisAttack\"\xa1\x01\n" +
 	"\tChallenge\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\rR\brevision\x12\x14\n" +
 	"\x05draws\x18\x02 \x01(\rR\x05draws\x12\x1a\n" +
@@ -22913,7 +22939,7 @@ const file_command_proto_rawDesc = "" +
 	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\x12/\n" +
 	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
 	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x128\n" +
-	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xc4\x03\n" +
+	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xdd\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -22937,7 +22963,8 @@ const file_command_proto_rawDesc = "" +
 	"challenged\x18\x84\x01 \x01(\bR\n" +
 	"challenged\x12\x15\n" +
 	"\x05about\x18\xf0\x01 \x01(\fR\x05about\x12)\n" +
-	"\x02by\x18\xf1\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\"j\n" +
+	"\x02by\x18\xf1\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x17\n" +
+	"\x06judged\x18\xae\x03 \x01(\tR\x06judged\"j\n" +
 	"\x06Result\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\fR\asummary\x12\x16\n" +

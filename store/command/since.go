@@ -287,6 +287,10 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Finding.recheck":                 8,
 	"FollowUp.rechecked":              8,
 	"FollowUp.unfounded":              8,
+
+	"Evidence.judged":                   8,
+	"AddEvidence.max_reauthentications": 8,
+	"AdvanceChallenge.is_attack":        8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -65,7 +65,7 @@ func AwaitsRetake(s *command.Session) bool {
 }
 
 // retireEvidence deletes evidence that a new picture has replaced. If a reviewer has seen it, it is kept with
-// the case instead. Any other side of a document stays with the session.
+// the case instead. Any other side of a document stays with the session, and so does a possible attack.
 func (a *applier) retireEvidence(s *command.Session, e *command.Evidence) error {
 	if e.Unaccepted != "" {
 		return a.setAsideUnaccepted(s, e)

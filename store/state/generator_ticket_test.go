@@ -34,6 +34,9 @@ func (g *generator) ticketMove() {
 		p := &command.AddEvidence{}
 		must(g.t, proto.Unmarshal(g.evidence(s.Id, slot, len(g.log)).Payload, p))
 		p.Evidence.Refused = oneOf(g, "", "", "document.blurred", state.ReasonExpired, state.ReasonNotTaken)
+		if slot == state.SlotSelfie && g.version() >= 8 {
+			p.Evidence.Judged = oneOf(g, "", state.JudgedHarmless, state.JudgedDoubt, state.JudgedAttack)
+		}
 		asCustomer(command.Type_ADD_EVIDENCE, p)
 	}
 	submit := g.submit(s.Id)

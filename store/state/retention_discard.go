@@ -18,8 +18,7 @@ func discardDeadlineKey(s *command.Session) []byte { return deadlineKey(0, deadl
 // isDiscarded reports whether a session's evidence is not kept after the decision. Frames show the face as well
 // as the selfie does, so they go with it.
 func isDiscarded(s *command.Session, e *command.Evidence) bool {
-	isFrame := LookupSlot(e.Slot).Kind == FrameSlot
-	return s.DiscardFrames && isFrame || s.DiscardSelfie && (isFrame || e.Slot == SlotSelfie)
+	return ShowsFace(e) && (s.DiscardSelfie || (s.DiscardFrames && SentAs(e) != SlotSelfie))
 }
 
 // awaitsDiscard reports whether a session is decided and has evidence to discard. A reviewer needs the pictures

@@ -196,6 +196,9 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		e.Refused = ""
 	}
 	e.OnArrival = e.Refused != ""
+	if err := a.chargeAdvice(s, e, p.MaxReauthentications); err != nil {
+		return err
+	}
 	if resolvesMissingBack(s, e.Slot) {
 		s.BackMissing = ""
 	}
@@ -256,10 +259,11 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if !isCollecting(s) {
 		return refuse(SessionClosed)
 	}
+	isCharged := IsAdvised(EvidenceIn(s, SlotSelfie))
 	if err := a.closeEvidence(s); err != nil {
 		return err
 	}
-	if err := a.beginAttempt(s, p.MaxReauthentications); err != nil {
+	if err := a.beginAttempt(s, p.MaxReauthentications, isCharged); err != nil {
 		return err
 	}
 	if err := a.countSubmission(); err != nil {

@@ -25,7 +25,7 @@ const (
 // upload can name that slot, and whatever deletes or moves a session's evidence finds it.
 const asidePrefix = "aside_"
 
-// IsSetAside reports whether evidence is of a document, and has been replaced but kept.
+// IsSetAside reports whether evidence has been replaced but kept: a part of a document, or a picture that may show an attack.
 func IsSetAside(e *command.Evidence) bool { return strings.HasPrefix(e.Slot, asidePrefix) }
 
 // SentAs returns the slot in which evidence was sent, even if it is set aside.
@@ -35,6 +35,13 @@ func SentAs(e *command.Evidence) string {
 
 // IsRefusedSide reports whether e, which may be nil, is a side of a document that was refused on arrival.
 func IsRefusedSide(e *command.Evidence) bool { return e.GetOnArrival() && isOfDocument(e) }
+
+// ShowsFace reports whether evidence was sent as a selfie or a frame, even if it is set aside.
+func ShowsFace(e *command.Evidence) bool {
+	return SentAs(e) == SlotSelfie || LookupSlot(SentAs(e)).Kind == FrameSlot
+}
+
+func isSetAsideSide(e *command.Evidence) bool { return IsSetAside(e) && !ShowsFace(e) }
 
 func isOfDocument(e *command.Evidence) bool {
 	return e.Slot == SlotFront || e.Slot == SlotBack || e.Slot == SlotChip
@@ -76,7 +83,7 @@ func markUnaccepted(s *command.Session) {
 // maxSetAside is how much a session may have set aside and still keep a back. Tries do not bound those, because withdrawing one renews them.
 const maxSetAside = 8
 
-// keepsReplaced reports whether evidence that has left its slot may show a name, which must still be screened.
+// keepsReplaced reports whether evidence that has left its slot may show a name, which must still be screened, or an attack.
 func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
 	if s.Ticket == nil && !a.isVersionActive(sinceRecords) {
 		return false
@@ -85,10 +92,13 @@ func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
 	if isSentAgain && a.isVersionActive(sinceRecords) {
 		return false
 	}
+	if mayShowAttack(e) {
+		return a.isVersionActive(sinceRecords)
+	}
 
 	kept := 0
 	for _, other := range s.Evidence {
-		if IsSetAside(other) {
+		if isSetAsideSide(other) {
 			kept++
 		}
 	}
@@ -131,14 +141,12 @@ func HasChangedDocument(s *command.Session) bool {
 	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return IsSetAside(e) && e.Unaccepted != "" })
 }
 
-// leaveSidesToVerification withdraws the refusals on arrival of a document that the customer submits anyway, as an app written
-// for 0.4.0 does. The verification judges the pictures, and asks again.
-func (a *applier) leaveSidesToVerification(s *command.Session) {
-	if !a.isVersionActive(sinceSetAside) || a.Actor.GetType() != ActorCustomer {
-		return
-	}
+// leaveToVerification withdraws the refusals on arrival that a program of an earlier release does not expect, and so submits
+// anyway: those of a customer's document, and those for liveness. The verification judges the pictures, and asks again.
+func (a *applier) leaveToVerification(s *command.Session) {
+	takesSides := a.isVersionActive(sinceSetAside) && a.Actor.GetType() == ActorCustomer
 	for _, e := range s.Evidence {
-		if IsRefusedSide(e) {
+		if (takesSides && IsRefusedSide(e)) || IsAdvised(e) {
 			e.Refused, e.OnArrival = "", false
 		}
 	}

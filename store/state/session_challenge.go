@@ -60,6 +60,9 @@ func (a *applier) advanceChallenge(p *command.AdvanceChallenge) error {
 			return err
 		}
 	}
+	if shown := EvidenceIn(s, SlotChallengeFace); p.IsAttack && shown.GetChallenged() {
+		shown.Judged = JudgedAttack
+	}
 	s.Challenge, s.State = next, Collecting
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	return a.saveSession(s)

@@ -64,3 +64,19 @@ func TestOnlyTheChallengeWritesItsFrames(t *testing.T) {
 	w.refusedWith(w.challenge(s, &command.Challenge{Revision: 3, Draws: 1, Passed: true}, ""), state.SessionClosed)
 	w.refusedWith(w.attend(s), state.SessionClosed)
 }
+
+func TestTryThatWasAnAttackKeepsAFrame(t *testing.T) {
+	w := retaking(t, 8)
+	s := w.session("ses_1")
+	failed := w.challenge(s, &command.Challenge{Revision: 1, Draws: 1, Failures: 1}, "", state.SlotChallengeFace, "liveness_frame_2")
+	p := decoded[command.AdvanceChallenge](t, failed)
+	p.IsAttack = true
+	w.ok(w.with(failed, p, s.Id, s.Subject))
+
+	if a := w.ok(w.challenge(s, &command.Challenge{Revision: 2, Draws: 2, Failures: 1}, "", state.SlotChallengeFace)); len(a.Blobs) != 1 {
+		t.Errorf("the next try released %v, want one of the two frames", a.Blobs)
+	}
+	if !state.MayHoldFinding(w.session("ses_1")) {
+		t.Error("the session may end unexamined, want it to wait for its examination")
+	}
+}

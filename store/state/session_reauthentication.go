@@ -95,13 +95,16 @@ func (a *applier) chooseFace(s *command.Session) error {
 	return nil
 }
 
+// usesAttempts reports whether a session counts against the person's limit. A picture that a reviewer has asked for is no new attempt.
+func usesAttempts(s *command.Session) bool { return IsReauthentication(s) && !AwaitsRetake(s) }
+
 // beginAttempt counts the submission of a re-authentication against the person's limit. It counts before the result is
-// known, so that parallel sessions gain nothing. A picture that a reviewer has asked for is no new attempt.
-func (a *applier) beginAttempt(s *command.Session, limit uint32) error {
-	if !IsReauthentication(s) || AwaitsRetake(s) {
+// known, so that parallel sessions gain nothing. isCharged means that its selfie has been counted on arrival.
+func (a *applier) beginAttempt(s *command.Session, limit uint32, isCharged bool) error {
+	if !usesAttempts(s) || a.isSubmittedByNode(s) { // no limit may keep an attack from being decided
 		return nil
 	}
-	if err := a.chooseFace(s); err != nil {
+	if err := a.chooseFace(s); err != nil || isCharged {
 		return err
 	}
 	u, err := loadFirstSubject(a, s.Tenant, s.Subject)

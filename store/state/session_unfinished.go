@@ -21,21 +21,26 @@ func (v *View) SupportsUnfinished() bool { return v.Version() >= sinceRecords }
 // HasUndecidedDocument reports whether an open session has got a side of a real document since its last decision, if any.
 func HasUndecidedDocument(s *command.Session) bool {
 	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool {
-		return e.Tries > 0 && (MayShowName(e) || IsSetAside(e)) // a reviewer's request resets the tries
+		return e.Tries > 0 && (MayShowName(e) || isSetAsideSide(e)) // a reviewer's request resets the tries
 	})
 }
 
-// IsIncomplete reports whether a session has a side of a document, but has never got all the pictures that its kind needs.
+// MayHoldFinding reports whether an open session has got a document or seen an attack since its last decision, if any.
+func MayHoldFinding(s *command.Session) bool { return HasUndecidedDocument(s) || hasUndecidedAttack(s) }
+
+// IsIncomplete reports whether a session has a side of a document or an attack, but has never got all the pictures that its kind needs.
 func IsIncomplete(s *command.Session) bool {
-	hasSide := slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return MayShowName(e) || IsSetAside(e) })
-	return hasSide && !IsMonitoring(s) && slices.ContainsFunc(RequiredSlots(s.Kind), func(slot string) bool {
+	hasBegun := slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool {
+		return MayShowName(e) || isSetAsideSide(e) || e.Judged == JudgedAttack
+	})
+	return hasBegun && !IsMonitoring(s) && slices.ContainsFunc(RequiredSlots(s.Kind), func(slot string) bool {
 		isDiscarded := slot == SlotSelfie && s.DiscardSelfie
 		return EvidenceIn(s, slot) == nil && !isDiscarded
 	})
 }
 
 // closeEvidence refuses the submission of a session that waits for a picture. Only a node may submit it as it is, which it does
-// if it has found something in the document.
+// if it has found something.
 func (a *applier) closeEvidence(s *command.Session) error {
 	if a.isSubmittedByNode(s) {
 		withdrawRefusals(s)
@@ -45,7 +50,7 @@ func (a *applier) closeEvidence(s *command.Session) error {
 	if AwaitsStaff(s) {
 		waiveRetakes(s)
 	}
-	a.leaveSidesToVerification(s)
+	a.leaveToVerification(s)
 	for _, slot := range RequiredSlots(s.Kind) {
 		if e := EvidenceIn(s, slot); e == nil || e.Refused != "" {
 			return refuse(EvidenceMissing)
@@ -57,10 +62,10 @@ func (a *applier) closeEvidence(s *command.Session) error {
 	return nil
 }
 
-// isSubmittedByNode reports whether the command is a node's submission of a session in whose document it has found something.
+// isSubmittedByNode reports whether the command is a node's submission of a session in which it has found something.
 func (a *applier) isSubmittedByNode(s *command.Session) bool {
 	isByNode := a.Type == command.Type_SUBMIT && a.Actor.GetType() == actorNode
-	return isByNode && a.isVersionActive(sinceRecords) && HasUndecidedDocument(s)
+	return isByNode && a.isVersionActive(sinceRecords) && MayHoldFinding(s)
 }
 
 func withdrawRefusals(s *command.Session) {
@@ -77,7 +82,7 @@ func withdrawRefusals(s *command.Session) {
 func (v *View) AwaitsExamination(s *command.Session) bool { return awaitsExamination(v, s) }
 
 func awaitsExamination(r reader, s *command.Session) bool {
-	if s.GetState() != Collecting || metaUint64(r, metaVersion) < sinceRecords || !HasUndecidedDocument(s) {
+	if s.GetState() != Collecting || metaUint64(r, metaVersion) < sinceRecords || !MayHoldFinding(s) {
 		return false
 	}
 	has, err := hasConsent(r, s)

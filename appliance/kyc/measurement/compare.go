@@ -35,6 +35,9 @@ func (v *verification) compare(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := v.findSwap(ctx, v.document); err != nil {
+		return err
+	}
 	if err := v.compareWithCode(ctx); err != nil {
 		return err
 	}

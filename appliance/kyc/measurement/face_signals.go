@@ -10,12 +10,7 @@ import (
 )
 
 func (v *verification) addSelfieSignals(l *signalList, spent map[string]float64) {
-	took := spent["face"]
-	faces := v.faces
-	if v.foreground > 0 && v.liveness != nil && v.liveness.Verdict == face.Live {
-		faces = v.foreground
-	}
-	l.addSelfie(faces, v.selfie, took)
+	l.addSelfie(v.faces, v.selfie, spent["face"])
 	for _, n := range face.QualityNames() {
 		if q, ok := v.quality[n]; ok {
 			l.addValue("selfie.quality."+n, q.Value, q.Unit, q.Passed)

@@ -1,6 +1,7 @@
 package measurement_test
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"testing"
@@ -32,16 +33,17 @@ func TestLookIsAsAVerification(t *testing.T) {
 		if r.Decision == ruleset.Accepted {
 			accepted++
 		}
-		if why == nil {
+		code := cmp.Or(why.Retake, why.Advice)
+		if code == "" {
 			continue
 		}
 		refused++
 		found := false
 		for _, reason := range r.Reasons {
-			found = found || reason.Code == why.Code && reason.Class == ruleset.Retake
+			found = found || r.RetakeCode(reason) == code && reason.Class == ruleset.Retake
 		}
 		if r.Decision == ruleset.Accepted || !found {
-			t.Errorf("%s: refused for %s, and a verification says %s, %v", name, why.Code, r.Decision, reasons(r))
+			t.Errorf("%s: refused for %s, and a verification says %s, %v", name, code, r.Decision, reasons(r))
 		}
 	}
 	if refused < 4 || accepted < 2 {

@@ -2,39 +2,14 @@ package measurement
 
 import (
 	"context"
-	"strings"
-	"time"
+	"errors"
+	"slices"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/engine/picture"
+	"gatehouse/engine"
+	"gatehouse/engine/document"
+	"gatehouse/engine/face"
 )
-
-// These are the results of a ChallengeTry.
-const (
-	TryPassed      = "passed"
-	TryFailed      = "failed"
-	TryInterrupted = "interrupted" // not judged: it was abandoned or not measurable, a step came late, or its link was replaced
-)
-
-// These are the findings of the server, beside those of package challenge.
-const (
-	FindingEarly         = "too_early"
-	FindingLate          = "too_late"
-	FindingModelsChanged = "models_changed"
-	FindingLinkReplaced  = "link_replaced"
-)
-
-// ChallengeTry describes one try at the challenge. It holds no biometric data.
-type ChallengeTry struct {
-	StartedAt time.Time `json:"started_at"`
-	Result    string    `json:"result"`
-	// NoFlash is set if the customer declined flashing colours.
-	NoFlash  bool     `json:"no_flash,omitempty"`
-	Steps    []string `json:"steps,omitempty"` // those that were answered
-	Findings []string `json:"findings,omitempty"`
-	// Chain is the last link of the hash chain over the nonce and all frames.
-	Chain string `json:"chain"`
-}
 
 // Presence is what a session holds about whether the customer was there.
 type Presence struct {
@@ -50,62 +25,130 @@ func (m *Measurements) WithPresence(p Presence) *Measurements {
 	return &own
 }
 
-// compareWithChallenge compares the selfie with a frame of the passed challenge. Embedding the frame anew lets any pack
-// decide, whichever has judged the challenge. A frame without a face leaves the comparison unavailable.
-func (v *verification) compareWithChallenge(ctx context.Context, frame []byte) error {
-	if frame == nil {
+// still is a selfie of the session, the last one or one that it has replaced.
+type still struct {
+	liveness face.Liveness
+	// isClear means that the face is fit to be judged. A mask or a filter misleads the models.
+	isClear bool
+	// showsDocument means that it is a picture of the document, which people send in the wrong slot.
+	showsDocument bool
+}
+
+func (s still) mayAccuse() bool { return s.isClear && !s.showsDocument }
+func (s still) isAttack() bool  { return s.mayAccuse() && s.liveness.Verdict == face.Attack }
+
+// decidePresence is the one decision on whether a live person was there. It rests on everything that the session has seen, and
+// corrects the signals, which so far speak of the last selfie alone. It reports whether there was a clear attack, which nothing
+// that comes later undoes.
+func (m *Measurements) decidePresence(l *signalList) (isAttack bool) {
+	w := m.work
+	if !w.v.scope.hasSelfie() {
+		return false
+	}
+	noAttack, live := l.find(ruleset.NoAttack), l.find(ruleset.Liveness)
+	earlier := slices.IndexFunc(w.replaced, still.isAttack)
+	last := w.lastStill()
+	isAttack = true
+	switch {
+	case last.mayAccuse() && noAttack.Status == engine.Failed:
+	case last.isAttack():
+		noAttack.Status, noAttack.Note = engine.Failed, "the selfie clearly shows a print or a screen, although its frames do not"
+	case earlier >= 0:
+		noAttack.Value, noAttack.Threshold = &w.replaced[earlier].liveness.Live, &w.v.engine.Pack().Calibration.Liveness.Attack
+		noAttack.Status, noAttack.Note = engine.Failed, "a selfie that was sent earlier clearly shows a print or a screen"
+	case slices.ContainsFunc(m.presence.Tries, ChallengeTry.IsAttack):
+		noAttack.Status, noAttack.Note = engine.Failed, "a try at the challenge clearly shows a print or a screen"
+	default:
+		isAttack = false
+	}
+
+	if !isAttack && m.isSettledByChallenge(l) {
+		// A score would be the selfie's, and would pull the session's score into review.
+		*live = engine.Signal{Name: ruleset.Liveness, Status: engine.Passed, Note: "the selfie alone was doubtful, but its person has passed the challenge"}
+	}
+	if faces := l.find(ruleset.SingleFace); live.Status == engine.Passed && w.foreground == 1 && w.faces > 1 {
+		faces.Status, faces.Value, faces.Note = engine.Passed, new(1.0), "smaller faces in the background were ignored"
+	}
+	return isAttack
+}
+
+// isSettledByChallenge reports whether the selfie is doubtful, and the same person, who is the holder, has passed the challenge.
+func (m *Measurements) isSettledByChallenge(l *signalList) bool {
+	w := m.work
+	if w.liveness == nil || w.liveness.Verdict != face.Unsure || w.hasAttackFrame || w.holderMatch == nil || !w.v.maySettleDoubts(m.policy) {
+		return false
+	}
+
+	holder := &signalList{}
+	threshold := w.v.engine.Pack().Calibration.Match.Match
+	s := holder.addMeasured(ruleset.Match, w.holderMatch.Similarity, threshold, w.holderMatch.Similarity >= threshold, 0)
+	s.FMR, s.Model = &w.holderMatch.FMR, w.holderMatch.Model
+	holder.signals = m.policy.Reevaluate(holder.signals, ruleset.Attributes{})
+	return holder.find(ruleset.Match).Status == engine.Passed && ruleset.Presence(l.signals) == ruleset.PresenceChallenge
+}
+
+// maySettleDoubts reports whether a challenge can stand for a selfie's liveness. The starter pack sees no attack in either, and nobody
+// has measured the challenge against a tenant's own limit on attacks.
+func (v *Verifier) maySettleDoubts(p *ruleset.Policy) bool {
+	return !v.engine.Pack().IsStarter() && p.Thresholds[ruleset.Liveness] <= v.engine.Pack().Calibration.Liveness.Live
+}
+
+// lastStill returns the selfie on its own, without its frames.
+func (v *verification) lastStill() still {
+	if v.selfie == nil || v.alone == nil {
+		return still{}
+	}
+	isCopy := v.v.scope.hasDocument() && v.copied != nil && v.copied.isCopy
+	return still{liveness: *v.alone, isClear: v.selfie.visibility.Defect() == "", showsDocument: isCopy || v.isSwapped}
+}
+
+// findSwap notes whether a selfie that looks like an attack holds the document that the session lacks. It gains an attacker nothing,
+// because the selfie is judged again when the document has come.
+func (v *verification) findSwap(ctx context.Context, own *document.Document) error {
+	if !v.v.scope.hasDocument() || own.UsableIdentity() != nil || !v.lastStill().isAttack() {
 		return nil
 	}
-	p, err := v.v.engine.Decode(ctx, frame)
-	if picture.IsRefusal(err) { // the customer cannot retake it
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	found, err := v.v.engine.Faces.Detect(ctx, p)
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	who, err := v.embed(ctx, p, found[0])
-	if err != nil || who == nil {
-		return err
-	}
-	c, err := v.v.engine.Faces.Compare(v.selfie.template, who.template)
-	v.challengeMatch = &c
+	d, err := v.v.engine.Documents.Read(ctx, v.picture, document.Options{Today: v.v.now()})
+	v.isSwapped = err == nil && d.UsableIdentity() != nil
 	return err
 }
 
-// addPresenceSignals adds the signals about attendance and the challenge.
-func (m *Measurements) addPresenceSignals(l *signalList) {
-	if m.presence.Attended {
-		l.addFact(ruleset.Attended, true, 0)
-	}
-	var judged *ChallengeTry
-	for _, t := range m.presence.Tries {
-		if t.Result != TryInterrupted {
-			judged = &t
+// measureReplaced judges the selfies that the session has replaced. It needs the portrait.
+func (v *verification) measureReplaced(ctx context.Context, selfies [][]byte) error {
+	for _, data := range selfies {
+		w := &verification{v: v.v, clock: v.clock}
+		taken, err := w.judgeStill(ctx, Evidence{Selfie: data})
+		if _, isUnusable := errors.AsType[*InputError](err); isUnusable {
+			continue
 		}
+		if err != nil {
+			return err
+		}
+
+		w.picture = taken.Picture
+		if err := w.findSwap(ctx, v.document); err != nil {
+			return err
+		}
+		if w.lastStill().isAttack() && v.portrait != nil {
+			if w.selfie.template, err = v.v.engine.Faces.Embed(ctx, w.picture, &w.selfie.face); err != nil {
+				return err
+			}
+			if _, w.copied, err = w.compareSelfie(ctx, v.portrait); err != nil {
+				return err
+			}
+		}
+		v.replaced = append(v.replaced, w.lastStill())
 	}
-	switch {
-	case judged == nil && len(m.presence.Tries) > 0:
-		l.addMissing(ruleset.Challenge, "no try was finished")
-	case judged == nil:
-	case judged.Result == TryFailed:
-		l.addFact(ruleset.Challenge, false, 0).Note = strings.ReplaceAll(strings.Join(judged.Findings, ", "), "_", " ")
-	default:
-		l.addFact(ruleset.Challenge, true, 0)
-		m.work.addChallengePerson(l)
-	}
+	return nil
 }
 
-func (v *verification) addChallengePerson(l *signalList) {
-	c := v.challengeMatch
-	if c == nil {
-		l.addMissing(ruleset.ChallengePerson, "the faces were not compared")
-		return
+// RetakeCode returns the code that tells a customer what to do about a reason of the result.
+func (r *Result) RetakeCode(reason ruleset.Reason) string { return adviceFor(reason, r.Face.Liveness) }
+
+// adviceFor returns the reason's code, or a more helpful one if the background has kept the selfie from passing.
+func adviceFor(reason ruleset.Reason, l *face.Liveness) string {
+	if reason.Code == ruleset.ReasonDoubtful && l != nil && l.Background {
+		return ruleset.ReasonBackground
 	}
-	threshold := v.v.engine.Pack().Calibration.Match.Match
-	s := l.addMeasured(ruleset.ChallengePerson, c.Similarity, threshold, c.Similarity >= threshold, 0)
-	s.FMR, s.Model = &c.FMR, c.Model
+	return reason.Code
 }

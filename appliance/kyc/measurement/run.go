@@ -67,7 +67,13 @@ func (v *verification) measure(ctx context.Context, in Evidence) error {
 	if err := firstCause(errs); err != nil {
 		return err
 	}
-	return v.compare(ctx)
+	if err := v.compare(ctx); err != nil {
+		return err
+	}
+	if err := v.compareChallengeWithHolder(); err != nil {
+		return err
+	}
+	return v.measureReplaced(ctx, in.ReplacedSelfies)
 }
 
 func (r *Run) finish(err error) {

@@ -4,42 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/face"
 )
-
-// CheckSelfie checks a selfie on its own, by the rules that need no other input. It returns the reason for a
-// retake, or nil if none is needed or the full verification must decide. It leaves its measurements in in.Memo.
-// Errors: *InputError, and those of ctx, the rules or the engine.
-func (v *Verifier) CheckSelfie(ctx context.Context, in Evidence) (*ruleset.Reason, error) {
-	if v.sceneOf != nil {
-		return v.SimulateSelfieCheck(ctx, v.sceneOf(in).SelfieFault)
-	}
-	w := &verification{v: v, clock: newStopwatch()}
-	p, err := w.findSelfieFace(ctx, in)
-	if err != nil {
-		return nil, err
-	}
-	if err := v.assessVisibility(ctx, p, w.selfie); err != nil {
-		return nil, err
-	}
-	return v.retakeReason(ctx, w.faces, w.selfie)
-}
-
-// retakeReason returns why a selfie must be retaken, given its number of faces and the largest one.
-func (v *Verifier) retakeReason(ctx context.Context, faces int, who *alignedFace) (*ruleset.Reason, error) {
-	l := &signalList{}
-	l.addSelfie(faces, who, 0)
-	d, err := v.policy.Rules.Subset(selfieOnlySignals()...).Decide(ctx, l.signals)
-	if err != nil {
-		return nil, err
-	}
-	i := slices.IndexFunc(d.Reasons, func(r ruleset.Reason) bool { return r.Class == ruleset.Retake })
-	if i < 0 || d.Outcome == ruleset.Rejected {
-		return nil, nil
-	}
-	return &d.Reasons[i], nil
-}
 
 func (v *verification) measureSelfie(ctx context.Context, in Evidence) error {
 	taken, err := v.findSelfieFace(ctx, in)
@@ -66,15 +32,40 @@ func (v *verification) measureSelfie(ctx context.Context, in Evidence) error {
 	}
 	done()
 	defer v.clock.startStage("liveness")()
-	l, err := faces.AssessLiveness(ctx, p, &v.selfie.face)
-	if err != nil {
+	if err := v.judgeAlone(ctx, taken); err != nil {
 		return err
 	}
-	v.liveness = &l
 	if err := v.compareWithChallenge(ctx, in.ChallengeFace); err != nil {
 		return err
 	}
-	return v.fuseFrames(ctx, in.Frames)
+	return v.fuseFrames(ctx, taken, in.Frames)
+}
+
+// judgeStill measures what a selfie says on its own.
+func (v *verification) judgeStill(ctx context.Context, in Evidence) (*shot, error) {
+	taken, err := v.findSelfieFace(ctx, in)
+	if err != nil || v.selfie == nil {
+		return taken, err
+	}
+	if err := v.v.assessVisibility(ctx, taken, v.selfie); err != nil {
+		return nil, err
+	}
+	return taken, v.judgeAlone(ctx, taken)
+}
+
+// judgeAlone judges the selfie's liveness without its frames. It needs the face's visibility.
+func (v *verification) judgeAlone(ctx context.Context, taken *shot) error {
+	type key faceKey
+	faces, who := v.v.engine.Faces, v.selfie
+	alone, err := remember(taken, key(keyOf(faces, &who.face)), func() (face.Liveness, error) {
+		l, err := taken.assessLiveness(ctx, faces, &who.face)
+		if err != nil {
+			return l, err
+		}
+		return faces.ConcludeLiveness(ctx, taken.Picture, &who.face, l, who.visibility)
+	})
+	v.alone, v.liveness = &alone, &alone
+	return err
 }
 
 // findSelfieFace decodes the selfie, and detects and aligns its face, if there is one.
@@ -94,9 +85,17 @@ func (v *verification) findSelfieFace(ctx context.Context, in Evidence) (*shot, 
 
 // fuseFrames averages liveness over the assessable frames, and counts the frames that show someone other than
 // the selfie.
-func (v *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
+func (v *verification) fuseFrames(ctx context.Context, taken *shot, frames [][]byte) error {
+	if len(frames) == 0 {
+		return nil
+	}
 	faces := v.v.engine.Faces
-	assessed := []face.Liveness{*v.liveness}
+	own, err := taken.assessLiveness(ctx, faces, &v.selfie.face)
+	if err != nil {
+		return err
+	}
+
+	assessed := []face.Liveness{own}
 	for i, data := range frames {
 		p, err := v.decode(ctx, Frame, i, data)
 		if err != nil {
@@ -130,6 +129,7 @@ func (v *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
 		}
 		assessed = append(assessed, l)
 	}
+	v.hasAttackFrame = slices.ContainsFunc(assessed, face.Liveness.ScoresAsAttack)
 	fused, err := faces.ConcludeLiveness(ctx, v.picture, &v.selfie.face, faces.FuseLiveness(assessed), v.selfie.visibility)
 	v.liveness = &fused
 	return err

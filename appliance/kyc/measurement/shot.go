@@ -101,6 +101,11 @@ func (s *shot) assessVisibility(ctx context.Context, by *face.Analyser, f *face.
 	return remember(s, key(keyOf(by, f)), func() (face.Visibility, error) { return by.AssessVisibility(ctx, s.Picture, f) })
 }
 
+func (s *shot) assessLiveness(ctx context.Context, by *face.Analyser, f *face.Face) (face.Liveness, error) {
+	type key faceKey
+	return remember(s, key(keyOf(by, f)), func() (face.Liveness, error) { return by.AssessLiveness(ctx, s.Picture, f) })
+}
+
 // findGhosts returns the ghost portraits. portrait is nil on a side that has none.
 func (s *shot) findGhosts(ctx context.Context, by *face.Analyser, portrait *face.Face) ([]face.Face, error) {
 	type key faceKey

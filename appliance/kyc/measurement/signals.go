@@ -41,9 +41,10 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	r.Likeness = l
 	attributes := Attributes(w.document, w.v.now())
 	added := &signalList{slices.Clone(r.Signals)}
-	m.addPresenceSignals(added)
+	m.addChallengeSignals(added)
 	m.addKnownFace(added)
 	added.signals = m.policy.Presence.Apply(m.policy.Reevaluate(added.signals, attributes), m.presence.Origin)
+	r.HasAttack = m.decidePresence(added)
 	if level := ruleset.Presence(added.signals); level != ruleset.PresencePhoto {
 		r.Assurance.Presence = level
 	}
@@ -116,6 +117,14 @@ type signalList struct{ signals []engine.Signal }
 func (l *signalList) add(s engine.Signal) *engine.Signal {
 	l.signals = append(l.signals, s)
 	return &l.signals[len(l.signals)-1]
+}
+
+// find returns the signal with a name, or one outside the list if there is none.
+func (l *signalList) find(name string) *engine.Signal {
+	if i := slices.IndexFunc(l.signals, func(s engine.Signal) bool { return s.Name == name }); i >= 0 {
+		return &l.signals[i]
+	}
+	return &engine.Signal{}
 }
 
 func status(passed bool) engine.Status {

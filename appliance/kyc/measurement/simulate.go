@@ -54,6 +54,8 @@ func (v *Verifier) Simulate(seed string, all []Specimen) (*Run, error) {
 func (r *simulation) result() *Measurements {
 	match := &r.v.engine.Pack().Calibration.Match
 	r.challengeMatch = &face.Comparison{Similarity: (match.Match + 1) / 2, Model: match.EmbeddingID} // it only counts after a passed challenge
+	r.holderMatch = r.comparison
+	r.completeSelfie()
 	m := r.buildResult()
 	m.result.Models = []Model{} // no model ran
 	m.result.Signals, m.result.Assurance = r.applyOverrides(m.result.Signals), PictureAssurance()
@@ -62,13 +64,17 @@ func (r *simulation) result() *Measurements {
 }
 
 // SimulateSelfieCheck is CheckSelfie for a specimen.
-func (v *Verifier) SimulateSelfieCheck(ctx context.Context, name string) (*ruleset.Reason, error) {
+func (v *Verifier) SimulateSelfieCheck(ctx context.Context, name string) (SelfieCheck, error) {
 	r, err := v.newSimulation("", []Specimen{{Input: Selfie, Name: name}})
 	if err != nil {
-		return nil, err
+		return SelfieCheck{}, err
 	}
-	return v.retakeReason(ctx, r.faces, r.selfie)
+	r.completeSelfie()
+	return r.checkSelfie(ctx)
 }
+
+// completeSelfie derives what follows from the invented selfie, which has neither frames nor bystanders.
+func (r *simulation) completeSelfie() { r.alone, r.foreground = r.liveness, r.faces }
 
 // simulation is a verification with invented measurements.
 type simulation struct {
@@ -278,7 +284,9 @@ func (r *simulation) apply(s Specimen) error {
 		r.similarity, r.copy = 0.97, true // as similar as a clean copy is
 	case "liveness.not_assessed":
 		r.liveness = &face.Liveness{ContextRatio: live.MinContext / 2, Verdict: face.NotAssessable, Threshold: live.Live}
-	case "liveness.doubtful":
+	case Replayed:
+		r.liveness = &face.Liveness{ContextRatio: 2 * live.MinContext, Verdict: face.Attack, Threshold: live.Live}
+	case ruleset.ReasonDoubtful:
 		r.liveness = &face.Liveness{Live: (live.Attack + live.Live) / 2, ContextRatio: 2 * live.MinContext, Verdict: face.Unsure, Threshold: live.Live}
 
 	case "picture_unusable":

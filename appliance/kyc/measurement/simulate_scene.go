@@ -52,8 +52,10 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 		return nil, err
 	}
 	r.expected, r.unexplained = in.Expected, !scene.Explain
-	if scene.SelfieFault == Replayed {
-		r.liveness.Live, r.liveness.Verdict = 0, face.Attack
+	for _, earlier := range in.ReplacedSelfies {
+		if v.sceneOf(Evidence{Selfie: earlier}).SelfieFault == Replayed {
+			r.replaced = append(r.replaced, still{liveness: face.Liveness{Verdict: face.Attack}, isClear: true})
+		}
 	}
 	if scene.DocumentFault == OtherGhost {
 		r.overrides[ruleset.Ghost] = false

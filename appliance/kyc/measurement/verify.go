@@ -58,6 +58,7 @@ type Evidence struct {
 	Chip                           *chip.Files // nil if no chip data was sent
 	Nonce                          []byte      // the challenge that the chip had to answer; nil if there was none
 	CloneSuspected                 bool        // an earlier reading of the chip gave a wrong response
+	ReplacedSelfies                [][]byte    // those that may show an attack
 	ChallengeFace                  []byte      // a frame of a passed challenge, to compare with the selfie; may be nil
 	// Partial means that Document or Selfie may be nil, and then counts as a blank picture.
 	Partial bool
@@ -99,6 +100,8 @@ type Result struct {
 	Chip *ChipReport `json:"chip,omitempty"`
 	// Challenge lists the tries at the challenge.
 	Challenge []ChallengeTry `json:"challenge,omitempty"`
+	// HasAttack means that a selfie or a try at the challenge has clearly shown a print or a screen.
+	HasAttack bool `json:"-"`
 	// EarlierSession is the session in which a returning customer had a different identity or face.
 	EarlierSession string `json:"-"`
 	Face           Face   `json:"face"`
@@ -330,10 +333,16 @@ type verification struct {
 	selfie            *alignedFace
 	picture           *picture.Picture // the selfie, kept until it is compared
 	quality           face.Quality
-	liveness          *face.Liveness
+	liveness          *face.Liveness // of the selfie with its frames
+	alone             *face.Liveness // of the selfie without them
+	hasAttackFrame    bool
+	isSwapped         bool // the selfie and the document were sent in each other's slots
+	replaced          []still
 	otherPersonFrames int // frames that show another person
 	frames            int
-	challengeMatch    *face.Comparison // of the selfie with the challenge; nil if they were not compared
+	challenger        *alignedFace     // the face in the passed challenge
+	challengeMatch    *face.Comparison // of the challenger with the selfie; nil if they were not compared
+	holderMatch       *face.Comparison // of the challenger with the portrait or the face on file; likewise
 
 	comparison     *face.Comparison
 	copied         *copyCheck

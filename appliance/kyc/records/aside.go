@@ -74,3 +74,9 @@ func (s *Store) SupportsSetAside() bool {
 	is, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsSetAside(), nil })
 	return is && err == nil
 }
+
+// SupportsJudgedStills reports whether a selfie may be refused for its liveness when it arrives.
+func (s *Store) SupportsJudgedStills() bool {
+	is, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsJudgedStills(), nil })
+	return is && err == nil
+}

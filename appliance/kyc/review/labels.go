@@ -114,7 +114,7 @@ func ShortReason(code string) string {
 		return "Duty screening"
 	case "liveness.attack":
 		return "Possible spoof"
-	case "liveness.doubtful", "liveness.not_assessed":
+	case "liveness.background", "liveness.doubtful", "liveness.not_assessed":
 		return "Liveness inconclusive"
 	case "match.doubtful":
 		return "Borderline face match"

@@ -96,7 +96,10 @@ func (c checks) raises(one suspicion) bool { return c.failed(one.signal) && !c.i
 // Such a session must be decided, because a retake, a cancellation or its expiry would drop the finding. What a reviewer has seen
 // already does not count.
 func HasFinding(session *command.Session, r *measurement.Result, setAside []records.SetAside) bool {
-	return hasFinding(r, setAside, state.HasUndecidedDocument(session), state.EvidenceIn(session, state.SlotSelfie).GetTries() > 0)
+	isSelfieNew := slices.ContainsFunc(session.Evidence, func(e *command.Evidence) bool {
+		return e.Tries > 0 && (e.Slot == state.SlotSelfie || e.Judged == state.JudgedAttack)
+	})
+	return hasFinding(r, setAside, state.HasUndecidedDocument(session), isSelfieNew)
 }
 
 // AsksForRetake reports whether a node would answer a first try with a request for another picture, instead of a case.
@@ -107,6 +110,10 @@ func AsksForRetake(r *measurement.Result) bool {
 func hasFinding(r *measurement.Result, setAside []records.SetAside, isDocumentNew, isSelfieNew bool) bool {
 	c := checksOf(r)
 	if c.failed(ruleset.NoHit) || c.failed(ruleset.NotListed) {
+		return true
+	}
+
+	if r.HasAttack && isSelfieNew {
 		return true
 	}
 
@@ -121,7 +128,9 @@ func hasFinding(r *measurement.Result, setAside []records.SetAside, isDocumentNe
 			return false
 		case one.signal == ruleset.Unique || one.signal == ruleset.Attempts: // only the decision can tell a customer who has returned
 			return false
-		case one.signal == ruleset.NoAttack || one.signal == ruleset.SamePerson || one.signal == ruleset.ChallengePerson:
+		case one.signal == ruleset.NoAttack: // Result.HasAttack has answered
+			return false
+		case one.signal == ruleset.SamePerson || one.signal == ruleset.ChallengePerson:
 			return isSelfieNew && !isSelfiePoor
 		case strings.HasPrefix(one.signal, "document.") && one.signal != ruleset.RegistryFace:
 			return isDocumentNew && !isDocumentPoor

@@ -229,7 +229,7 @@ func (r *Assessment) addChange(c person.Change) {
 		return
 	}
 	o.OfPhotograph = true
-	o.Text = "the face differs from the photograph in the bank's archive, so first check whether that photograph is wrong"
+	o.Text = "the face differs from the photograph in the bank's archive, so first check whether that photograph is wrong, or the applicant is an impostor"
 	r.Objections = slices.Insert(r.Objections, 0, o)
 }
 

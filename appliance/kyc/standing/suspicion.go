@@ -62,8 +62,10 @@ func (c checks) passed(name string) bool { return c.signal(name).Status == engin
 
 func (c checks) marks(documents [][]byte) *command.Marks {
 	m := &command.Marks{Documents: documents, OtherIdentity: c.failed(ruleset.SameIdentity), OtherHolder: c.otherHolder}
-	m.Replayed = slices.ContainsFunc([]string{ruleset.NoAttack, ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
-	m.Replayed = m.Replayed || c.isReplay
+	m.Replayed = slices.ContainsFunc([]string{ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
+	// After an attack, a selfie of the holder may be a better replay. A live one of somebody else is the attacker's own.
+	isAttacker := c.passed(ruleset.Liveness) && c.failed(ruleset.PossibleFace)
+	m.Replayed = m.Replayed || c.isReplay || (c.failed(ruleset.NoAttack) && !isAttacker)
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
 	hasUsableFace := c.passed(ruleset.NoAttack) || c.failed(ruleset.Liveness) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
 	if !m.Live && !m.Replayed && hasUsableFace {
@@ -101,9 +103,10 @@ func (c checks) isExcused(signal string) bool {
 }
 
 // suspicion returns the finding that the checks give, or nil. Anybody can fail a re-authentication under a customer's
-// reference, so its rejection gives none.
+// reference, so its rejection gives none, unless there was an attack.
 func (c checks) suspicion(u *keys.Subject) (f *command.Finding, err error) {
-	if c.Outcome == state.Approved || c.Outcome == state.Rejected && state.IsReauthentication(c.session) {
+	isFailedAttempt := c.Outcome == state.Rejected && state.IsReauthentication(c.session) && !c.failed(ruleset.NoAttack)
+	if c.Outcome == state.Approved || isFailedAttempt {
 		return nil, nil
 	}
 	var codes []string

@@ -42,7 +42,7 @@ func setAsideDocuments(row *command.Session, isAbandoned bool) (all []*asideDocu
 			all = append(all, &asideDocument{session: row, evidence: []*command.Evidence{e}})
 		}
 	}
-	for _, e := range records.SetAsideEvidence(row) {
+	for _, e := range slices.DeleteFunc(records.SetAsideEvidence(row), state.ShowsFace) {
 		add(e, true)
 	}
 	for _, e := range records.SortedEvidence(row.Evidence) {

@@ -34,7 +34,7 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 		return err
 	}
 
-	again := neededRetakes(v.session, v.result, askForBack)
+	again := neededRetakes(v.session, v.result, askForBack, p.store.SupportsJudgedStills())
 	if code := reasonForOtherDocument(v.session, v.result); code != "" && v.caller.Test != state.SpecimenTenant && p.store.SupportsSetAside() {
 		again[state.SlotFront] = code
 	}

@@ -3,6 +3,7 @@ package verification
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -39,6 +40,13 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 	if v.evidence, err = p.loadEvidence(ctx, v.session, evidenceToVerify(v.session)); err != nil {
 		return err
 	}
+	for _, e := range replacedSelfies(v.session) {
+		selfie, err := p.store.ReadEvidence(ctx, v.session, e)
+		if err != nil {
+			return err
+		}
+		v.evidence.ReplacedSelfies = append(v.evidence.ReplacedSelfies, selfie)
+	}
 	v.evidence.Partial = state.IsIncomplete(v.session)
 	if v.reusesMemo {
 		v.evidence.Memo = p.memos.Clone(v.session)
@@ -46,6 +54,11 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 	p.observeSince(v, "gather", start)
 	p.metrics.AddPictureBytes(size)
 	return nil
+}
+
+// replacedSelfies returns the selfies that a session has kept after their replacement.
+func replacedSelfies(row *command.Session) []*command.Evidence {
+	return slices.DeleteFunc(records.SetAsideEvidence(row), func(e *command.Evidence) bool { return e.Slot != state.SlotSelfie })
 }
 
 // evidenceToVerify returns a session's evidence. If the session is not submitted, that includes the pictures that it is to replace.
@@ -62,7 +75,7 @@ func evidenceToVerify(row *command.Session) []*command.Evidence {
 
 // evidenceSize returns the memory to reserve for a session's evidence.
 func evidenceSize(row *command.Session, aside ...*asideDocument) (size int64) {
-	all := records.SortedEvidence(row.Evidence)
+	all := append(records.SortedEvidence(row.Evidence), replacedSelfies(row)...)
 	for _, d := range aside {
 		all = append(all, d.evidence...)
 	}

@@ -21,8 +21,8 @@ import (
 
 // neededRetakes maps each slot that needs a new picture to its reason. It is empty if the session is rejected
 // anyway, if compliance must see these pictures, or if the tries are used up. askForBack means that the
-// cluster can wait for a side that was never sent.
-func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool) map[string]string {
+// cluster can wait for a side that was never sent, and advises that all nodes have the texts of Result.RetakeCode.
+func neededRetakes(row *command.Session, r *measurement.Result, askForBack, advises bool) map[string]string {
 	again := map[string]string{}
 	if !row.Retakes || r.Decision == ruleset.Rejected || r.Triage.Escalate {
 		return again
@@ -30,6 +30,9 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 	for _, reason := range r.Reasons {
 		if reason.Class != ruleset.Retake {
 			continue
+		}
+		if advises {
+			reason.Code = r.RetakeCode(reason)
 		}
 		for _, in := range r.Pictures(reason.Signal) {
 			slot := slotOf(in)

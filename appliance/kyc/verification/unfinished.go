@@ -35,7 +35,7 @@ func (p *Pipeline) HasFinding(ctx context.Context, row *command.Session) (bool, 
 		return false, err
 	}
 	err = p.measureReadable(ctx, v)
-	if _, isUnusable := errors.AsType[*measurement.InputError](err); isUnusable { // no later attempt could read more
+	if _, isUnusable := errors.AsType[*measurement.InputError](err); isUnusable || hasLostFace(err) { // no later attempt could read more
 		return false, nil
 	}
 	if err != nil {
@@ -66,7 +66,7 @@ func (p *Pipeline) measureReadable(ctx context.Context, v *verification) error {
 		if v.unusable == nil {
 			v.unusable = wrong
 		}
-		if !state.HasUndecidedDocument(v.session) || !v.evidence.LeaveOut(wrong.Input) {
+		if !state.MayHoldFinding(v.session) || !v.evidence.LeaveOut(wrong.Input) {
 			return v.unusable
 		}
 	}

@@ -76,15 +76,19 @@ func (v *requestContext) addReplaced(p *ui.Case, s *session.Session, c *review.C
 	for i, e := range c.Replaced {
 		one := ui.Picture{Number: len(p.Pictures) + i + 1, Name: wording.Slot(e.Slot),
 			Note: "of " + timeFromNs(e.AddedNs).UTC().Format(ui.DayLayout+", 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)}
-		if slices.ContainsFunc(aside, func(o *command.Evidence) bool { return o.Id == e.Id }) {
-			p.SetAside = append(p.SetAside, one)
-		} else {
+		switch {
+		case !slices.ContainsFunc(aside, func(o *command.Evidence) bool { return o.Id == e.Id }):
 			p.Earlier = append(p.Earlier, one)
+		case state.ShowsFace(e):
+			one.Name += ", replaced"
+			p.Stills = append(p.Stills, one)
+		default:
+			p.SetAside = append(p.SetAside, one)
 		}
 	}
 	for _, d := range seen.SetAside {
 		if d.Session != "" {
-			p.SetAside = append(p.SetAside, ui.Picture{Number: len(p.Pictures) + len(p.SetAside) + len(p.Earlier) + 1, Name: "Document",
+			p.SetAside = append(p.SetAside, ui.Picture{Number: p.NumberedPictures() + 1, Name: "Document",
 				Note: "of an unfinished verification", Path: picturePath(d.Session, d.Front, v.who.Purpose)})
 		}
 	}
@@ -188,7 +192,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 // not compared.
 func addOther(p *ui.Case, applicant *facesOf, other *ui.SimilarPerson, theirs *facesOf, scale *ui.Scale) {
 	if theirs != nil {
-		numbered := len(p.Pictures) + len(p.SetAside) + len(p.Earlier)
+		numbered := p.NumberedPictures()
 		for _, o := range p.Others {
 			numbered += len(o.Pictures)
 		}

@@ -42,6 +42,8 @@ the priority of a case, which runs from P1 (the most urgent) to P` + strconv.Ito
 ## Reasons of the default rules`)
 	defaults := rules.Describe()
 	writeRules(p, rules, english, defaults)
+	p.text("If another place would help, the request for a retake has " + code(ruleset.ReasonBackground) + " instead of " +
+		code(ruleset.ReasonDoubtful) + ", with the text “" + english.Text(ruleset.ReasonBackground, string(ruleset.Retake)) + "”")
 
 	required, supplied := rules.DescribeMandatory()
 	p.text(`## Reasons of the mandatory rules

@@ -170,6 +170,7 @@ var errOvertaken = errors.New("the challenge was changed meanwhile")
 // commit stores the frames and proposes the changed challenge. The clock of a new step starts here, after the models have run.
 func (s *Service) commit(ctx context.Context, p *progress, frames []keptFrame) (err error) {
 	cmd := &command.AdvanceChallenge{Session: p.row.Id, Challenge: p.row.Challenge}
+	cmd.IsAttack = len(p.tries) > 0 && p.try().IsAttack()
 	mayBeStored := false
 	defer func() {
 		if mayBeStored {

@@ -9,6 +9,13 @@ import (
 	"gatehouse/engine"
 )
 
+// These are the reasons of a selfie that has not passed liveness.
+const (
+	ReasonDoubtful = "liveness.doubtful"
+	// ReasonBackground is no rule's reason. It replaces ReasonDoubtful in the request for a retake, if another place would help.
+	ReasonBackground = "liveness.background"
+)
+
 // isPassive reports whether a signal carries the passive liveness score.
 func isPassive(signal string) bool { return signal == NoAttack || signal == Liveness }
 
@@ -26,7 +33,7 @@ func (r *Rules) downgradePassive(ctx context.Context, held []Reason, signals []e
 	if spared < 0 || slices.ContainsFunc(held, func(r Reason) bool { return r.Class == Retake && isPassive(r.Signal) }) {
 		return held
 	}
-	retake := explanation{Reason: "liveness.doubtful", Class: Retake, Text: "a passive liveness score does not reject by itself; take another picture"}
+	retake := explanation{Reason: ReasonDoubtful, Class: Retake, Text: "a passive liveness score does not reject by itself; take another picture"}
 	return append(held, r.newReason(retake, held[spared].Rule, Liveness, Review))
 }
 
@@ -77,7 +84,7 @@ func (r *Rules) reduceToDoubt(ctx context.Context, held []Reason, signals []engi
 	regardless = r.addUnexcused(ctx, regardless, live)
 
 	doubt := explanation{
-		Reason: "liveness.doubtful",
+		Reason: ReasonDoubtful,
 		Class:  Retake,
 		Text:   "the selfie is not clearly of a live person; take another picture",
 	}

@@ -74,16 +74,22 @@ func (m MinimumPresence) RemoteChannelsWithPhoto() []string {
 // Apply returns the signals with PresenceSufficient as m has it, and not as the policy of a past decision did.
 func (m MinimumPresence) Apply(signals []engine.Signal, from Origin) []engine.Signal {
 	signals = slices.DeleteFunc(signals, func(s engine.Signal) bool { return s.Name == PresenceSufficient })
+	least := m.Least(from)
+	if least == PresencePhoto {
+		return signals
+	}
+	s := boolSignal(PresenceSufficient, presenceRank(Presence(signals)) >= presenceRank(least))
+	s.Note = "the minimum is “" + least + "”"
+	return append(signals, s)
+}
+
+// Least returns the lowest level of presence that is accepted from an origin.
+func (m MinimumPresence) Least(from Origin) string {
 	least := presenceRank(m.Channels()[from.Channel])
 	if from.HasTicket {
 		least = max(least, presenceRank(cmp.Or(m.CaptureLink, PresenceChallenge)))
 	}
-	if least == 0 {
-		return signals
-	}
-	s := boolSignal(PresenceSufficient, presenceRank(Presence(signals)) >= least)
-	s.Note = "the minimum is “" + PresenceLevels()[least] + "”"
-	return append(signals, s)
+	return PresenceLevels()[least]
 }
 
 // downgradePresence turns into a review each rejection that a passed challenge would have prevented. It applies to

@@ -120,10 +120,15 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	} else if glance || c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
 		s.precheck(ctx, row, e)
 	}
-	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}, nil, added)
+	p := &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}
+	if state.IsReauthentication(row) {
+		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
+			return nil, err
+		}
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, p, nil, added)
 	if err != nil {
-		var p *problem.Problem
-		keep = !errors.As(err, &p) // the outcome is unknown, so the command may still refer to the blob
+		keep = !errors.As(err, new(*problem.Problem)) // the outcome is unknown, so the command may still refer to the blob
 		return nil, s.explainRefusal(c, up, err)
 	}
 	keep = a.Id == e.Id

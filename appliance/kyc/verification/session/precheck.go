@@ -39,6 +39,10 @@ type verdict struct {
 	// Unaccepted is apart from Retake, because a node of an earlier release would delete the document that is replaced.
 	Unaccepted string `json:"unaccepted,omitempty"`
 	OneSided   bool   `json:"one_sided,omitempty"`
+	// Advice, IsOpenToChallenge and Judged are those of a measurement.SelfieCheck.
+	Advice            string `json:"advice,omitempty"`
+	IsOpenToChallenge bool   `json:"open_to_challenge,omitempty"`
+	Judged            string `json:"judged,omitempty"`
 }
 
 // precheck checks a newly stored selfie, or a side of a document with the other side if that is there, and records the result in e.
@@ -69,6 +73,32 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 	if e.Refused == "" && s.store.SupportsSetAside() {
 		e.Refused = v.Unaccepted
 	}
+	s.recordLiveness(row, e, v)
+}
+
+// recordLiveness records in e what liveness has said of a selfie.
+func (s *Service) recordLiveness(row *command.Session, e *command.Evidence, v *verdict) {
+	if !s.store.SupportsJudgedStills() {
+		return
+	}
+	e.Judged = v.Judged
+	if e.Refused == "" && (!v.IsOpenToChallenge || !s.hasChallenge(row)) {
+		e.Refused = v.Advice
+	}
+}
+
+// hasChallenge reports whether a session has begun the challenge, or must take it. It does not look at the result, of which
+// the customer must learn nothing.
+func (s *Service) hasChallenge(row *command.Session) bool {
+	p, err := s.policies.Active(row.Tenant)
+	if err != nil || row.Ticket == nil { // the verification meets the same error
+		return false
+	}
+	return row.Challenge.GetDraws() > 0 || p.Settings.Capture.RequireChallenge || p.Presence.Least(records.Origin(row)) == ruleset.PresenceChallenge
+}
+
+func verdictOf(c measurement.SelfieCheck) *verdict {
+	return &verdict{Retake: c.Retake, Advice: c.Advice, IsOpenToChallenge: c.IsOpenToChallenge, Judged: c.Judged}
 }
 
 // checkHere checks a picture on this node, and keeps what it has measured. It returns nil if it cannot check now.
@@ -95,14 +125,15 @@ func (s *Service) checkHere(ctx context.Context, row *command.Session, a arrival
 }
 
 func checkPicture(ctx context.Context, v *measurement.Verifier, in measurement.Evidence, which measurement.Input) (_ *verdict, err error) {
-	var a measurement.Arrival
+	var result *verdict
 	if which == measurement.Selfie {
-		var why *ruleset.Reason
-		if why, err = v.CheckSelfie(ctx, in); why != nil {
-			a.Retake = why.Code
-		}
+		var c measurement.SelfieCheck
+		c, err = v.CheckSelfie(ctx, in)
+		result = verdictOf(c)
 	} else {
+		var a measurement.Arrival
 		a, err = v.CheckDocument(ctx, in, which)
+		result = &verdict{Retake: a.Retake, Unaccepted: a.Unaccepted, OneSided: a.OneSided && which == measurement.DocumentFront}
 	}
 	switch wrong, ok := errors.AsType[*measurement.InputError](err); {
 	case ok && wrong.Input != which:
@@ -112,7 +143,7 @@ func checkPicture(ctx context.Context, v *measurement.Verifier, in measurement.E
 	case err != nil:
 		return nil, err
 	}
-	return &verdict{Retake: a.Retake, Unaccepted: a.Unaccepted, OneSided: a.OneSided && which == measurement.DocumentFront}, nil
+	return result, nil
 }
 
 // isBulk reports whether a session is batch work for whose checks no customer waits.
@@ -200,15 +231,16 @@ func (s *Service) recordSpecimen(ctx context.Context, row *command.Session, e *c
 	if err != nil {
 		return err
 	}
-	why, err := verifier.SimulateSelfieCheck(ctx, o.Name)
+	check, err := verifier.SimulateSelfieCheck(ctx, o.Name)
 	var refused *measurement.InputError
 	switch {
 	case errors.As(err, &refused):
 		e.Refused = o.Name
 	case err != nil:
 		return err
-	case why != nil:
-		e.Refused = why.Code
+	default:
+		e.Refused = check.Retake
+		s.recordLiveness(row, e, verdictOf(check))
 	}
 	return nil
 }

@@ -41,10 +41,10 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 		return s.refuseSubmission(ctx, c, row, problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).
 			WithAdvice("upload it as "+state.SlotBack+" and submit again"))
 	}
-	again := Retakes(row)
-	if c.Authn == access.ByTicket { // the state leaves these to the verification
-		again = slices.DeleteFunc(again, func(r Retake) bool { return state.IsRefusedSide(state.EvidenceIn(row, r.Slot)) })
-	}
+	again := slices.DeleteFunc(Retakes(row), func(r Retake) bool { // the state leaves these to the verification
+		e := state.EvidenceIn(row, r.Slot)
+		return state.IsAdvised(e) || (c.Authn == access.ByTicket && state.IsRefusedSide(e))
+	})
 	if row.Retakes && len(again) > 0 && !asItIs {
 		slot := again[0].Slot
 		return s.refuseSubmission(ctx, c, row, problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", slot).WithField(slot))

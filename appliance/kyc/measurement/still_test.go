@@ -1,0 +1,25 @@
+package measurement_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine/enginetest"
+)
+
+// The models take the portrait of a document for a print, which it is.
+func TestDocumentInTheWrongSlotIsNoAttack(t *testing.T) {
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
+	document, selfie := passport(t).jpeg, photo(t, "obama2")
+
+	swapped := verified(t, v, measurement.Evidence{Document: selfie, Selfie: document})
+	assert.False(t, swapped.HasAttack, "whether swapped pictures are an attack")
+	require.True(t, swapped.AsksForRetake(), "whether swapped pictures are asked for again; the reasons are %v", reasons(swapped))
+
+	corrected := verified(t, v, measurement.Evidence{Document: document, Selfie: selfie, ReplacedSelfies: [][]byte{document, []byte("no picture")}})
+	assert.Equal(t, ruleset.Accepted, corrected.Decision, "decision after the correction; the reasons are %v", reasons(corrected))
+}
