@@ -192,8 +192,9 @@ func TestProgress(t *testing.T) {
 		view View
 		want string
 	}{
-		{*fullView(Consent), "Step 1 of 4"}, {*fullView(Back), "Step 2 of 4"}, {*fullView(Ready), "Step 4 of 4"},
-		{View{State: Front, HasDocument: true}, "Step 2 of 2"}, {View{State: Selfie, HasSelfie: true, HasChallenge: true}, "Step 2 of 3"},
+		{*fullView(Consent), "Step 1 of 3"}, {*fullView(Back), "Step 2 of 3"}, {*fullView(Ready), "Step 3 of 3"},
+		{*fullView(Selfie), "Step 3 of 3"}, {*fullView(Challenge), "Step 3 of 3"},
+		{View{State: Front, HasDocument: true}, "Step 2 of 2"}, {View{State: Selfie, HasSelfie: true, HasChallenge: true}, "Step 2 of 2"},
 	} {
 		if !strings.Contains(render(t, newPages(t), &c.view), c.want) {
 			t.Errorf("%s does not say %q", c.view.State, c.want)

@@ -43,7 +43,7 @@ func (d *data) ScriptTexts() (string, error) {
 	some := maps.Clone(d.texts)
 	maps.DeleteFunc(some, func(key, _ string) bool {
 		group, _, _ := strings.Cut(key, ".")
-		return !slices.Contains([]string{"advice", "camera", "instruction", "problem", "status"}, group)
+		return !slices.Contains([]string{"advice", "camera", "challenge", "instruction", "problem", "status"}, group)
 	})
 	b, err := json.Marshal(some)
 	return string(b), err
@@ -66,6 +66,11 @@ func (d *data) Direction() string {
 // IsStep reports whether the customer is in the middle of the flow, where help is on offer.
 func (d *data) IsStep() bool {
 	return slices.Contains([]State{Consent, Front, Back, Selfie, Challenge, Ready}, d.State)
+}
+
+// RunsChallenge reports whether the script runs the challenge. In the state Selfie, it takes that picture first.
+func (d *data) RunsChallenge() bool {
+	return d.State == Challenge || d.State == Selfie && d.SelfieStartsChallenge
 }
 
 // CanLeave reports whether the header offers to leave. All other states have a button that leads back to the tenant.
@@ -109,8 +114,7 @@ func (d *data) Progress() *progress {
 	for _, part := range []struct{ exists, isCurrent bool }{
 		{true, d.State == Consent},
 		{d.HasDocument, d.State == Front || d.State == Back},
-		{d.HasSelfie, d.State == Selfie},
-		{d.HasChallenge, d.State == Challenge},
+		{d.HasSelfie, d.State == Selfie || d.State == Challenge},
 	} {
 		if !part.exists && !part.isCurrent {
 			continue

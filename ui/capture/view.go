@@ -74,6 +74,8 @@ type View struct {
 	// The pictures that cannot be replaced any more.
 	IsDocumentFinal, IsSelfieFinal bool
 
+	// SelfieStartsChallenge makes the state Selfie offer the challenge, at whose start the script takes the picture.
+	SelfieStartsChallenge bool
 	// NeedsCamera removes the upload of a file.
 	NeedsCamera bool
 	// Follows is the state of the device or tab to which the customer has moved from this one.

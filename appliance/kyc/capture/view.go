@@ -42,6 +42,9 @@ type View struct {
 	Challenge bool
 	// CanChallenge means that the challenge may be taken now.
 	CanChallenge bool
+	// SelfieStartsChallenge means that the page may take the selfie by itself, as the challenge begins. That holds only for the
+	// first try, so that the customer hears why it was refused, and decides on the others.
+	SelfieStartsChallenge bool
 	// Test means that the tenant accepts only specimens.
 	Test      bool
 	ChipNonce []byte
@@ -82,6 +85,8 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 		}
 	}
 	v.CanChallenge = v.Challenge && hasSentAll(row)
+	isFirstSelfie := v.Step == StepSelfie && state.EvidenceIn(row, state.SlotSelfie) == nil
+	v.SelfieStartsChallenge = isFirstSelfie && !state.IsChallengeOver(row) && !v.Test // a specimen comes as a file
 	v.CanMove, v.CanResume = state.MayMove(row.Ticket), state.MayResume(row.Ticket)
 	v.CanSkipBack, v.HasBack = v.Step == StepBack && row.BackMissing == "", state.EvidenceIn(row, state.SlotBack) != nil
 	if state.NeedsDocument(row.Kind) {

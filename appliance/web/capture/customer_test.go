@@ -117,12 +117,15 @@ type cameraLog struct {
 		Width      struct{ Ideal int }
 	}
 	Steps   []int
+	Selfies []selfieLog
 	Colours []struct {
 		RGB [3]float64
 		MS  float64
 	}
 	Errors []string
 }
+
+type selfieLog struct{ Width, Height int }
 
 // takeLog returns the fake camera's log and empties it. Errors in the page fail the test.
 func (c *customer) takeLog() cameraLog {
@@ -148,7 +151,7 @@ func (c *customer) proceedTo(goal string) (states []string, usedButton bool) {
 			: (!document.isLeaving || !unreachable.hidden)
 			&& (` + showsScript("advice", "manual") + ` && ` + clickScript("#shutter") + ` && (sessionStorage.usedButton = true)
 			|| ` + clickScript("#use") + ` || ` + clickScript("[data-phase=intro] ~ * #begin") + `
-			|| (document.isLeaving = ` + clickScript("#skip:not([data-state=challenge] *)") + ` || ` + clickScript("#submit") + `
+			|| (document.isLeaving = ` + clickScript("[data-state=document_back] #skip") + ` || ` + clickScript("#submit") + `
 			|| ` + clickScript("#retry") + `)) && false)`)
 		state := c.readStorage("state")
 		if state == "unavailable" && isStrict() {

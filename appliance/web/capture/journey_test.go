@@ -38,6 +38,10 @@ func checkJourney(t *testing.T, d device) {
 	if session.State != "approved" && session.State != "review" {
 		t.Errorf("the session is %s", session.State)
 	}
+	// The selfie's own step would be a second page in this state. A busy machine may need it, if the detector stays silent.
+	if selfie := slices.Index(states, "selfie"); isStrict() && states[selfie+1] == "selfie" || len(l.Selfies) == 0 {
+		t.Errorf("the pages %v sent the selfies %v, want one from the start of the challenge", states, l.Selfies)
+	}
 	if isStrict() && (session.presence() != "challenge" || usedButton || len(l.Colours) == 0) {
 		t.Errorf("presence is %q after %d colours, and the manual shutter was needed: %v", session.presence(), len(l.Colours), usedButton)
 	}
@@ -46,7 +50,7 @@ func checkJourney(t *testing.T, d device) {
 func TestJourneyWithoutFlashing(t *testing.T) {
 	testtier.Chaos(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "")
-	c.proceedTo("challenge")
+	c.proceedTo("selfie")
 	c.click("#no-flash")
 	c.proceedTo("done")
 	l := c.takeLog()

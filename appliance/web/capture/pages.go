@@ -75,7 +75,8 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	return page
 }
 
-// describeCapture fills in the page of a picture, of the challenge, or of submitting.
+// describeCapture fills in the page of a picture, of the challenge, or of submitting. A customer who asks for the selfie
+// gets its own step, without the challenge.
 func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 	at := page.Links.Page
 	indexOf := func(slot string) int {
@@ -97,12 +98,15 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 		page.Links.Model = v.modelPath(v.detector())
 		page.Links.Mesh = v.modelPath(v.mesh())
 	}
-	switch {
-	case page.State == ui.Challenge:
+	page.SelfieStartsChallenge = p.SelfieStartsChallenge && page.State == ui.Selfie && earlier != state.SlotSelfie
+	if page.State == ui.Challenge || page.SelfieStartsChallenge {
 		page.Links.Challenge = at + "/challenge"
 		if !p.Branding.RequireChallenge {
 			page.Links.Skip = at + "/skip/challenge"
 		}
+	}
+	switch {
+	case page.State == ui.Challenge:
 		if p.challenge.State == liveness.TryAgain {
 			page.Tries = 1
 		}

@@ -1,4 +1,5 @@
 // Says what would improve a picture. This is only advice: the server decides whether a picture will do.
+import { checkFraming, ovalIn } from "./framing";
 import type { Grey, Rect } from "./pixels";
 
 export type Advice =
@@ -110,20 +111,14 @@ export function adviseOnDocument(picture: Grey, before?: Grey): Advice {
 }
 
 /**
- * Returns the most urgent advice on the visible part of a frame that should show a face. The faces are in the picture's
+ * Returns the most urgent advice on a whole frame that should show a face. The faces are in the picture's
  * pixels, largest first. Without them it can only advise on light.
  */
 export function adviseOnFace(picture: Grey, faces: Rect[] | undefined, before?: Grey): Advice {
-  const { width, height } = picture;
-  const face = faces?.[0];
-  const { mean, clipped, motion } = look(picture, face ?? centred(picture, 0.4 * height, 0.5 * height), before);
+  const oval = ovalIn(picture);
+  const { mean, clipped, motion } = look(picture, faces?.[0] ?? centred(picture, oval.width, oval.height), before);
   if (mean < 35) return "dark"; // far lower than for paper, so that dark skin in good light passes
   if (clipped > 0.25) return "bright";
   if (!faces) return "manual";
-  if (!face) return "no_face";
-  if (faces.length > 1 && faces[1].height > face.height / 2) return "several_faces";
-  if (face.height > 0.62 * height) return "face_back"; // passive liveness needs to see around the face
-  if (Math.abs(face.x + face.width / 2 - width / 2) > 0.14 * height || Math.abs(face.y + face.height / 2 - height / 2) > 0.17 * height) return "face_centre";
-  if (face.height < 0.3 * height) return "face_closer";
-  return motion > 12 ? "steady" : "good";
+  return checkFraming(picture, faces) ?? (motion > 12 ? "steady" : "good");
 }

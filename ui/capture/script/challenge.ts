@@ -4,6 +4,7 @@ import type { Detector } from "./detector";
 import { guide, type Advice } from "./guidance";
 import { coach, settle, type Feedback, type Head, type Movement } from "./head";
 import { toJPEG } from "./pixels";
+import type { Selfie } from "./selfie";
 import { sleep, within } from "./wait";
 
 export type Instruction = "centre" | "turn_left" | "turn_right" | "look_up" | "closer" | "back" | "colours" | "sending" | "reconnecting";
@@ -22,15 +23,18 @@ export interface ChallengeView {
 
 /**
  * How a try ended. After "finished" and "refused" the server knows what comes next. After "interrupted" (the camera was
- * lost), "frozen" (its picture stands still) and "offline" the customer can start again.
+ * lost), "frozen" (its picture stands still) and "offline" the customer can start again. After "no_selfie" they must take the
+ * selfie themselves.
  */
-export type Outcome = "finished" | "interrupted" | "frozen" | "offline" | "refused";
+export type Outcome = "finished" | "interrupted" | "frozen" | "offline" | "refused" | "no_selfie";
 
 export interface ChallengeOptions {
   url: string;
   noFlash: boolean;
   detector?: Detector;
   head?: Head;
+  /** The selfie, if the session has none yet. */
+  selfie?: Selfie;
   view: ChallengeView;
   signal: AbortSignal;
 }
@@ -66,6 +70,8 @@ const frameSide = 640;
 const frameBytes = 64 << 10; // a step then crosses a slow network within the server's time
 /** How long the customer may take to get into position before the first step, and before a later one. */
 const [firstCentreMs, laterCentreMs] = [8000, 3000];
+/** How long the page waits for a picture that is good enough for the selfie. */
+const selfieMs = 20_000;
 /** How long the page waits for a customer who has come closer to move back. */
 const moveBackMs = 5000;
 /** The time between two steps, to face the camera again or to read why a step is repeated. It ends when the page sees the head at rest. */
@@ -87,10 +93,12 @@ class Ended extends Error {
 
 /** Runs one try. It rejects only if the signal aborts. */
 export async function runChallenge(camera: Camera, options: ChallengeOptions): Promise<Outcome> {
-  const { url, noFlash, head, view, signal } = options;
+  const { url, noFlash, head, selfie, view, signal } = options;
   try {
+    const needsSelfie = selfie && !selfie.isSent;
+    if (needsSelfie) await takeSelfie(camera, selfie, options);
     view.instruct("centre");
-    await centre(camera, firstCentreMs, options);
+    await centre(camera, needsSelfie ? laterCentreMs : firstCentreMs, options);
     await requireMotion(camera, signal);
     const start = new Blob([JSON.stringify({ no_flash: noFlash })], { type: "application/json" });
     const rest = await head?.look(camera);
@@ -119,14 +127,28 @@ export async function runChallenge(camera: Camera, options: ChallengeOptions): P
   }
 }
 
-/** Guides the customer into position, but for at most ms milliseconds, because advice must never be a dead end. */
-async function centre(camera: Camera, ms: number, { detector, view, signal }: ChallengeOptions): Promise<void> {
+/** Takes and sends the selfie before any movement or colour. It spends no try on a picture that the guidance has not found good. */
+async function takeSelfie(camera: Camera, selfie: Selfie, options: ChallengeOptions): Promise<void> {
+  const { view, signal } = options;
+  view.instruct("centre");
+  if (!(await centre(camera, selfieMs, options))) throw new Ended("no_selfie");
+  await requireMotion(camera, signal);
+  const sending = selfie.send(camera, signal, () => view.instruct("reconnecting"));
+  view.instruct("sending");
+  const result = await sending;
+  if (result === "offline" || result === "busy") throw new Ended("offline");
+  if (!selfie.isSent) throw new Ended("no_selfie");
+}
+
+/** Guides the customer into position, and reports whether they got there. It gives up after ms milliseconds, because advice must never be a dead end. */
+async function centre(camera: Camera, ms: number, { detector, view, signal }: ChallengeOptions): Promise<boolean> {
   const advise = (advice: Advice): void => view.advise(advice === "manual" ? null : advice); // there is no button to press
   const limit = detector && !detector.hasFailed ? ms : pauseMs;
-  await within(limit, signal, (signal) => guide(camera, { detector, signal, advise })).catch(() => {});
+  const isInPosition = await within(limit, signal, (signal) => guide(camera, { detector, signal, advise })).then(() => true, () => false);
   view.advise(null);
   if (signal.aborted) throw signal.reason;
   if (camera.state !== "live") throw new Ended("interrupted");
+  return isInPosition;
 }
 
 /** Keeps a frozen camera from costing a try. Some go on delivering frames, so only the sensor's noise tells. */

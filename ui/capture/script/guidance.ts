@@ -30,8 +30,8 @@ function newAdviser(camera: Camera, detector?: Detector): () => Advice | undefin
   let faces: Rect[] | undefined;
   let heardAt = performance.now();
   return () => {
-    const { visible } = camera;
-    const [picture, old] = [toGrey(camera.sample(camera.subject === "document" ? 480 : 160, visible)), before];
+    const part = camera.subject === "document" ? camera.visible : camera.frame;
+    const [picture, old] = [toGrey(camera.sample(camera.subject === "document" ? 480 : 160, part)), before];
     before = picture;
     if (camera.subject === "document") return adviseOnDocument(picture, old);
 
@@ -39,8 +39,8 @@ function newAdviser(camera: Camera, detector?: Detector): () => Advice | undefin
       if (found) [faces, heardAt] = [found, performance.now()];
     });
     if (!detector || detector.hasFailed || performance.now() - heardAt > detectorMs) return adviseOnFace(picture, undefined, old);
-    const k = picture.width / visible.width;
-    const scaled = faces?.map((f) => ({ x: k * (f.x - visible.x), y: k * (f.y - visible.y), width: k * f.width, height: k * f.height }));
+    const k = picture.width / part.width;
+    const scaled = faces?.map((f) => ({ x: k * f.x, y: k * f.y, width: k * f.width, height: k * f.height }));
     return scaled && adviseOnFace(picture, scaled, old);
   };
 }

@@ -5,8 +5,8 @@ import { follows, state } from "./page";
 
 export const isFramed: boolean = parent !== window;
 
-const step = follows || state;
-const ending = ["expired", "used", "moved", "cancelled", "no_cookie", "unavailable"].find((name) => name === step);
+const step = (): string => follows || state;
+const ending = ["expired", "used", "moved", "cancelled", "no_cookie", "unavailable"].find((name) => name === step());
 let error = ending;
 
 /** Sends a message to the bank's page, if there is one. */
@@ -19,7 +19,7 @@ export function tell(report: Report): void {
 }
 
 function reportStep(): void {
-  tell({ gatehouse: "step", step, onOtherDevice: follows !== "", error, answersPings: true });
+  tell({ gatehouse: "step", step: step(), onOtherDevice: follows !== "", error, answersPings: true });
 }
 
 /** Tells the bank's page whether the server answers. */
@@ -45,7 +45,7 @@ export function joinHost(): void {
     link.hidden = false;
     link.addEventListener("click", (event) => {
       event.preventDefault();
-      tell({ gatehouse: "exit", reason: error ?? (step === "declined" || step === "staff_asked" ? step : "left") });
+      tell({ gatehouse: "exit", reason: error ?? (step() === "declined" || step() === "staff_asked" ? step() : "left") });
     });
   }
 }

@@ -3,7 +3,7 @@
 import { isFramed, joinHost, keepsCookies } from "./host";
 import { runChallengeStep } from "./movements";
 import { steer } from "./navigation";
-import { element, state, tabURL, text } from "./page";
+import { element, tabURL, text } from "./page";
 import { runPhotoStep } from "./photo";
 import { watch } from "./watch";
 
@@ -24,7 +24,7 @@ function enhance(): void {
   joinHost();
   watch();
   steer();
-  if (state === "challenge") runChallengeStep();
+  if (document.querySelector("#begin")) runChallengeStep();
   else if (document.querySelector("#upload")) runPhotoStep();
   const link = document.querySelector<HTMLInputElement>("#link");
   if (link) offerCopy(link);

@@ -3,7 +3,8 @@
 import { runChallenge, type ChallengeView, type Instruction } from "./challenge";
 import { Head } from "./head";
 import { reportReachable, tell } from "./host";
-import { advance, element, recall, remember, showProblem, text } from "./page";
+import { advance, element, enterState, recall, remember, showProblem, state, text } from "./page";
+import { Selfie, selfieStep } from "./selfie";
 import { Stage } from "./stage";
 
 const icons: Partial<Record<Instruction, string>> = { turn_left: "left", turn_right: "right", look_up: "up", closer: "expand" };
@@ -36,6 +37,10 @@ function newView(stage: Stage, noFlash: boolean, chime: () => void): ChallengeVi
   let shown = "";
   return {
     count({ counted = 0, needed, repeat, action }): void {
+      if (state === "selfie") {
+        enterState("challenge"); // the server reveals a step only if it has accepted the selfie
+        reportReachable(true);
+      }
       const count = text("status.count").replace("{1}", String(counted + 1)).replace("{2}", String(needed));
       element("#lead").textContent = needed && action !== "colours" ? count : text("status.in_oval");
       if (!repeat || !isPause(stage.box.dataset.instruction)) return;
@@ -73,8 +78,26 @@ function newView(stage: Stage, noFlash: boolean, chime: () => void): ChallengeVi
   };
 }
 
+/** Returns the selfie if this page must take it, and leads the ways around the challenge to the selfie's own step. */
+function offerSelfie(): Selfie | undefined {
+  const form = document.querySelector<HTMLFormElement>("#upload");
+  if (!form) return undefined;
+  const selfie = new Selfie(form.action);
+  const [title, lead] = [element("#title"), element("#lead")];
+  document.title = document.title.replace(title.textContent ?? "", () => text("challenge.title"));
+  [title.textContent, lead.textContent] = [text("challenge.title"), text("challenge.lead")];
+  document.querySelector("#choose")?.addEventListener("click", () => advance(selfieStep));
+  document.querySelector("#skip")?.addEventListener("click", (event) => {
+    if (state !== "selfie") return;
+    event.preventDefault();
+    advance(selfieStep);
+  });
+  return selfie;
+}
+
 /** Runs the challenge step. Nothing flashes before the customer has seen the choice and pressed the button. */
 export function runChallengeStep(): void {
+  const selfie = offerSelfie();
   const [title, lead, begin] = [element("#title"), element("#lead"), element("#begin")];
   const heading = [title.textContent, lead.textContent];
   const noFlash = element<HTMLInputElement>("#no-flash");
@@ -94,7 +117,12 @@ export function runChallengeStep(): void {
     remember("no-flash", (noFlash.checked = true));
     stop(null);
   };
-  const stage = new Stage("face", (isLive) => (isLive ? stage.enter("intro") : stop(stage.camera.hasFrozen ? "frozen" : "interrupted")));
+  const stage: Stage = new Stage("face", (isLive) => {
+    const hasNoCamera = stage.camera.state === "missing" || stage.camera.state === "unsupported";
+    if (isLive) stage.enter("intro");
+    else if (hasNoCamera && state === "selfie") advance(selfieStep);
+    else stop(stage.camera.hasFrozen ? "frozen" : "interrupted");
+  });
 
   const { worker, mesh } = stage.box.dataset;
   const head = worker && mesh && stage.detector ? new Head(worker, mesh, stage.detector) : undefined;
@@ -110,11 +138,12 @@ export function runChallengeStep(): void {
     lead.textContent = text("status.in_oval");
     element(".heading").classList.add("steady");
     element(".heading").scrollIntoView({ block: "nearest" }); // on a small screen the button is far below
-    const options = { url: begin.dataset.url ?? "", noFlash: noFlash.checked, detector: stage.detector, head, view, signal };
+    const options = { url: begin.dataset.url ?? "", noFlash: noFlash.checked, detector: stage.detector, head, selfie, view, signal };
     const outcome = await runChallenge(stage.camera, options).catch(() => null);
     if (signal.aborted) return;
     reportReachable(outcome !== "offline");
     if (outcome === "finished" || outcome === "refused") advance();
+    else if (outcome === "no_selfie") advance(selfieStep);
     else stop(outcome);
   };
 

@@ -2,8 +2,13 @@
 
 const texts: Record<string, string> = JSON.parse(document.body.dataset.texts ?? "{}");
 
-/** The state that the server rendered. */
-export const state: string = document.body.dataset.state ?? "";
+/** The state that the server rendered, or that the session has reached since on the same page. */
+export let state: string = document.body.dataset.state ?? "";
+
+/** Notes that the session has reached a state which needs no other page. */
+export function enterState(reached: string): void {
+  document.body.dataset.state = state = reached;
+}
 
 /** The URL that shows the session's current state. */
 export const pageURL: string = document.body.dataset.page || location.pathname;

@@ -2,6 +2,7 @@
 
 import { Camera, type CameraState, type Subject } from "./camera";
 import { Detector } from "./detector";
+import { ovalIn, previewScale } from "./framing";
 import type { Advice } from "./guidance";
 import { element, text } from "./page";
 import { offerVoice } from "./voice";
@@ -47,6 +48,9 @@ export class Stage {
       this.camera.light(isOn);
     });
     addEventListener("pagehide", () => this.camera.stop());
+    if (subject !== "face") return;
+    element("video").addEventListener("resize", () => this.fitOval());
+    if (window.ResizeObserver) new ResizeObserver(() => this.fitOval()).observe(this.box);
   }
 
   /** Switches the camera on. */
@@ -81,6 +85,17 @@ export class Stage {
     this.box.dataset.advice = advice;
     this.hint(text(`advice.${advice}`), adviceIcons[advice], advice === "good" ? "good" : advice === "manual" ? "info" : "warn");
     this.say(text(`advice.${advice}`));
+  }
+
+  /** Draws the oval around the part of the frame that a face should fill. */
+  private fitOval(): void {
+    const { frame } = this.camera;
+    if (frame.width === 0) return;
+    const scale = previewScale(frame, { width: this.box.clientWidth, height: this.box.clientHeight });
+    const oval = ovalIn(frame);
+    const pixels = (length: number): string => `${scale * length}px`;
+    Object.assign(element("video").style, { maxWidth: pixels(frame.width), maxHeight: pixels(frame.height) });
+    Object.assign(element(".guide").style, { width: pixels(oval.width), height: pixels(oval.height) });
   }
 
   private follow(state: CameraState): void {

@@ -16,6 +16,10 @@ interface Scene {
   hasGlare?: boolean;
   isShaking?: boolean;
   hasCompanion?: boolean;
+  /** Adds somebody in the background, whose face is clearly smaller. */
+  hasBystander?: boolean;
+  /** Multiplies the front camera's width and height. It takes effect when the camera is opened. */
+  resolution?: number;
   /** Takes effect when the next page loads. */
   hasNoWorkers?: boolean;
   /** Makes the customer ignore the challenge. */
@@ -29,6 +33,8 @@ interface Log {
   requests: MediaTrackConstraints[];
   /** The status of every answer to a step of the challenge, also of those that were lost. */
   steps: number[];
+  /** The size of every selfie that was sent. */
+  selfies: { width: number; height: number }[];
   /** The colours that the page has shown, with their times. */
   colours: { rgb: number[]; ms: number }[];
   /** Uncaught errors and violations of the CSP. */
@@ -93,10 +99,13 @@ function drawDocument(c: CanvasRenderingContext2D, picture: ImageBitmap, { size 
   c.fill();
 }
 
-function drawFace(c: CanvasRenderingContext2D, picture: ImageBitmap, { size = 1, hasCompanion }: Scene): void {
-  const [w, h] = [1.02 * size * picture.width, 1.02 * size * picture.height]; // a little larger, so that swaying shows no border
-  if (!hasCompanion) return c.drawImage(picture, -w / 2, -h / 2, w, h);
-  for (const x of [-w / 2, 0]) c.drawImage(picture, picture.width / 4, 0, picture.width / 2, picture.height, x, -h / 2, w / 2, h);
+function drawFace(c: CanvasRenderingContext2D, picture: ImageBitmap, { size = 1, hasCompanion, hasBystander }: Scene): void {
+  const [w, h] = [1.02 * size * c.canvas.width, 1.02 * size * c.canvas.height]; // a little larger, so that swaying shows no border
+  if (!hasCompanion) c.drawImage(picture, -w / 2, -h / 2, w, h);
+  else for (const x of [-w / 2, 0]) c.drawImage(picture, picture.width / 4, 0, picture.width / 2, picture.height, x, -h / 2, w / 2, h);
+  if (!hasBystander) return;
+  const [left, top] = [-c.canvas.width / 2, -c.canvas.height / 2];
+  c.drawImage(picture, picture.width / 4, picture.height / 4, picture.width / 2, picture.height / 2, left, top, w / 4, h / 4);
 }
 
 /** Returns a tile of faint noise, so that no two frames are the same. */
@@ -110,7 +119,8 @@ function newNoise(): HTMLCanvasElement {
 
 async function film(device: string, isDocument: boolean): Promise<MediaStream> {
   const pictures = await decode((name) => isDocument === (name === "document"));
-  const [width, height] = !isDocument ? [pictures.rest.width, pictures.rest.height] : setup.isPhone ? [1200, 1600] : [1600, 1200];
+  const { resolution = 1 } = scene();
+  const [width, height] = !isDocument ? [resolution * pictures.rest.width, resolution * pictures.rest.height] : setup.isPhone ? [1200, 1600] : [1600, 1200];
   const c = newCanvas(width, height);
   const noise = c.createPattern(newNoise(), "repeat")!;
   const customer = newCustomer();
@@ -164,6 +174,10 @@ function watchRequests(): void {
   const send = fetch.bind(window);
   let lost: unknown;
   window.fetch = async (url, init) => {
+    if (String(url).endsWith("/evidence/selfie")) {
+      const { width, height } = await createImageBitmap((init?.body as FormData).get("file") as Blob);
+      note("selfies", { width, height });
+    }
     const response = await send(url, init);
     if (!String(url).endsWith("/steps")) return response;
     note("steps", response.status);
