@@ -1,5 +1,5 @@
 #!/bin/sh
-# Lints all TypeScript and Python files, and type-checks those that are not tests. The files in
+# Lints all TypeScript and Python files, and type-checks those that are not tests. It also runs TypeScript's unit tests. The files in
 # exempt.txt are skipped. The pinned tools are installed into build/lint when a file needs them.
 set -eu
 here=cmd/lint
@@ -41,5 +41,11 @@ if [ -n "$typescript" ]; then
 		--moduleResolution bundler --allowImportingTsExtensions $checked >"$tools/tsc.txt"; then
 		# tsc also reports the exempt files that a new one imports. Indented lines continue an error.
 		awk -F'(' 'NR == FNR { exempt[$0]; next } !/^ / { skip = $1 in exempt } !skip { print; failed = 1 } END { exit failed || !FNR }' $here/exempt.txt "$tools/tsc.txt"
+	fi
+	tests=$(files '*.test.ts')
+	if [ -n "$tests" ]; then
+		rm -rf "$tools/tests"
+		"$tools/node/node_modules/.bin/tsc" --noCheck --target es2022 --module commonjs --outDir "$tools/tests" $tests
+		node --test --test-reporter=dot $(find "$tools/tests" -name '*.test.js')
 	fi
 fi
