@@ -70,7 +70,7 @@ func (d *data) IsStep() bool {
 
 // RunsChallenge reports whether the script runs the challenge. In the state Selfie, it takes that picture first.
 func (d *data) RunsChallenge() bool {
-	return d.State == Challenge || d.State == Selfie && d.SelfieStartsChallenge
+	return d.State == Challenge || (d.State == Selfie && d.SelfieStartsChallenge)
 }
 
 // CanLeave reports whether the header offers to leave. All other states have a button that leads back to the tenant.

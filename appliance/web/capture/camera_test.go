@@ -91,7 +91,7 @@ func TestGuidance(t *testing.T) {
 	c.click("#choose")
 	c.waitFor(`document.querySelector("#shutter")`)
 	advises([][2]string{
-		{"size: 0", "no_face"}, {"size: 0.6", "face_closer"}, {"size: 2.3", "face_back"}, {"shift: 0.22", "face_centre"},
+		{"size: 0", "no_face"}, {"size: 0.45", "face_closer"}, {"size: 2.3", "face_back"}, {"shift: 0.22", "face_centre"},
 		{"hasCompanion: true", "several_faces"}, {`filter: "brightness(0.15)"`, "dark"},
 	}...)
 	c.waitFor(`document.body.dataset.state === "challenge"`)

@@ -39,7 +39,8 @@ func checkJourney(t *testing.T, d device) {
 		t.Errorf("the session is %s", session.State)
 	}
 	// The selfie's own step would be a second page in this state. A busy machine may need it, if the detector stays silent.
-	if selfie := slices.Index(states, "selfie"); isStrict() && states[selfie+1] == "selfie" || len(l.Selfies) == 0 {
+	tookOwnStep := states[slices.Index(states, "selfie")+1] == "selfie"
+	if len(l.Selfies) == 0 || (isStrict() && tookOwnStep) {
 		t.Errorf("the pages %v sent the selfies %v, want one from the start of the challenge", states, l.Selfies)
 	}
 	if isStrict() && (session.presence() != "challenge" || usedButton || len(l.Colours) == 0) {
