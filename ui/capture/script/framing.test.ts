@@ -31,8 +31,8 @@ test("a face that does not fit gets its advice", () => {
 
 test("the largest face that passes leaves the surroundings that liveness needs", () => {
   for (const frame of frames) {
-    const { width, height } = faceIn(frame, 1.21);
-    equal(checkFraming(frame, [faceIn(frame, 1.21)]), "face_back");
+    const { width, height } = faceIn(frame, 1.26);
+    equal(checkFraming(frame, [faceIn(frame, 1.26)]), "face_back");
     ok(width <= 0.55 * frame.width && height <= 0.55 * frame.height, `${width} by ${height} in ${JSON.stringify(frame)}`);
   }
 });

@@ -13,9 +13,9 @@ const bystanderSize = 0.6;
 /** The oval's width over its height, as the page draws it. The detector's boxes have about the same shape. */
 const ovalShape = 216 / 280;
 /** The most of the frame's width and height that the oval takes. Passive liveness looks at a square twice as large as the face. */
-const ovalShare = 0.45;
+const ovalShare = 0.4;
 /** The range of a face's height, from brow to chin, relative to the oval's. It allows for fitting either the face or the whole head. */
-const [smallestFace, largestFace] = [0.55, 1.2];
+const [smallestFace, largestFace] = [0.6, 1.25];
 /** How far a face may be from the oval's centre, relative to the oval's height. */
 const largestOffset = 0.25;
 /** The most of the preview's width and height that the oval may take. The rest is for the challenge's arrows. */
