@@ -190,7 +190,21 @@ func (p *Plan) addLeaf(c *list.Customer, s Submission) error {
 	if StatusOf(c) == list.StatusFraud {
 		p.Files.Fraud++
 	}
+	if i := len(p.Customers) - 1; p.IsCustomersFraud(i) {
+		own, h := p.Customers[i-1].History, c.History
+		for _, path := range []string{h.Selfie, h.Front, h.Back} {
+			if path != "" && slices.Contains([]string{own.Selfie, own.Front, own.Back}, path) {
+				p.Files.Pictures--
+			}
+		}
+	}
 	return nil
+}
+
+// IsCustomersFraud reports whether the i-th of Customers is the fraud of the one before it, and so no further person.
+func (p *Plan) IsCustomersFraud(i int) bool {
+	c := p.Customers[i]
+	return i > 0 && StatusOf(c) == list.StatusFraud && norm.NFC.String(p.Customers[i-1].Reference) == norm.NFC.String(c.Reference)
 }
 
 func (p *Plan) load(c *list.Customer) (s Submission, err error) {

@@ -51,12 +51,12 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 	seen := map[[6]string]bool{}
 	for _, c := range f.Customers {
 		h := c.History
-		onboarding := [6]string{c.Reference, h.Front, h.Back, h.Selfie, h.Outcome, strconv.FormatBool(h.Status == list.StatusFraud)}
+		r := row{line: c.Line, reference: c.Reference, past: h}
+		onboarding := [6]string{c.Reference, h.Front, h.Back, h.Selfie, h.Outcome, strconv.FormatBool(r.isFraud())}
 		if seen[onboarding] { // a further account
 			continue
 		}
 		seen[onboarding] = c.Reference != "" && h.Front != ""
-		r := row{line: c.Line, reference: c.Reference, past: c.History}
 		if c.Kind != list.Organisation && measurement.CheckExpectedName(c.Names[0]) == nil {
 			r.expected.Name = c.Names[0]
 		}

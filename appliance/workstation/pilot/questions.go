@@ -25,7 +25,12 @@ type Question struct {
 	Outcomes []Share `json:"outcomes"`
 }
 
-func (r *row) isFraud() bool { return r.past.Status == list.StatusFraud }
+// isFraud leaves out a customer whom the bank approved and has kept, and does not call the perpetrator: they may be the victim.
+func (r *row) isFraud() bool {
+	h := r.past
+	isKept := h.HasAccount && h.Outcome == list.Approved && !h.Perpetrator
+	return h.Status == list.StatusFraud && !isKept
+}
 
 // banksOutcome counts fraud as rejected even if the bank approved it at first, because that is whom Gatehouse should stop.
 func (r *row) banksOutcome() string {

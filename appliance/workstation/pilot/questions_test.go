@@ -146,3 +146,11 @@ func TestATenantsSettingsApply(t *testing.T) {
 	_, err := ReadSettings([]byte("{format: 1, thresholds: {match_fmr: 0.5}}"), calibration)
 	assert.ErrorContains(t, err, "match_fmr must be", "a rate that a node refuses")
 }
+
+func TestASuspectedCustomerCountsAsTheBankDecided(t *testing.T) {
+	c := markFraud(simulate(t, past(0, 3, "approved", "pN,pN")), 3)
+	c.Input.rows[0].past.HasAccount = true
+	c.Input.rows[1].past.HasAccount, c.Input.rows[1].past.Perpetrator = true, true
+	_, _, columns := finish(t, c)
+	assert.Equal(t, []string{"approved", "rejected", "rejected"}, columns["bank_outcome"], "an open account, a perpetrator's, and a closed one")
+}

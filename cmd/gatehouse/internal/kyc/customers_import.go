@@ -262,10 +262,18 @@ func describeImports(all *api.CustomerImports) string {
 	return cmp.Or(w.String(), "No customers have been imported.\n")
 }
 
+// describeCustomerImport has only the number of rows that are sent, of which a customer with a fraud has two.
 func describeCustomerImport(m *api.CustomerImport) string {
+	customers := cli.Plural(m.Files.Rows, "customer")
+	if m.Files.Fraud > 0 && m.Files.Fraud < m.Files.Rows {
+		customers = "up to " + customers
+	}
+	return describeImportOf(customers, m)
+}
+
+func describeImportOf(customers string, m *api.CustomerImport) string {
 	var w cli.Text
-	w.Printf("Import %s: %s; %s, %s\n", m.Id, strings.ReplaceAll(m.State, "_", " "),
-		cli.Plural(m.Files.Rows, "customer"), cli.Plural(m.Files.Pictures, "picture"))
+	w.Printf("Import %s: %s; %s, %s\n", m.Id, strings.ReplaceAll(m.State, "_", " "), customers, cli.Plural(m.Files.Pictures, "picture"))
 	w.Field("file SHA-256", m.Files.FileSha256)
 	w.FieldIf(m.Files.Fraud > 0, "fraud", "%d of them", m.Files.Fraud)
 	w.Optional("legal basis", m.LegalBasis)

@@ -57,6 +57,7 @@ type importResult struct {
 	BadRowsFile          string   `json:"bad_rows_file,omitempty"`
 	FolderFile           string   `json:"folder_file,omitempty"` // lists the folder that was given
 
+	people                  int           // whom the plan sends
 	pictures                string        // their folder
 	leftOut                 []list.BadRow // the bad and the refused
 	problems, fraudProblems []string      // the first
@@ -74,13 +75,16 @@ func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *impor
 	accused := 0 // customers whose fraud follows their own row
 	for i, c := range plan.Customers {
 		r.Statuses[imports.StatusOf(c)]++
+		if !plan.IsCustomersFraud(i) {
+			r.people++
+		}
 		if c.History.Perpetrator {
 			r.Perpetrators++
 		}
-		if c.History.Perpetrator && i > 0 && plan.Customers[i-1].Reference == c.Reference {
+		if c.History.Perpetrator && plan.IsCustomersFraud(i) {
 			accused++
 		}
-		if c.History.PEP {
+		if c.History.PEP && (!plan.IsCustomersFraud(i) || !plan.Customers[i-1].History.PEP) {
 			r.PEPs++
 		}
 	}
@@ -99,7 +103,7 @@ func (r *importResult) describe() string {
 	case r.Import == nil:
 		w.WriteString("Nothing was imported: the file must have customers, and no bad rows. --skip-bad-rows imports the others.\n")
 	default:
-		w.WriteString(describeCustomerImport(r.Import))
+		w.WriteString(describeImportOf(cli.Plural(r.people, "customer"), r.Import))
 	}
 	w.FieldIf(r.FraudLeftOut > 0, "FRAUD", "%s of people who are marked as fraud cannot be imported; until then, nothing stops them",
 		cli.Plural(r.FraudLeftOut, "row"))
@@ -177,6 +181,9 @@ type importReport struct {
 	rows     *sheet
 	customer map[string]*list.Customer // by subject; only those who may have a face
 	pairs    map[[2]string]float64     // the similarity of two subjects
+	// A customer with a fraud is sent twice. These keep the second result from being counted again.
+	counted map[int]bool // by line
+	last    api.ImportedCustomer
 }
 
 // newImportReport begins the file of rows with those that are not sent.
@@ -184,11 +191,19 @@ func newImportReport(dir string, plan *imports.Plan, result *importResult, total
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, &cli.InputError{File: dir, Err: cli.UnwrapPathError(err)}
 	}
-	rows, err := newSheet(dir, "rows.csv", "line", "reference", "result", "problem", "face", "screening", "case", "subject", "note", "status")
+	rows, err := newSheet(dir, "rows.csv", "line", "reference", "result", "problem", "face", "screening", "case", "subject", "note", "status", "finding")
 	if err != nil {
 		return nil, err
 	}
-	r := &importReport{result, dir, plan, rows, map[string]*list.Customer{}, map[[2]string]float64{}}
+	r := &importReport{
+		importResult: result,
+		dir:          dir,
+		plan:         plan,
+		rows:         rows,
+		customer:     map[string]*list.Customer{},
+		pairs:        map[[2]string]float64{},
+		counted:      map[int]bool{},
+	}
 	sortBadRows(plan.Bad)
 	for _, bad := range plan.Bad {
 		c := &list.Customer{Line: bad.Line}
@@ -228,13 +243,18 @@ func (r *importReport) add(i int, got *api.ImportedCustomer) error {
 		pair := [2]string{min(subject, other.Subject), max(subject, other.Subject)}
 		r.pairs[pair] = max(r.pairs[pair], other.Similarity)
 	}
-	if got.Face != nil {
+	var own api.ImportedCustomer // the person's result as a customer, if this is their fraud
+	if r.plan.IsCustomersFraud(i) {
+		own = r.last
+	}
+	r.last = *got
+	if got.Face != nil && own.Face == nil {
 		r.Faces++
 	}
-	if got.Case != nil {
+	if got.Case != nil && *got.Case != cli.ValueOr(own.Case, "") {
 		r.Cases++
 	}
-	if got.Screening != nil {
+	if got.Screening != nil && own.Screening == nil {
 		r.Screening[*got.Screening]++
 	}
 	if c.UnknownNationality {
@@ -263,13 +283,21 @@ func (r *importReport) add(i int, got *api.ImportedCustomer) error {
 
 // write adds a line to the file of rows. The problem of a fraud that is left out is shown before all others.
 func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLostFraud bool) error {
-	r.Results[got.Result]++
-	shown, status := &r.problems, ""
+	if !r.counted[c.Line] || got.Result == imports.Refused {
+		r.Results[got.Result]++
+	}
+	r.counted[c.Line] = true
+	shown, status, finding := &r.problems, "", ""
 	if c.History != nil {
 		status = imports.StatusOf(c)
 	}
-	if isLostFraud {
+	switch {
+	case isLostFraud:
 		shown, status = &r.fraudProblems, list.StatusFraud
+	case status == list.StatusFraud && c.History.Perpetrator:
+		finding = "confirmed"
+	case status == list.StatusFraud:
+		finding = "open"
 	}
 	if got.Problem != nil {
 		r.Problems++
@@ -281,7 +309,7 @@ func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLost
 	for _, optional := range []*string{got.Problem, got.Face, got.Screening, got.Case, got.Subject} {
 		cells = append(cells, cli.ValueOr(optional, ""))
 	}
-	return r.rows.Write(append(cells, strings.Join(got.Notes, " | "), status))
+	return r.rows.Write(append(cells, strings.Join(got.Notes, " | "), status, finding))
 }
 
 // commit completes the file of rows. After an import, it also writes the duplicates, the most similar first.

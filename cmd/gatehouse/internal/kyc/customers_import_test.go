@@ -1,8 +1,11 @@
 package kyc
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"image"
+	"image/png"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -100,4 +103,32 @@ func TestBadRowsCanBeCorrectedAndSentAgain(t *testing.T) {
 	path, err = writeBadRows(t.Context(), ".", file, plan.Bad)
 	require.NoError(t, err)
 	assert.Equal(t, "bad-rows-2.csv", path, "the file beside one that was corrected")
+}
+
+func TestACustomerWithAFraudCountsOnce(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const text = "reference,name,selfie,status,fraud\n1,Anna Berg,p.png,customer,yes\n2,Bo Lind,p.png,customer,yes\n3,Cy Holm,p.png,customer,\n"
+	var photograph bytes.Buffer
+	require.NoError(t, png.Encode(&photograph, image.NewGray(image.Rect(0, 0, 8, 8))))
+	require.NoError(t, os.WriteFile("p.png", photograph.Bytes(), 0o600))
+	require.NoError(t, os.WriteFile("c.csv", []byte(text), 0o600))
+	file, plan := planFile(t, "c.csv")
+	require.Len(t, plan.Customers, 5, "leaves; bad rows: %v", plan.Bad)
+	plan.Customers[3].History.Perpetrator = true
+
+	r := newImportResult(file, plan, false)
+	r.Import = &api.CustomerImport{Files: plan.Files}
+	report, err := newImportReport("out", plan, r, nil)
+	require.NoError(t, err)
+	for i, result := range []string{imports.Created, imports.Updated, imports.Created, imports.Updated, imports.Created} {
+		require.NoError(t, report.add(i, &api.ImportedCustomer{Result: result, Face: new("selfie")}))
+	}
+	require.NoError(t, report.commit())
+
+	assert.Contains(t, r.describe(), "; 3 customers, 3 pictures")
+	assert.Equal(t, map[string]int{imports.Created: 3}, r.Results, "the results")
+	assert.Equal(t, 3, r.Faces, "people with a face")
+	rows, err := os.ReadFile("out/rows.csv")
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)status,finding\s+2,1,.*,customer,\s+2,1,.*,fraud,open\s+3,2,.*,fraud,confirmed\s+4,3,`, string(rows))
 }
