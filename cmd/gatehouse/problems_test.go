@@ -35,11 +35,13 @@ func TestReadyAdviceWorksOnTheFirstDay(t *testing.T) {
 				return all[slices.IndexFunc(all, func(item api.GoLiveItem) bool { return item.Name == "second_administrator" }):]
 			}
 			shell(before)
+			assert.Contains(t, s.runAs(t, "admin", "ready").stdout, "NOTE  Remote channels should require the challenge")
 			shell(`printf 'id,type,name\np-1,organisation,Utopia Trading\n' >own.csv`)
 			shell("echo 'format: 1' >edited.yaml")
 			edits := map[string]string{
 				"consent":     `capture: {consent: {en: {version: "1", text: I agree.}}}`,
 				"api_version": "api: {minimum_version: 2}",
+				"presence":    "minimum_presence: {web: challenge, app: challenge, phone: challenge}",
 				"four_eyes":   "changes: {second_person: true}",
 			}
 			for _, item := range tenantItems() {
@@ -49,6 +51,7 @@ func TestReadyAdviceWorksOnTheFirstDay(t *testing.T) {
 			}
 			for _, item := range tenantItems() {
 				assert.True(t, item.Ok, "whether %s passes", item.Name)
+				assert.Nil(t, item.Problem, "advice on %s after its fix", item.Name)
 			}
 			testwait.For(t, "the alarm about the new team", func() bool {
 				return strings.Contains(s.runAs(t, "admin", "ready").stdout, "'gatehouse cluster acknowledge approvers_related'")

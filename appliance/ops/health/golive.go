@@ -85,6 +85,13 @@ func (l *checklist) add(name, title string, findings ...finding) {
 	l.Ready = l.Ready && f.problem == ""
 }
 
+// advise adds an item that passes in spite of its finding, so that it changes no exit code. It adds none without a finding.
+func (l *checklist) advise(name, title string, f finding) {
+	if f.problem != "" {
+		l.Items = append(l.Items, api.GoLiveItem{Name: name, Title: title, Ok: true, Problem: &f.problem, Fix: &f.fix})
+	}
+}
+
 // Check returns the items of the caller's tenant, after those of the nodes if it runs the cluster.
 // Their fixes work in this order on the first day.
 func (g *GoLive) Check(ctx context.Context, c access.Caller) (*api.GoLive, error) {
@@ -234,6 +241,10 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 		}
 		l.add("api_version", "Branch systems cannot use API version 1",
 			failIf(!limited, "version 1 shows operators the scores that later versions withhold: set api.minimum_version to 2 or 3", editSettings))
+		remote := settings.Presence.RemoteChannelsWithPhoto()
+		l.advise("presence", "Remote channels should require the challenge",
+			failIf(len(remote) > 0, "a screen that fills the frame can pass as a selfie: send capture links, and set minimum_presence to challenge for "+
+				strings.Join(remote, ", "), editSettings))
 		l.add("four_eyes", "Changes need four eyes",
 			failIf(!settings.Changes.Second, "one person can change the rules, the settings and the backup: set changes.second_person",
 				editSettings)) // last, because it guards the others

@@ -75,6 +75,8 @@ type rates struct {
 type groupRates struct {
 	Name string
 	Question
+	// Liveness is the share of the judged rows whose selfie has failed liveness.
+	Liveness Share
 }
 
 // subject is something that rows are grouped by.
@@ -213,10 +215,18 @@ func newRates(subject string, b breakdown, all []*row) rates {
 	table := rates{Subject: subject}
 	for _, g := range slices.Concat(b[1:], b[:1], breakdown{{"all rows", all}}) {
 		if len(g.rows) > 0 {
-			table.Groups = append(table.Groups, groupRates{usertext.OneLine(g.name), newQuestion("", g.rows)})
+			table.Groups = append(table.Groups, groupRates{usertext.OneLine(g.name), newQuestion("", g.rows), livenessShare(g.rows)})
 		}
 	}
 	return table
+}
+
+// livenessShare counts attack and doubt alike, because the customer is asked again for both.
+func livenessShare(rows []*row) Share {
+	rows = judged(rows)
+	return newShare("liveness", count(rows, func(r *row) bool {
+		return slices.ContainsFunc(r.Reasons, func(code string) bool { return strings.HasPrefix(code, "liveness.") })
+	}), len(rows))
 }
 
 // subjects prefers what the file says to what was read, because a document that cannot be read would leave its group, and flatter it.

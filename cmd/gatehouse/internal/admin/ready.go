@@ -18,7 +18,8 @@ func ReadyCommand() cli.Command {
 		Manual: `
 Checks the go-live list for the profile's tenant and, if that runs the cluster, for all
 nodes. Each open item names the command that fixes it; take them from the top. The
-cluster's other problems follow. The console has the same page.
+cluster's other problems follow. The console has the same page. An item marked NOTE is
+advice, and passes.
 
 Exit codes: 0 every item passes; 1 an item is open; 5 nothing can be written.
 
@@ -48,13 +49,17 @@ func describeGoLive(list *api.GoLive) string {
 	var w cli.Text
 	open := 0
 	for _, item := range list.Items {
-		if item.Ok {
+		mark := "NOTE"
+		switch {
+		case !item.Ok:
+			mark = "OPEN"
+			open++
+		case item.Problem == nil:
 			w.Printf("ok    %s\n", cli.OneLine(item.Title))
 			continue
 		}
-		open++
-		w.Printf("OPEN  %s\n        %s\n        fix: %s\n",
-			cli.OneLine(item.Title), cli.OneLine(cli.ValueOr(item.Problem, "")), cli.OneLine(cli.ValueOr(item.Fix, "")))
+		w.Printf("%s  %s\n        %s\n        fix: %s\n",
+			mark, cli.OneLine(item.Title), cli.OneLine(cli.ValueOr(item.Problem, "")), cli.OneLine(cli.ValueOr(item.Fix, "")))
 	}
 	for _, p := range health.OtherProblems(list) {
 		w.Printf("\n  * %s\n", cli.FormatProblem(p))
