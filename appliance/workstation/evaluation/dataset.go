@@ -44,14 +44,25 @@ type Dataset struct {
 	Dir      string
 	Pictures []Picture
 	Skipped  []Skipped
+	// Read, if set, returns the content of a file, in place of reading it from Dir.
+	Read func(file string) ([]byte, error)
 }
 
-// Path returns the path at which a picture can be opened.
-func (d *Dataset) Path(p Picture) string {
-	if filepath.IsAbs(p.File) {
-		return p.File
+// NewDataset returns the data set of pictures that the caller has labelled.
+func NewDataset(pictures []Picture, read func(file string) ([]byte, error)) (*Dataset, error) {
+	d := &Dataset{Pictures: pictures, Read: read}
+	slices.SortStableFunc(d.Pictures, func(a, b Picture) int { return cmp.Compare(a.File, b.File) })
+	return d, d.unifyGroups()
+}
+
+func (d *Dataset) read(file string) ([]byte, error) {
+	switch {
+	case d.Read != nil:
+		return d.Read(file)
+	case filepath.IsAbs(file):
+		return readPicture(file)
 	}
-	return filepath.Join(d.Dir, p.File)
+	return readPicture(filepath.Join(d.Dir, file))
 }
 
 // ReadDataset lists the pictures in dir. Their labels come from the CSV file labels, or else from LabelsFile, or else
@@ -159,7 +170,7 @@ func (d *Dataset) unifyGroups() error {
 		p.Group = spellings[key]
 		if len(spellings) > maxGroups {
 			return fmt.Errorf("the labels name more than %d groups, such as %.60q for %.100q; "+
-				"arrange the files as [GROUP/][SEX/]PERSON/FILE, or give fewer groups in %s", maxGroups, p.Group, p.File, LabelsFile)
+				"arrange the files as [GROUP/][SEX/]PERSON/FILE, or give fewer groups in %s or --by", maxGroups, p.Group, p.File, LabelsFile)
 		}
 	}
 	return nil

@@ -83,7 +83,7 @@ func parseLabels(text []byte) ([]Picture, error) {
 		}
 		line, _ := t.FieldPos(0)
 		p := Picture{File: t.cell(row, "file"), Person: t.cell(row, "person"), Group: t.cell(row, "group")}
-		sex, isSex := parseSex(t.cell(row, "sex"))
+		sex, isSex := ParseSex(t.cell(row, "sex"))
 		known := people[p.Person]
 		switch {
 		case isBlank(row) || slices.Equal(row, t.header):
@@ -121,7 +121,8 @@ func cleanCell(cell string) string {
 	return norm.NFC.String(strings.TrimSpace(strings.Trim(textfile.DropMarks(cell), "\x00\x1a")))
 }
 
-func parseSex(cell string) (sex string, ok bool) {
+// ParseSex returns Female, Male or "" for a cell of a table, and whether the cell names a sex or says that it is unknown.
+func ParseSex(cell string) (sex string, ok bool) {
 	switch strings.ToLower(cell) {
 	case Female, "f", "w", "woman", "women":
 		return Female, true

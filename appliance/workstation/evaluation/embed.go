@@ -37,7 +37,7 @@ func embedAll(ctx context.Context, set *Dataset, engines []*engine.Engine, progr
 	for i := 0; i < len(all) && groupCtx.Err() == nil; i++ {
 		group.Go(func() error {
 			all[i].Picture = set.Pictures[i]
-			if err := all[i].embed(groupCtx, set.Path(set.Pictures[i]), engines); err != nil {
+			if err := all[i].embed(groupCtx, set, engines); err != nil {
 				return fmt.Errorf("%s: %w", all[i].File, err)
 			}
 			progress(int(done.Add(1)), len(all))
@@ -51,8 +51,8 @@ func embedAll(ctx context.Context, set *Dataset, engines []*engine.Engine, progr
 }
 
 // embed returns an error only if the fault is not the picture's.
-func (p *embedded) embed(ctx context.Context, path string, engines []*engine.Engine) error {
-	data, err := readPicture(path)
+func (p *embedded) embed(ctx context.Context, set *Dataset, engines []*engine.Engine) error {
+	data, err := set.read(p.File)
 	if err != nil {
 		p.unusable = err
 		return nil

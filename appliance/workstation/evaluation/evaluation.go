@@ -34,6 +34,8 @@ type Config struct {
 	// Calibrate fits a new match calibration to some of the people, and measures it on the others.
 	Calibrate bool
 	Progress  func(done, total int)
+	// Warn is told, before the models run, that the people suffice only for a part of a calibration.
+	Warn func(text string)
 }
 
 // Result is the outcome of an evaluation.
@@ -83,8 +85,12 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 		labels = append(labels, calibrate.Sample{Person: p.Person, Group: p.Group, Sex: p.Sex})
 	}
 	r := &Result{Unusable: append([]Skipped{}, c.Set.Skipped...), Warnings: []string{}, Duplicates: []Pair{}}
-	if err := checkEnoughPeople(labels, c.Calibrate); err != nil { // before the models run for minutes
+	use := purposeOf(c.Engine, c.Calibrate)
+	if err := use.check(labels); err != nil { // before the models run for minutes
 		return r, err
+	}
+	if !use.isMet(labels) {
+		c.Warn(use.demand(labels))
 	}
 	engines := []*engine.Engine{c.Engine}
 	if c.Compare != nil {
@@ -101,9 +107,19 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	return r, r.evaluate(ctx, pictures, engines, c.Calibrate)
 }
 
+func purposeOf(e *engine.Engine, calibrates bool) purpose {
+	switch {
+	case !calibrates:
+		return measuring
+	case e.Pack().IsDraft():
+		return calibratingDraft
+	}
+	return recalibrating
+}
+
 func (r *Result) evaluate(ctx context.Context, pictures []embedded, engines []*engine.Engine, calibrates bool) (err error) {
 	samples := samplesOf(pictures, 0)
-	if err := checkEnoughPeople(samples, calibrates); err != nil {
+	if err := purposeOf(engines[0], calibrates).check(samples); err != nil {
 		return err
 	}
 	r.Pictures, r.People = len(pictures), countPeople(samples)
@@ -193,7 +209,7 @@ func (r *Result) addWarnings(samples []calibrate.Sample) {
 	}
 	if len(r.Packs[0].Misses) == 0 {
 		r.warn("No measured person has two pictures, so it is unknown how often honest customers are missed, " +
-			"and wrong pre-processing would go unnoticed. Add a second picture of at least 100 people.")
+			"and wrong pre-processing would go unnoticed. Add a second picture of each person.")
 	}
 	if !slices.ContainsFunc(samples, func(s calibrate.Sample) bool { return s.Group != "" }) {
 		r.warn("The pictures have no groups. The rates are lower than those of an impostor who picks the document of somebody similar.")

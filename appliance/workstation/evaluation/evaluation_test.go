@@ -98,17 +98,24 @@ func TestCalibrationHoldsOnOtherPeople(t *testing.T) {
 	assert.NotContains(t, string(page), "ZgotmplZ")
 }
 
-func TestTheNumberOfPeopleInARefusalSuffices(t *testing.T) {
-	for _, calibrates := range []bool{false, true} {
-		err := checkEnoughPeople(samplesOf(syntheticPictures(20, 1), 0), calibrates)
+func TestTheNumbersInARefusalAreTheLastDemand(t *testing.T) {
+	people := func(n int) []calibrate.Sample { return samplesOf(syntheticPictures(n, 1), 0) }
+	for p, want := range map[purpose][]int{measuring: {140}, recalibrating: {1800, 510}, calibratingDraft: {2800, 510}} {
+		err := p.check(people(20))
 		require.ErrorIs(t, err, calibrate.ErrData)
-		var needed int
-		_, rest, _ := strings.Cut(err.Error(), "about ")
-		fmt.Sscan(rest, &needed)
-		if checkEnoughPeople(samplesOf(syntheticPictures(needed, 1), 0), calibrates) != nil ||
-			checkEnoughPeople(samplesOf(syntheticPictures(needed*2/3, 1), 0), calibrates) == nil {
-			t.Errorf("wrong estimate: %v", err)
+		var asked []int
+		for _, rest := range strings.Split(err.Error(), "about ")[1:] {
+			var n int
+			fmt.Sscan(rest, &n)
+			asked = append(asked, n)
 		}
+		require.Equal(t, want, asked, "the numbers in %q", err)
+
+		full, least := want[0], want[len(want)-1]
+		assert.NoError(t, p.check(people(least)), "the least number")
+		assert.ErrorContains(t, p.check(people(least*2/3)), fmt.Sprint("about ", full), "the demand on more people, who are still too few")
+		assert.True(t, p.isMet(people(full)), "whether %d people suffice for everything", full)
+		assert.Equal(t, p == measuring, p.isMet(people(full*2/3)), "whether two thirds of %d suffice", full)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"math"
 	"strconv"
 
 	"gatehouse/engine/calibrate"
@@ -31,54 +30,8 @@ func splitForMeasurement(samples []calibrate.Sample) (fitted, measured []calibra
 	return calibrate.Split(samples, fittedShare, "measurement")
 }
 
-func countPeople(samples []calibrate.Sample) int {
-	people := map[string]bool{}
-	for _, s := range samples {
-		people[s.Person] = true
-	}
-	return len(people)
-}
-
-// countPairsOfPeople returns the pairs within groups and sexes. It counts people, because more pictures of the
-// same few people say little about impostors.
-func countPairsOfPeople(samples []calibrate.Sample) (pairs int) {
-	seen, cells := map[string]bool{}, map[[2]string]int{}
-	for _, s := range samples {
-		if cell := [2]string{s.Group, s.Sex}; !seen[s.Person] {
-			seen[s.Person] = true
-			pairs += cells[cell]
-			cells[cell]++
-		}
-	}
-	return pairs
-}
-
-// checkEnoughPeople refuses too few people, and says how many are needed.
-func checkEnoughPeople(samples []calibrate.Sample, calibrates bool) error {
-	purpose, share := "measure", float64(countPairsOfPeople(samples))/minMeasuredPairs
-	alone := math.Sqrt(2 * minMeasuredPairs) // the people that one group needs
-	if calibrates {
-		fitted, measured := splitForMeasurement(samples)
-		purpose, alone = "calibrate", math.Sqrt(2*calibrate.MinImpostorPairs)/fittedShare
-		share = min(float64(countPairsOfPeople(fitted))/calibrate.MinImpostorPairs, float64(countPairsOfPeople(measured))/minMeasuredPairs)
-	}
-	if share >= 1 {
-		return nil
-	}
-	cells := map[[2]string]bool{}
-	for _, s := range samples {
-		cells[[2]string{s.Group, s.Sex}] = true
-	}
-	// Pairs grow with the square of the people. The margin covers unusable pictures and an uneven split.
-	const margin, minForEstimate = 1.1, 0.05
-	people := countPeople(samples)
-	needed := alone * math.Sqrt(float64(max(1, len(cells))))
-	if share > minForEstimate {
-		needed = float64(people) / math.Sqrt(share)
-	}
-	return &dataError{fmt.Sprintf("too few people to %s a false match rate of 1 in 1,000: found %d, and about %.0f are needed "+
-		"(combinations of group and sex: %d); add people, with one folder for each or a labels.csv",
-		purpose, people, 10*math.Ceil(needed*margin/10), max(1, len(cells)))}
+func splitForNormalisation(fitted []calibrate.Sample) (forNormalisation, forThresholds []calibrate.Sample) {
+	return calibrate.Split(fitted, normalisationShare, "normalisation")
 }
 
 // fit calibrates a pack, and returns it with all samples as it would have made them. A pack that is already
@@ -86,14 +39,14 @@ func checkEnoughPeople(samples []calibrate.Sample, calibrates bool) error {
 func (r *Result) fit(ctx context.Context, p *pack.Pack, samples []calibrate.Sample, dataSet string) (*pack.Pack, []calibrate.Sample, error) {
 	fitted, _ := splitForMeasurement(samples)
 	normalisation := p.Calibration.Match.Normalisation
-	forNormalisation, forThresholds := calibrate.Split(fitted, normalisationShare, "normalisation")
+	forNormalisation, forThresholds := splitForNormalisation(fitted)
 	if p.IsDraft() {
 		n, err := calibrate.FitNormalisation(ctx, forNormalisation, calibrate.DefaultComponents)
 		if err == nil && countPairsOfPeople(forThresholds) >= calibrate.MinImpostorPairs {
 			normalisation, r.NormalisationPeople = n, countPeople(forNormalisation)
 			samples, fitted = calibrate.Normalise(samples, n), calibrate.Normalise(forThresholds, n)
 		} else {
-			r.warn("The pictures do not suffice for a normalisation, which evens out the rates of the groups. It takes 800 people, or more with many groups.")
+			r.warn("The pack has no normalisation, which evens out the rates of the groups.")
 		}
 	}
 	r.ThresholdPeople = countPeople(fitted)
@@ -102,9 +55,8 @@ func (r *Result) fit(ctx context.Context, p *pack.Pack, samples []calibrate.Samp
 		return nil, nil, err
 	}
 	if m.GenuinePairs < calibrate.MinMatedPairs {
-		r.warn("The threshold below which a customer is rejected, %.3f, was checked on only %d pairs of one person's pictures. "+
-			"It takes %.0f to show that it rejects at most 1 %% of honest customers; add more people with two or more pictures.",
-			m.Review, m.GenuinePairs, calibrate.MinMatedPairs)
+		r.warn("The threshold below which a customer is rejected, %.3f, was checked on only %d pairs of one person's pictures, "+
+			"so it may reject over 1 %% of honest customers.", m.Review, m.GenuinePairs)
 	}
 	m.EmbeddingID, m.Normalisation = p.Calibration.Match.EmbeddingID, normalisation
 	_, measured := splitForMeasurement(samples)

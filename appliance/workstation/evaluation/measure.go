@@ -70,7 +70,7 @@ type Misses struct {
 // MeasureTemplates measures templates that the caller has computed, also at further thresholds. If there are too few
 // people, the error wraps calibrate.ErrData.
 func MeasureTemplates(ctx context.Context, p *pack.Pack, samples []calibrate.Sample, further []Threshold) (*Measurement, error) {
-	if err := checkEnoughPeople(samples, false); err != nil {
+	if err := measuring.check(samples); err != nil {
 		return nil, err
 	}
 	m, err := measure(ctx, p, samples, further...)

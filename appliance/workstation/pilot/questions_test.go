@@ -154,3 +154,29 @@ func TestASuspectedCustomerCountsAsTheBankDecided(t *testing.T) {
 	_, _, columns := finish(t, c)
 	assert.Equal(t, []string{"approved", "rejected", "rejected"}, columns["bank_outcome"], "an open account, a perpetrator's, and a closed one")
 }
+
+func TestRetakesForLivenessAreShownByGroup(t *testing.T) {
+	in := func(branch, rows string) string { return strings.ReplaceAll(rows, "Central", branch) }
+	c := simulate(t, past(0, 9, "approved", "pN,pN")+past(10, 1, "approved", "pN,pN selfie.blurred")+
+		in("Harbour", past(20, 7, "approved", "pN,pN")+past(30, 3, "approved", "pN,pN liveness.doubtful"))+
+		in("Tiny", past(40, 2, "approved", "pN,pN liveness.not_assessed"))+in("Upland", past(50, 11, "approved", "pN,pN")))
+	finish(t, c)
+	private, public := wordsOnPage(t, c, PrivatePageFile), wordsOnPage(t, c, PageFile)
+	assert.Contains(t, private, "0 % (0) 0 to 28 Harbour 10", "the end of the group whose only retake is for blur")
+	assert.Contains(t, private, "30 % (3) 11 to 60 Tiny 2", "the end of the group with three doubts")
+	assert.Contains(t, private, "100 % (2) 34 to 100 Upland 11", "the end of the small group")
+	assert.Contains(t, public, "retakes for liveness")
+	assert.NotContains(t, public, "100 % (2)", "it would give two people away")
+}
+
+func TestTheFileLabelsPicturesForAnEvaluation(t *testing.T) {
+	c := simulate(t, past(1, 1, "approved", "dN,sN")+strings.ReplaceAll(past(1, 1, "approved", "dN,later"), "Central", "Harbour")+
+		past(2, 1, "rejected", "dN,sN")+past(3, 1, "", "dN,")+past(4, 1, "approved", "../dN,sN"))
+	set, err := c.Input.Dataset(c.Read)
+	require.NoError(t, err)
+	var got []string
+	for _, p := range set.Pictures {
+		got = append(got, p.File+" "+p.Person+" "+p.Group)
+	}
+	assert.Equal(t, []string{"d1 K-1 Central", "d3 K-3 Central", "later K-1 Central", "s1 K-1 Central"}, got)
+}

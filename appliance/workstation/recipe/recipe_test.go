@@ -210,7 +210,7 @@ func TestRecipeOfTheManual(t *testing.T) {
 	text, _, _ = bytes.Cut(text, []byte("```"))
 	r, err := Parse(text, &pack.Pack{})
 	require.NoError(t, err)
-	assert.Equal(t, "fal/AuraFace-v1/glintr100.onnx@main", r.Models[0].Hub.String(), "Models[0].Hub")
+	assert.Equal(t, "examplebank/recogniser/model.onnx@main", r.Models[0].Hub.String(), "Models[0].Hub")
 }
 
 func FuzzParse(f *testing.F) {

@@ -130,7 +130,7 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 		file.Warnings = append(file.Warnings, writeErr.Error())
 	}
 	if err != nil {
-		return nil, refusal(r.Name, err, f.advice(file, len(d.questions)))
+		return nil, refusal(r.Name, err, f.advice(r, file, len(d.questions)))
 	}
 	return file, nil
 }
@@ -154,7 +154,7 @@ func (f *Flags) options(m *mapping, pictures string) list.CustomerOptions {
 }
 
 // advice says where a refused file can be explained. Of the file's warnings, the first are open questions.
-func (f *Flags) advice(file *File, questions int) string {
+func (f *Flags) advice(r Request, file *File, questions int) string {
 	switch {
 	case len(file.Warnings) > questions:
 		return strings.Join(file.Warnings[questions:], "; ")
@@ -162,6 +162,8 @@ func (f *Flags) advice(file *File, questions int) string {
 		return "edit " + f.Mapping + ", and repeat the command"
 	case file.Mapping != "":
 		return fmt.Sprintf("edit %s, and repeat the command with --mapping %[1]s", file.Mapping)
+	case r.Pilot:
+		return "'gatehouse pilot' writes a mapping in which you can explain the file"
 	}
 	return "--dry-run writes a mapping in which you can explain the file"
 }

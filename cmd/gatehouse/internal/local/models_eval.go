@@ -13,6 +13,8 @@ import (
 	"text/tabwriter"
 
 	"gatehouse/appliance/workstation/evaluation"
+	"gatehouse/appliance/workstation/folder"
+	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 	"gatehouse/engine/calibrate"
@@ -20,6 +22,7 @@ import (
 )
 
 type modelsEval struct {
+	pilotInput
 	out, report, labels, compare string
 	force                        bool
 }
@@ -27,26 +30,32 @@ type modelsEval struct {
 func modelsEvalCommand() cli.Command {
 	var o modelsEval
 	return cli.Command{
-		Name: "models eval", Args: "DIR", Summary: "measure or calibrate a model pack on your own pictures",
+		Name: "models eval", Args: "FILE", Summary: "measure or calibrate a model pack on your own pictures",
 		Manual: `
 Measures false matches and misses by group, and compares them with the rates that the
 pack publishes. With --out, it first calibrates the pack on two thirds of the people,
 and measures it on the others. The pictures do not leave this machine.
 
-DIR holds photographs, documents or aligned faces of 112×112 pixels, either as
-[GROUP/][SEX/]PERSON/FILE, or with a labels.csv that has the columns file, person,
-group and sex. Measuring takes about 90 people and calibrating about 330, or more with
-several groups. See docs/reference/model-recipes.md.
+FILE is a file of customers as for 'pilot', with the same --mapping. Each document and
+selfie is used, except of those whom you rejected. --by names the groups and the sex.
+
+FILE may also be a folder of photographs, documents or aligned faces of 112×112 pixels,
+either as [GROUP/][SEX/]PERSON/FILE, or with a labels.csv that has the columns file,
+person, group and sex.
+
+With two pictures each, measuring takes about 100 people, and calibrating a new
+recogniser about 2,800. See docs/reference/model-recipes.md for fewer, and for groups.
 
 Examples:
-  gatehouse models eval pictures --report report.html
+  gatehouse models eval customers.csv --by sex --report report.html
   gatehouse models eval pictures --models new.pack --out calibrated.pack --report report.html`,
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.out, "out", "", "calibrate the pack, and write it to this `FILE`")
 			fs.StringVar(&o.report, "report", "", "write an HTML report to this `FILE`")
-			fs.StringVar(&o.labels, "labels", "", "read the labels from this CSV `FILE` (default: DIR/labels.csv, or else the folders' names)")
+			fs.StringVar(&o.labels, "labels", "", "read a folder's labels from this CSV `FILE` (default: its labels.csv, or else the folders' names)")
 			fs.StringVar(&o.compare, "compare", "", "also measure this `PACK` on the same people; \"builtin\" is the built-in one")
 			fs.BoolVar(&o.force, "force", false, "overwrite existing files")
+			o.pilotInput.define(fs)
 		},
 		Run: o.run,
 	}
@@ -89,12 +98,40 @@ func (m *modelsEval) run(ctx context.Context, c *cli.Call, args []string) (err e
 	return nil
 }
 
-func (m *modelsEval) evaluate(ctx context.Context, c *cli.Call, dir string) (*evaluation.Result, error) {
-	set, err := evaluation.ReadDataset(ctx, dir, m.labels)
-	if err != nil {
-		return nil, cmp.Or(ctx.Err(), error(&cli.InputError{File: dir, Err: err}))
+// evaluate takes a folder of pictures, or the pilot's file.
+func (m *modelsEval) evaluate(ctx context.Context, c *cli.Call, name string) (*evaluation.Result, error) {
+	if archive.IsFolder(name) {
+		if err := m.checkUnset(name); err != nil {
+			return nil, err
+		}
+		set, err := evaluation.ReadDataset(ctx, name, m.labels)
+		if err != nil {
+			return nil, cmp.Or(ctx.Err(), error(&cli.InputError{File: name, Err: err}))
+		}
+		return m.evaluateSet(ctx, c, name, set)
 	}
-	config := evaluation.Config{Set: set, Calibrate: m.out != "", Progress: c.Progress("pictures")}
+
+	in, file, err := m.readFile(ctx, c, archive.Request{Name: name})
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	if m.labels != "" {
+		return nil, cli.Usagef("--labels needs a folder, and %s is a file of customers; name its groups with --by", name)
+	}
+	pictures, err := folder.Open(file.Pictures)
+	if err != nil {
+		return nil, &cli.InputError{File: file.Pictures, Err: err}
+	}
+	defer pictures.Close()
+	set, err := in.Dataset(pictures.Read)
+	if err != nil {
+		return nil, &cli.InputError{File: name, Err: err}
+	}
+	return m.evaluateSet(ctx, c, name, set)
+}
+
+func (m *modelsEval) evaluateSet(ctx context.Context, c *cli.Call, name string, set *evaluation.Dataset) (_ *evaluation.Result, err error) {
+	config := evaluation.Config{Set: set, Calibrate: m.out != "", Progress: c.Progress("pictures"), Warn: func(text string) { c.Warn(text) }}
 	if config.Engine, err = m.openEngine(c); err != nil {
 		return nil, err
 	}
@@ -114,7 +151,7 @@ func (m *modelsEval) evaluate(ctx context.Context, c *cli.Call, dir string) (*ev
 		if r != nil {
 			writeTables(c.Err, r.FileTables(), maxFileRows)
 		}
-		return nil, &cli.InputError{File: dir, Err: err}
+		return nil, &cli.InputError{File: name, Err: err}
 	}
 	return r, err
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -96,7 +97,7 @@ func TestFromAHubToACalibratedPack(t *testing.T) {
 	for args, want := range map[string]string{
 		"many --models bank-1.pack":                                 "--out CALIBRATED",
 		"many --models bank-1.pack --out bank-1.pack":               "--force",
-		"few --models bank-1.pack --out few.pack --report few.html": "found 10, and about 330 are needed",
+		"few --models bank-1.pack --out few.pack --report few.html": "found 10 people, and calibrating takes about 2800",
 	} {
 		if _, err := runCommand(t, modelsEvalCommand(), args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", args, err, want)
@@ -117,6 +118,14 @@ func TestFromAHubToACalibratedPack(t *testing.T) {
 	if err != nil || !bytes.Contains(out, []byte("was calibrated on these pictures")) {
 		t.Errorf("measuring on the fitted people: %v: %s", err, out)
 	}
+	rows := "Ref,name,Scan,selfie\n"
+	for i := range 100 {
+		rows += fmt.Sprintf("K-%d,Anna Berg,%[1]d.png,%d.png\n", i, 100+i)
+	}
+	require.NoError(t, os.WriteFile("few/c.csv", []byte(rows), 0o600))
+	out, err = runCommand(t, modelsEvalCommand(), "few/c.csv --column Scan=document_front --pictures many --models new.pack --json")
+	require.NoError(t, errors.Join(err, json.Unmarshal(out, &result)), "measuring on the pilot's file: %s", out)
+	assert.Equal(t, 100, result.People, "people in the pilot's file")
 	if files, _ := filepath.Glob("*"); !slices.Equal(files, []string{"bank-1.pack", "few", "many", "new.html", "new.pack", "recipe.yaml"}) {
 		t.Errorf("files left: %v", files)
 	}

@@ -13,7 +13,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
-// pilotInput holds the flags that say how a pilot reads its file.
+// pilotInput holds the flags that say how the pilot's file is read.
 type pilotInput struct {
 	archive archive.Flags
 	groupBy []string
@@ -27,30 +27,43 @@ func (o *pilotInput) define(fs *flag.FlagSet) {
 // readInput also returns the folder of the pictures.
 func (o *pilotOptions) readInput(ctx context.Context, c *cli.Call, name string) (in *pilot.Input, dir string, err error) {
 	if archive.IsFolder(name) {
-		if o.archive.IsSet() || len(o.groupBy) > 0 {
-			return nil, "", cli.Usagef("--by, --column, --mapping and --pictures need a file of customers, and %s is a folder", name)
+		if err := o.checkUnset(name); err != nil {
+			return nil, "", err
 		}
 		if in, err = pilot.FromFolder(name); err != nil {
 			return nil, "", &cli.InputError{File: name, Err: err}
 		}
 		return in, name, nil
 	}
-	file, err := o.archive.Read(ctx, archive.Request{
-		Name:    name,
-		Out:     o.out,
-		Draft:   archive.IfNeeded,
-		Pilot:   true,
-		GroupBy: o.groupBy,
-		Check: func(f *list.CustomerFile) (err error) {
-			in, err = pilot.FromFile(f, time.Now())
-			return err
-		},
-	})
+	in, file, err := o.readFile(ctx, c, archive.Request{Name: name, Out: o.out, Draft: archive.IfNeeded})
 	if err != nil {
 		return nil, "", err
 	}
-	warnOfFile(c, file)
+	if !slices.ContainsFunc(file.Columns, func(column list.Column) bool { return column.Field == "onboarded" }) {
+		c.Warn("there is no column onboarded, so documents that have expired since are rejected")
+	}
 	return in, file.Pictures, nil
+}
+
+// checkUnset refuses the flags for a folder.
+func (o *pilotInput) checkUnset(dir string) error {
+	if o.archive.IsSet() || len(o.groupBy) > 0 {
+		return cli.Usagef("--by, --column, --mapping and --pictures need a file of customers, and %s is a folder", dir)
+	}
+	return nil
+}
+
+func (o *pilotInput) readFile(ctx context.Context, c *cli.Call, r archive.Request) (in *pilot.Input, file *archive.File, err error) {
+	r.Pilot, r.GroupBy = true, o.groupBy
+	r.Check = func(f *list.CustomerFile) (err error) {
+		in, err = pilot.FromFile(f, time.Now())
+		return err
+	}
+	if file, err = o.archive.Read(ctx, r); err != nil {
+		return nil, nil, err
+	}
+	warnOfFile(c, file)
+	return in, file, nil
 }
 
 // warnOfFile says what would spoil the figures, before the models run for hours.
@@ -63,9 +76,6 @@ func warnOfFile(c *cli.Call, file *archive.File) {
 	}
 	if len(ignored) > 0 {
 		c.Warn("ignored columns: " + cli.JoinCommas(ignored) + "; --column HEADER=FIELD reads one")
-	}
-	if !slices.ContainsFunc(file.Columns, func(column list.Column) bool { return column.Field == "onboarded" }) {
-		c.Warn("there is no column onboarded, so documents that have expired since are rejected")
 	}
 	if len(file.Bad) > 0 {
 		c.Warn(fmt.Sprintf("%s cannot be read, the first in line %d: %s", cli.Plural(len(file.Bad), "row"), file.Bad[0].Line, file.Bad[0].Problem))
