@@ -48,6 +48,7 @@ func commands() []command {
 		{"thumbnails", "count false matches with portraits of the size of Aadhaar's, and derive their thresholds", accuracy.Thumbnails},
 		{"scripts", "read real Cyrillic names, and verify drawn Vietnamese and Kazakh cards", decisions.Scripts},
 		{"challenge", "count the real people and the attacks that pass the liveness challenge", decisions.Challenge},
+		{"journeys", "send attackers and honest people through a node's capture link, with every try, and count the approvals", decisions.Journeys},
 		{"selfies", "count the people, animals and covered faces that the selfie checks accept", accuracy.Selfies},
 		{"liveness", "count the people and the screens that passive liveness fails by the whole frame", decisions.Liveness},
 		{"accuracy", "measure faces and documents on the evaluation data; skipped where that is absent", accuracy.Run},
@@ -94,7 +95,7 @@ type target struct {
 func targets() []target {
 	return []target{
 		{name: "eval", commands: []string{"camera", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails", "challenge --seed 3",
-			"liveness", "scripts", "accuracy", "barcodes"}},
+			"journeys", "liveness", "scripts", "accuracy", "barcodes"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", unpublished: true,
@@ -265,10 +266,11 @@ func (o *options) flags() *flag.FlagSet {
 	fs.StringVar(&o.doc, "doc", "",
 		"also write the tables into the command's section of this Markdown `FILE`, the figures into figures.txt beside it, and the summaries and plots")
 	fs.BoolVar(&o.Fresh, "fresh", false, "make all templates anew instead of using the kept ones")
-	fs.BoolVar(&o.Verbose, "verbose", false, "print every misread line (accuracy, zones), every wrong verdict (selfies) or every step (challenge)")
+	fs.BoolVar(&o.Verbose, "verbose", false,
+		"print every misread line (accuracy, zones), every wrong verdict (selfies) or every step (challenge, journeys)")
 	fs.BoolVar(&o.Quick, "quick", false, "a shorter run, whose figures vary more (speed, service, gallery, cluster, audit, zones, console, screening)")
 	fs.IntVar(&o.Rows, "rows", 0, "the size of the run: `N` faces (gallery, index), events (audit), MRZs (zones), open cases (console), people (keys, "+
-		"challenge), customers (aged, peps), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) "+
+		"challenge, journeys), customers (aged, peps), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) "+
 		"or of each operation and role (clients)")
 	fs.IntVar(&o.Sessions, "sessions", 1_000_000, "decide `N` sessions, each with a template (scale)")
 	fs.Uint64Var(&o.Seed, "seed", 0,

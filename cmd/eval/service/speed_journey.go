@@ -68,13 +68,13 @@ func (s *speedRun) journeys(ctx context.Context, n *rig.Node) error {
 }
 
 // journey makes the page's requests for one customer. back and challenge may be nil.
-func (s *speedRun) journey(ctx context.Context, n *rig.Node, front, back []byte, challenge func(*phone) error) error {
-	p, err := openLink(ctx, n)
+func (s *speedRun) journey(ctx context.Context, n *rig.Node, front, back []byte, challenge func(*rig.Phone) error) error {
+	p, err := rig.OpenLink(ctx, n, n.Branch)
 	if err != nil {
 		return err
 	}
-	defer p.http.CloseIdleConnections()
-	if err := p.sendPictures(ctx, map[string][]byte{"document_front": front, "document_back": back, "selfie": s.face}); err != nil {
+	defer p.Close()
+	if err := sendPictures(ctx, p, map[string][]byte{"document_front": front, "document_back": back, "selfie": s.face}); err != nil {
 		return err
 	}
 	if challenge != nil {
@@ -82,10 +82,10 @@ func (s *speedRun) journey(ctx context.Context, n *rig.Node, front, back []byte,
 			return err
 		}
 	}
-	if err := p.post(ctx, "/submit", jsonType, nil, nil); err != nil {
+	if err := p.Post(ctx, "/submit", jsonType, nil, nil); err != nil {
 		return err
 	}
-	return awaitResult(ctx, n, p.session)
+	return awaitResult(ctx, n, p.Session)
 }
 
 // challengeCost returns the CPU milliseconds of a try at the challenge. A failed try ends early, so only the last one counts.
@@ -99,9 +99,9 @@ func (s *speedRun) challengeCost(ctx context.Context, n *rig.Node) (cost float64
 		return 0, err
 	}
 	customer := head.NewCustomer(h, head.Lightings()[0], 1)
-	err = s.journey(ctx, n, s.passport, nil, func(p *phone) (err error) {
-		for err == nil && p.challenge.State != liveness.Finished {
-			cost, err = n.Cost(func() error { return p.tryChallenge(ctx, customer) })
+	err = s.journey(ctx, n, s.passport, nil, func(p *rig.Phone) (err error) {
+		for err == nil && p.Challenge.State != liveness.Finished {
+			cost, err = n.Cost(func() error { return p.TryChallenge(ctx, customer) })
 		}
 		return err
 	})
