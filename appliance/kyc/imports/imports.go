@@ -197,7 +197,8 @@ func parseChange(in api.CustomerImportChange) (*command.ChangeCustomerImport, er
 	f := opt.Value(in.Files)
 	digest, err1 := hex.DecodeString(f.Digest)
 	file, err2 := hex.DecodeString(f.FileSha256)
-	if errors.Join(err1, err2) != nil || len(digest) != sha256.Size || len(file) != sha256.Size || f.Rows < 1 || f.Rows > list.MaxCustomers || min(f.Pictures, f.Fraud) < 0 {
+	hasDigests := errors.Join(err1, err2) == nil && len(digest) == sha256.Size && len(file) == sha256.Size
+	if !hasDigests || f.Rows < 1 || f.Rows > list.MaxCustomers || min(f.Pictures, f.Fraud) < 0 {
 		return nil, problem.New(problem.BadValue, "files must have two digests in hexadecimal, and 1 to %d rows", list.MaxCustomers).WithField("files")
 	}
 	p.Of.Digest, p.Of.FileSha256, p.Of.Rows, p.Of.Pictures = digest, file, uint64(f.Rows), uint64(f.Pictures)

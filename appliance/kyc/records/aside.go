@@ -55,12 +55,13 @@ func SetAsideEvidence(row *command.Session) (all []*command.Evidence) {
 	return all
 }
 
-// MayBeOfAnother reports whether evidence is of a document that was set aside, and whose holder is not the session's.
+// MayBeOfAnother reports whether evidence that was set aside may not be the customer's: a document with another holder, or a face,
+// which nothing has compared with theirs.
 func (h *History) MayBeOfAnother(e *command.Evidence) bool {
-	return h != nil && slices.ContainsFunc(h.SetAside, func(d SetAside) bool {
+	return state.ShowsFace(e) || (h != nil && slices.ContainsFunc(h.SetAside, func(d SetAside) bool {
 		return d.Front == DocumentOf(e) &&
 			person.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != person.SameIdentity
-	})
+	}))
 }
 
 // SupportsUnfinished reports whether a node may submit a session that its client has not finished.

@@ -75,6 +75,7 @@ func TestReviewerSeesAndEndsAReplacedAttack(t *testing.T) {
 
 	b.Approve(b.Reviewer, s, "same_person")
 	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication after the approval")
+	assert.NotContains(t, b.DataCopy(s), s.Id+"/selfie-replaced-1.jpeg", "the data copy, because nobody knows whose face that was")
 }
 
 // A busy node does not check on arrival, and neither does one whose client takes no retakes.
