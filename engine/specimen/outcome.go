@@ -81,6 +81,7 @@ func Outcomes() []Outcome {
 		{"selfie.document", Selfie, "retake: it shows the document", 45},
 		{"liveness.not_assessed", Selfie, "retake: nothing around the face", 46},
 		{"liveness.doubtful", Selfie, "retake: perhaps no live person", 47},
+		{"liveness.background", Selfie, "retake: another place would help", 53},
 
 		{"selfie.not_human", Selfie, "retake: no human face", 48},
 		{"selfie.grey", Selfie, "retake: it is not in colour", 49},

@@ -286,8 +286,9 @@ func (r *simulation) apply(s Specimen) error {
 		r.liveness = &face.Liveness{ContextRatio: live.MinContext / 2, Verdict: face.NotAssessable, Threshold: live.Live}
 	case Replayed:
 		r.liveness = &face.Liveness{ContextRatio: 2 * live.MinContext, Verdict: face.Attack, Threshold: live.Live}
-	case ruleset.ReasonDoubtful:
+	case ruleset.ReasonDoubtful, ruleset.ReasonBackground:
 		r.liveness = &face.Liveness{Live: (live.Attack + live.Live) / 2, ContextRatio: 2 * live.MinContext, Verdict: face.Unsure, Threshold: live.Live}
+		r.liveness.Background = s.Name == ruleset.ReasonBackground
 
 	case "picture_unusable":
 		return errUnusable
