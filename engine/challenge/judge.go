@@ -66,6 +66,8 @@ type Verdict struct {
 	Counted, Needed int
 	// Last says why the last movement did not count.
 	Last Finding
+	// HasColours means that the face has reflected the colours, which no recording can have foreseen.
+	HasColours bool
 
 	needsColours, needsTurn bool
 }
@@ -75,7 +77,7 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 	v := Verdict{Needed: longPath, needsColours: t.Flash}
 	var slips, repeats, fatal []Finding
 	var liveness []face.Liveness
-	hasColours, hasTurn := false, false
+	hasTurn := false
 	for i, o := range t.Done {
 		f, err := t.judgeStep(faces, i)
 		if err != nil {
@@ -85,7 +87,7 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 		case f == PersonChanged, f == FramesRepeated:
 			fatal = append(fatal, f)
 		case o.Step.Kind == Colours:
-			hasColours, v.needsColours, v.Last = f == "", false, ""
+			v.HasColours, v.needsColours, v.Last = f == "", false, ""
 		case f.IsEvidence():
 			slips = append(slips, f)
 		case f != "":
@@ -97,12 +99,12 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 			liveness = append(liveness, o.Liveness)
 		}
 	}
-	if v.Needed += len(slips); hasColours || v.needsColours {
+	if v.Needed += len(slips); v.HasColours || v.needsColours {
 		v.Needed = shortPath
 	}
 	// Only a turn shows depth. The long path adds it at its end, because an earlier step with two choices would be easier to guess.
 	if !hasTurn {
-		v.needsTurn, v.Needed = hasColours || v.Counted >= v.Needed, max(v.Needed, v.Counted+1)
+		v.needsTurn, v.Needed = v.HasColours || v.Counted >= v.Needed, max(v.Needed, v.Counted+1)
 	}
 	recaptured := judgeLiveness(liveness)
 	switch {

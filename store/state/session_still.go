@@ -30,8 +30,8 @@ func mayShowAttack(e *command.Evidence) bool {
 	return isUnseen || e.Judged == JudgedAttack
 }
 
-// hasUndecidedAttack reports whether an open session has seen an attack since its last decision, if any.
-func hasUndecidedAttack(s *command.Session) bool {
+// HasUndecidedAttack reports whether an open session has seen an attack since its last decision, if any.
+func HasUndecidedAttack(s *command.Session) bool {
 	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Tries > 0 && e.Judged == JudgedAttack })
 }
 

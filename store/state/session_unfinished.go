@@ -26,7 +26,7 @@ func HasUndecidedDocument(s *command.Session) bool {
 }
 
 // MayHoldFinding reports whether an open session has got a document or seen an attack since its last decision, if any.
-func MayHoldFinding(s *command.Session) bool { return HasUndecidedDocument(s) || hasUndecidedAttack(s) }
+func MayHoldFinding(s *command.Session) bool { return HasUndecidedDocument(s) || HasUndecidedAttack(s) }
 
 // IsIncomplete reports whether a session has a side of a document or an attack, but has never got all the pictures that its kind needs.
 func IsIncomplete(s *command.Session) bool {

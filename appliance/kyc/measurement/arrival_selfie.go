@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/store/state"
 )
@@ -29,9 +30,11 @@ func (v *Verifier) CheckSelfie(ctx context.Context, in Evidence) (SelfieCheck, e
 		return v.SimulateSelfieCheck(ctx, v.sceneOf(in).SelfieFault)
 	}
 	w := &verification{v: v, clock: newStopwatch()}
-	if _, err := w.judgeStill(ctx, in); err != nil {
+	taken, err := w.judgeStill(ctx, in)
+	if err != nil {
 		return SelfieCheck{}, err
 	}
+	w.picture = taken.Picture
 	return w.checkSelfie(ctx)
 }
 
@@ -45,7 +48,19 @@ func (v *verification) checkSelfie(ctx context.Context) (c SelfieCheck, err erro
 		return c, err
 	}
 
+	showsDocument, err := v.showsMRZ(ctx)
+	if err != nil {
+		return c, err
+	}
+
 	c.Judged = state.JudgedDoubt
+	if showsDocument {
+		l.addFact(ruleset.NotDocument, false, 0)
+		why, err = v.firstRetake(ctx, l, ruleset.NotDocument)
+		c.Advice = why.Code
+		return c, err
+	}
+
 	if own.liveness.Verdict == face.NotAssessable {
 		v.addLivenessSignals(l, 0)
 	} else {
@@ -61,6 +76,15 @@ func (v *verification) checkSelfie(ctx context.Context) (c SelfieCheck, err erro
 	why, err = v.firstRetake(ctx, l, ruleset.NoAttack, ruleset.Liveness)
 	c.Advice = adviceFor(why, v.alone)
 	return c, err
+}
+
+// showsMRZ reports whether the selfie is a document that was sent in the wrong slot, which no other place or light would help.
+func (v *verification) showsMRZ(ctx context.Context) (bool, error) {
+	if v.picture == nil { // a specimen
+		return false, nil
+	}
+	d, err := v.v.engine.Documents.Read(ctx, v.picture, document.Options{Today: v.v.now()})
+	return err == nil && d.MRZ != nil, err
 }
 
 // firstRetake returns the first reason for a retake of the rules that need only the selfie and more. It is zero if there is none.

@@ -32,9 +32,11 @@ type ChallengeTry struct {
 	StartedAt time.Time `json:"started_at"`
 	Result    string    `json:"result"`
 	// NoFlash is set if the customer declined flashing colours.
-	NoFlash  bool     `json:"no_flash,omitempty"`
-	Steps    []string `json:"steps,omitempty"` // those that were answered
-	Findings []string `json:"findings,omitempty"`
+	NoFlash bool `json:"no_flash,omitempty"`
+	// HasColours is set if the face has reflected them.
+	HasColours bool     `json:"has_colours,omitempty"`
+	Steps      []string `json:"steps,omitempty"` // those that were answered
+	Findings   []string `json:"findings,omitempty"`
 	// Chain is the last link of the hash chain over the nonce and all frames.
 	Chain string `json:"chain"`
 }
@@ -65,6 +67,12 @@ func (v *verification) compareWithChallenge(ctx context.Context, frame []byte) e
 	}
 	c, err := v.v.engine.Faces.Compare(v.selfie.template, who.template)
 	v.challenger, v.challengeMatch = who, &c
+	if err != nil {
+		return err
+	}
+
+	l, err := v.v.engine.Faces.AssessLiveness(ctx, p, &found[0])
+	v.isChallengerLive = l.Verdict == face.Live
 	return err
 }
 

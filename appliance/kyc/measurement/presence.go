@@ -79,6 +79,12 @@ func (m *Measurements) isSettledByChallenge(l *signalList) bool {
 		return false
 	}
 
+	// Whoever has recordings of all movements can play the right one, and is stopped only by the colours or by passive liveness.
+	hasColours := slices.ContainsFunc(m.presence.Tries, func(t ChallengeTry) bool { return t.Result == TryPassed && t.HasColours })
+	if !hasColours && !w.isChallengerLive {
+		return false
+	}
+
 	holder := &signalList{}
 	threshold := w.v.engine.Pack().Calibration.Match.Match
 	s := holder.addMeasured(ruleset.Match, w.holderMatch.Similarity, threshold, w.holderMatch.Similarity >= threshold, 0)

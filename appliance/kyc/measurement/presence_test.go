@@ -28,6 +28,7 @@ func TestPresence(t *testing.T) {
 	screen := ChallengeTry{Result: TryFailed, Findings: []string{string(challenge.NotLive)}}
 	attack := still{liveness: face.Liveness{Verdict: face.Attack}, isClear: true}
 	const doubt, attacked, several = ruleset.ReasonDoubtful, "liveness.attack", "selfie.several_faces"
+	doubtFrame := func(m *Measurements) { m.work.isChallengerLive = false }
 	addBystander := func(m *Measurements) {
 		m.work.faces = 2
 		(&signalList{m.result.Signals}).find(ruleset.SingleFace).Status = engine.Failed
@@ -41,6 +42,9 @@ func TestPresence(t *testing.T) {
 	}{
 		"doubt":                     {doubt, nil, nil, doubt},
 		"doubt and challenge":       {doubt, []ChallengeTry{slipped, passed}, nil, ""},
+		"movements on a screen":     {doubt, []ChallengeTry{passed}, doubtFrame, doubt},
+		"colours before a poster":   {doubt, []ChallengeTry{{Result: TryPassed, HasColours: true}}, doubtFrame, ""},
+		"colours in a failed try":   {doubt, []ChallengeTry{{Result: TryFailed, HasColours: true}, passed}, doubtFrame, doubt},
 		"doubt and failed try":      {doubt, []ChallengeTry{slipped}, nil, doubt},
 		"challenge of another":      {doubt, []ChallengeTry{passed}, func(m *Measurements) { m.work.challengeMatch.Similarity = 0 }, doubt},
 		"challenge of no holder":    {doubt, []ChallengeTry{passed}, func(m *Measurements) { m.work.holderMatch = &face.Comparison{} }, doubt},

@@ -9,12 +9,17 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/state"
 )
 
 // The models take the portrait of a document for a print, which it is.
 func TestDocumentInTheWrongSlotIsNoAttack(t *testing.T) {
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	document, selfie := passport(t).jpeg, photo(t, "obama2")
+
+	arrived, err := v.CheckSelfie(t.Context(), measurement.Evidence{Selfie: document})
+	require.NoError(t, err, "checking the selfie on arrival")
+	assert.Equal(t, measurement.SelfieCheck{Advice: "selfie.document", Judged: state.JudgedDoubt}, arrived, "what the customer is told")
 
 	swapped := verified(t, v, measurement.Evidence{Document: selfie, Selfie: document})
 	assert.False(t, swapped.HasAttack, "whether swapped pictures are an attack")

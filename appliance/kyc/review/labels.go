@@ -154,6 +154,8 @@ func ShortReason(code string) string {
 		return "Document with another face"
 	case standing.ReasonImportedDocument:
 		return "Document of another customer"
+	case standing.ReasonOpenAttack:
+		return "Attack in another session"
 	case standing.ReasonSelfieOnFile:
 		return "Selfie of another customer"
 	case "document.set_aside":

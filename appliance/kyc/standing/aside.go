@@ -130,6 +130,8 @@ func hasFinding(r *measurement.Result, setAside []records.SetAside, isDocumentNe
 			return false
 		case one.signal == ruleset.NoAttack: // Result.HasAttack has answered
 			return false
+		case one.signal == ruleset.ChallengePerson && c.failed(ruleset.Liveness) && c.passed(ruleset.Match): // doubtful, but good enough to compare
+			return isSelfieNew
 		case one.signal == ruleset.SamePerson || one.signal == ruleset.ChallengePerson:
 			return isSelfieNew && !isSelfiePoor
 		case strings.HasPrefix(one.signal, "document.") && one.signal != ruleset.RegistryFace:

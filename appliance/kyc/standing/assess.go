@@ -69,7 +69,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 		return nil, err
 	}
 	steps := []func(context.Context, *Assessment) error{
-		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkSetAside, s.checkLegacy,
+		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkSetAside, s.checkOpenAttacks, s.checkLegacy,
 	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {

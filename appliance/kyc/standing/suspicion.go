@@ -63,8 +63,10 @@ func (c checks) passed(name string) bool { return c.signal(name).Status == engin
 func (c checks) marks(documents [][]byte) *command.Marks {
 	m := &command.Marks{Documents: documents, OtherIdentity: c.failed(ruleset.SameIdentity), OtherHolder: c.otherHolder}
 	m.Replayed = slices.ContainsFunc([]string{ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
-	// After an attack, a selfie of the holder may be a better replay. A live one of somebody else is the attacker's own.
-	isAttacker := c.passed(ruleset.Liveness) && c.failed(ruleset.PossibleFace)
+	// After an attack, a live selfie may be a better replay, which must not stop a customer. Any other face counts, or a fraudster
+	// could keep their own out of the finding by sending an attack first.
+	isNoCustomer := c.passed(ruleset.Unique) && !c.passed(ruleset.SameFace) && !state.IsReauthentication(c.session)
+	isAttacker := c.passed(ruleset.Liveness) && (isNoCustomer || c.failed(ruleset.PossibleFace))
 	m.Replayed = m.Replayed || c.isReplay || (c.failed(ruleset.NoAttack) && !isAttacker)
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
 	hasUsableFace := c.passed(ruleset.NoAttack) || c.failed(ruleset.Liveness) || c.passed(ruleset.Match) || c.failed(ruleset.Match)

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -148,4 +149,32 @@ func TestNoAdviceBeforeTheUpgradeIsFinalised(t *testing.T) {
 	putAll(t, b, s, emeka.Passport(), attackOn(emeka))
 	assert.Empty(t, b.Get(b.Operator, s).Wanted, "advice")
 	assert.Equal(t, state.InReview, b.Submit(s).State, "state")
+}
+
+func TestNewSessionDoesNotForgetAnOpenAttack(t *testing.T) {
+	b := banktest.New(t)
+	putAll(t, b, b.Create(state.KindIdentity, "K-1"), emeka.Passport(), attackOn(emeka))
+
+	next := b.Verify("K-1", emeka.Passport(), emeka.Selfie())
+	assert.Equal(t, []string{standing.ReasonOpenAttack}, next.Reasons, "reasons of a new session")
+}
+
+func TestOpenAttackDoesNotStopItsVictim(t *testing.T) {
+	b := banktest.New(t)
+	require.Equal(t, state.Approved, b.Verify("K-1", emeka.Passport(), emeka.Selfie()).State, "the onboarding")
+	s := b.Create(state.KindIdentity, "K-1")
+	putAll(t, b, s, emeka.Passport(), attackOn(emeka))
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication while the session is open")
+
+	require.Equal(t, state.InReview, b.Submit(s, emeka.Selfie()).State, "the attack, followed by a better replay")
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication while the finding is open")
+}
+
+func TestAttackDoesNotShieldTheFaceThatFollows(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Create(state.KindIdentity, "K-1")
+	putAll(t, b, s, emeka.Passport(), attackOn(emeka))
+	s = b.Submit(s, emeka.Selfie())
+
+	assert.True(t, state.ShowsPresenter(s.Session, nil), "whether the finding is attached to the face of the live selfie")
 }

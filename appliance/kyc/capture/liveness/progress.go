@@ -129,6 +129,7 @@ func (p *progress) conclude(v challenge.Verdict) {
 	for _, f := range v.Findings {
 		findings = append(findings, string(f))
 	}
+	p.try().HasColours = v.HasColours
 	switch {
 	case v.Passed:
 		p.end(measurement.TryPassed)
