@@ -67,12 +67,6 @@ func (v *verification) compareWithChallenge(ctx context.Context, frame []byte) e
 	}
 	c, err := v.v.engine.Faces.Compare(v.selfie.template, who.template)
 	v.challenger, v.challengeMatch = who, &c
-	if err != nil {
-		return err
-	}
-
-	l, err := v.v.engine.Faces.AssessLiveness(ctx, p, &found[0])
-	v.isChallengerLive = l.Verdict == face.Live
 	return err
 }
 

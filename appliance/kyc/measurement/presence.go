@@ -79,9 +79,8 @@ func (m *Measurements) isSettledByChallenge(l *signalList) bool {
 		return false
 	}
 
-	// Whoever has recordings of all movements can play the right one, and is stopped only by the colours or by passive liveness.
-	hasColours := slices.ContainsFunc(m.presence.Tries, func(t ChallengeTry) bool { return t.Result == TryPassed && t.HasColours })
-	if !hasColours && !w.isChallengerLive {
+	// Whoever has recordings of all movements can play the right one, so movements alone say nothing about a screen.
+	if !slices.ContainsFunc(m.presence.Tries, func(t ChallengeTry) bool { return t.Result == TryPassed && t.HasColours }) {
 		return false
 	}
 

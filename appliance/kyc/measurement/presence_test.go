@@ -23,12 +23,11 @@ func TestPresence(t *testing.T) {
 		return
 	}
 
-	passed := ChallengeTry{Result: TryPassed}
+	passed, moved := ChallengeTry{Result: TryPassed, HasColours: true}, ChallengeTry{Result: TryPassed}
 	slipped := ChallengeTry{Result: TryFailed, Findings: []string{string(challenge.WrongMovement)}}
 	screen := ChallengeTry{Result: TryFailed, Findings: []string{string(challenge.NotLive)}}
 	attack := still{liveness: face.Liveness{Verdict: face.Attack}, isClear: true}
 	const doubt, attacked, several = ruleset.ReasonDoubtful, "liveness.attack", "selfie.several_faces"
-	doubtFrame := func(m *Measurements) { m.work.isChallengerLive = false }
 	addBystander := func(m *Measurements) {
 		m.work.faces = 2
 		(&signalList{m.result.Signals}).find(ruleset.SingleFace).Status = engine.Failed
@@ -42,9 +41,8 @@ func TestPresence(t *testing.T) {
 	}{
 		"doubt":                     {doubt, nil, nil, doubt},
 		"doubt and challenge":       {doubt, []ChallengeTry{slipped, passed}, nil, ""},
-		"movements on a screen":     {doubt, []ChallengeTry{passed}, doubtFrame, doubt},
-		"colours before a poster":   {doubt, []ChallengeTry{{Result: TryPassed, HasColours: true}}, doubtFrame, ""},
-		"colours in a failed try":   {doubt, []ChallengeTry{{Result: TryFailed, HasColours: true}, passed}, doubtFrame, doubt},
+		"movements alone":           {doubt, []ChallengeTry{moved}, nil, doubt},
+		"colours in a failed try":   {doubt, []ChallengeTry{{Result: TryFailed, HasColours: true}, moved}, nil, doubt},
 		"doubt and failed try":      {doubt, []ChallengeTry{slipped}, nil, doubt},
 		"challenge of another":      {doubt, []ChallengeTry{passed}, func(m *Measurements) { m.work.challengeMatch.Similarity = 0 }, doubt},
 		"challenge of no holder":    {doubt, []ChallengeTry{passed}, func(m *Measurements) { m.work.holderMatch = &face.Comparison{} }, doubt},

@@ -54,7 +54,7 @@ func (v *Verifier) Simulate(seed string, all []Specimen) (*Run, error) {
 func (r *simulation) result() *Measurements {
 	match := &r.v.engine.Pack().Calibration.Match
 	r.challengeMatch = &face.Comparison{Similarity: (match.Match + 1) / 2, Model: match.EmbeddingID} // it only counts after a passed challenge
-	r.holderMatch, r.isChallengerLive = r.comparison, true
+	r.holderMatch = r.comparison
 	r.completeSelfie()
 	m := r.buildResult()
 	m.result.Models = []Model{} // no model ran

@@ -341,7 +341,6 @@ type verification struct {
 	otherPersonFrames int // frames that show another person
 	frames            int
 	challenger        *alignedFace     // the face in the passed challenge
-	isChallengerLive  bool             // that frame would have passed as a selfie
 	challengeMatch    *face.Comparison // of the challenger with the selfie; nil if they were not compared
 	holderMatch       *face.Comparison // of the challenger with the portrait or the face on file; likewise
 
