@@ -87,7 +87,8 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 		case f == PersonChanged, f == FramesRepeated:
 			fatal = append(fatal, f)
 		case o.Step.Kind == Colours:
-			v.HasColours, v.needsColours, v.Last = f == "", false, ""
+			v.HasColours, v.needsColours = f == "", false
+			v.Last = ""
 		case f.IsEvidence():
 			slips = append(slips, f)
 		case f != "":
@@ -99,7 +100,8 @@ func Judge(faces *face.Analyser, t Try) (Verdict, error) {
 			liveness = append(liveness, o.Liveness)
 		}
 	}
-	if v.Needed += len(slips); v.HasColours || v.needsColours {
+	v.Needed += len(slips)
+	if v.HasColours || v.needsColours {
 		v.Needed = shortPath
 	}
 	// Only a turn shows depth. The long path adds it at its end, because an earlier step with two choices would be easier to guess.

@@ -40,7 +40,7 @@ func TestLookIsAsAVerification(t *testing.T) {
 		refused++
 		found := false
 		for _, reason := range r.Reasons {
-			found = found || r.RetakeCode(reason) == code && reason.Class == ruleset.Retake
+			found = found || (r.RetakeCode(reason) == code && reason.Class == ruleset.Retake)
 		}
 		if r.Decision == ruleset.Accepted || !found {
 			t.Errorf("%s: refused for %s, and a verification says %s, %v", name, code, r.Decision, reasons(r))

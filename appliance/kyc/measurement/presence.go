@@ -67,7 +67,8 @@ func (m *Measurements) decidePresence(l *signalList) (isAttack bool) {
 		*live = engine.Signal{Name: ruleset.Liveness, Status: engine.Passed, Note: "the selfie alone was doubtful, but its person has passed the challenge"}
 	}
 	if faces := l.find(ruleset.SingleFace); live.Status == engine.Passed && w.foreground == 1 && w.faces > 1 {
-		faces.Status, faces.Value, faces.Note = engine.Passed, new(1.0), "smaller faces in the background were ignored"
+		faces.Status, faces.Value = engine.Passed, new(1.0)
+		faces.Note = "smaller faces in the background were ignored"
 	}
 	return isAttack
 }

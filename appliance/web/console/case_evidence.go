@@ -88,8 +88,12 @@ func (v *requestContext) addReplaced(p *ui.Case, s *session.Session, c *review.C
 	}
 	for _, d := range seen.SetAside {
 		if d.Session != "" {
-			p.SetAside = append(p.SetAside, ui.Picture{Number: p.NumberedPictures() + 1, Name: "Document",
-				Note: "of an unfinished verification", Path: picturePath(d.Session, d.Front, v.who.Purpose)})
+			p.SetAside = append(p.SetAside, ui.Picture{
+				Number: p.NumberedPictures() + 1,
+				Name:   "Document",
+				Note:   "of an unfinished verification",
+				Path:   picturePath(d.Session, d.Front, v.who.Purpose),
+			})
 		}
 	}
 }

@@ -106,7 +106,8 @@ func TestTheNumbersInARefusalAreTheLastDemand(t *testing.T) {
 		var asked []int
 		for _, rest := range strings.Split(err.Error(), "about ")[1:] {
 			var n int
-			fmt.Sscan(rest, &n)
+			_, err := fmt.Sscan(rest, &n)
+			require.NoError(t, err, "reading the number in %q", rest)
 			asked = append(asked, n)
 		}
 		require.Equal(t, want, asked, "the numbers in %q", err)

@@ -156,7 +156,9 @@ func (e *evaluation) travel(ctx context.Context, n *rig.Node, j *journey, number
 		if err != nil {
 			return err
 		}
-		if j.end = session.State; step == "staff" || j.end != api.SessionStateCreated && j.end != api.SessionStateCollecting {
+		j.end = session.State
+		isOpen := j.end == api.SessionStateCreated || j.end == api.SessionStateCollecting
+		if step == "staff" || !isOpen {
 			for _, reason := range opt.Value(session.Decision).Reasons {
 				j.steps = append(j.steps, reason.Rule)
 			}

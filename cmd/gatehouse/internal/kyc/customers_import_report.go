@@ -89,7 +89,8 @@ func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *impor
 		}
 	}
 	if accused > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the mapping confirms the fraud under the reference of %s with an open account; check that none is the victim",
+		r.Warnings = append(r.Warnings, fmt.Sprintf(
+			"the mapping confirms the fraud under the reference of %s with an open account; check that none is the victim",
 			cli.Plural(accused, "customer")))
 	}
 	return r
@@ -287,7 +288,8 @@ func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLost
 		r.Results[got.Result]++
 	}
 	r.counted[c.Line] = true
-	shown, status, finding := &r.problems, "", ""
+	shown := &r.problems
+	var status, finding string
 	if c.History != nil {
 		status = imports.StatusOf(c)
 	}

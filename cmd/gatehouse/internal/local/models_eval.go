@@ -30,7 +30,9 @@ type modelsEval struct {
 func modelsEvalCommand() cli.Command {
 	var o modelsEval
 	return cli.Command{
-		Name: "models eval", Args: "FILE", Summary: "measure or calibrate a model pack on your own pictures",
+		Name:    "models eval",
+		Args:    "FILE",
+		Summary: "measure or calibrate a model pack on your own pictures",
 		Manual: `
 Measures false matches and misses by group, and compares them with the rates that the
 pack publishes. With --out, it first calibrates the pack on two thirds of the people,
