@@ -79,6 +79,7 @@ func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
 	must(t, err)
 	after, today := dump(t, s), dump(t, newest)
 	checkSubjectFields(t, before["subjects"], today["subjects"], after["subjects"])
+	dropIDFloors(t, before["tenants"], after["tenants"], today["tenants"])
 	names := maps.Clone(before)
 	maps.Copy(names, after)
 	for name := range names {
@@ -99,6 +100,21 @@ func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
 		}
 	}
 	return report
+}
+
+// dropIDFloors removes from tenants what only orders their IDs, and so needs no report.
+func dropIDFloors(t testing.TB, tables ...map[string]string) {
+	t.Helper()
+	for _, table := range tables {
+		for k, row := range table {
+			tenant := &command.Tenant{}
+			require.NoError(t, proto.Unmarshal([]byte(row), tenant), "decoding a tenant")
+			tenant.IdFloors = nil
+			b, err := proto.MarshalOptions{Deterministic: true}.Marshal(tenant)
+			require.NoError(t, err, "encoding a tenant")
+			table[k] = string(b)
+		}
+	}
 }
 
 // checkSubjectFields holds the subjects that outlive a restore against the rules that their fields declare.

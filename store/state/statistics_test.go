@@ -59,7 +59,7 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 				has := func(counter state.Counter) bool { return reached[milestone{s.Id, counter}] != 0 }
 				note := func(counter state.Counter, when bool) {
 					if when && !has(counter) && !state.IsMonitoring(s) {
-						reached[milestone{s.Id, counter}] = c.ProposedAtNs
+						reached[milestone{s.Id, counter}] = min(c.ProposedAtNs, v.Time()) // a reset of the time redates a straggler
 					}
 				}
 				if !has(state.CountStarted) {

@@ -30,7 +30,7 @@ func TestNotAccepted(t *testing.T) {
 	for i := range grey.Pix {
 		grey.Pix[i] = 150
 	}
-	two := jpeg(t, beside(decoded(t, obama2), scaled(biden, biden.Width/2)))
+	two := jpeg(t, beside(decoded(t, obama2), scaled(biden, biden.Width*4/5))) // too large for a bystander
 	for _, c := range []struct {
 		name    string
 		in      measurement.Evidence
