@@ -100,7 +100,7 @@ func (p *pilot) loadEvidence(r *row) measurement.Evidence {
 
 // verify decides as a node does that has no customers and no lists.
 func (p *pilot) verify(ctx context.Context, kind string, in measurement.Evidence, day time.Time) (*record, error) {
-	tenants := p.Verifier.WithPolicy(&p.Rules.policy.Policy).WithLayouts(p.Rules.policy.Layouts)
+	tenants := p.Verifier.WithPolicy(&p.Rules.policy.Policy).WithLayouts(p.Rules.policy.Layouts).WithTrust(p.Rules.settings.trust)
 	run, err := tenants.WithScope(measurement.Scope{Kind: kind}).WithPastDay(day).Start(ctx, in)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (p *pilot) verify(ctx context.Context, kind string, in measurement.Evidence
 	if m.Template().Vector != nil {
 		nobody = &measurement.SearchResult{Applicants: &measurement.ListResult{}, Documents: 1, MaxDocuments: 2}
 	}
-	result, err := m.WithConnectorAnswers(p.Rules.answers).Decide(ctx, nobody)
+	result, err := m.WithConnectorAnswers(p.Rules.answersFor(m.Document(), in.Selfie != nil)).Decide(ctx, nobody)
 	if err != nil {
 		return nil, err
 	}

@@ -65,7 +65,8 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 		return nil, fmt.Errorf("cannot create the output folder: %w", err)
 	}
 	models := c.Engine.Pack()
-	setup, err := json.Marshal([]any{c.Version, c.Rules.version, c.Rules.settings.SHA256, c.Verifier.AcceptsSpecimens(), models.Manifest, models.Calibration})
+	setup, err := json.Marshal([]any{c.Version, c.Rules.version, c.Rules.settings.SHA256, c.Rules.settings.signers(),
+		c.Verifier.AcceptsSpecimens(), models.Manifest, models.Calibration})
 	if err != nil {
 		return nil, err
 	}

@@ -137,7 +137,7 @@ func (r *row) agreement() string {
 func (p *pilot) summarise() {
 	rows, out := judged(slices.Concat(p.verifications, p.documentChecks)), &p.report
 	out.Questions, out.DocumentChecks = ask(p.verifications), ask(p.documentChecks)
-	out.Pack, out.Settings = p.Engine.Pack().Name(), p.Rules.settings.SettingsUse
+	out.Pack, out.Settings = p.Engine.Pack().Name(), p.Rules.settings.use()
 	if p.Engine.Pack().IsStarter() { // It has the name of the pack whose recognisers it shares.
 		out.Pack = pack.StarterID
 	}

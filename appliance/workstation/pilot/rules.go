@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
+	"gatehouse/engine/document"
 	"gatehouse/engine/pack"
 )
 
@@ -18,7 +19,7 @@ type Rules struct {
 	policy   *policy.Policy
 	version  string          // of the whole set
 	omitted  []string        // the ids of the rules that were left out
-	answers  []engine.Signal // of the connectors that the other rules mention; all pass
+	answers  []engine.Signal // of the registries, and the connectors that the other rules mention; all pass
 }
 
 // ReadRules checks a rule set as a node with the settings does, or takes the default set for nil. It leaves out the set's own
@@ -30,11 +31,28 @@ func ReadRules(ctx context.Context, text []byte, s *Settings, c *pack.Calibratio
 		return nil, err
 	}
 	r.policy = s.testable().Policy(rules, c)
-	r.policy.Connectors = rules.Connectors()
+	r.policy.Connectors = slices.Clone(rules.Connectors())
+	for _, registry := range s.registries() {
+		if !slices.Contains(r.policy.Connectors, registry.Name) {
+			r.policy.Connectors = append(r.policy.Connectors, registry.Name)
+		}
+	}
 	for _, name := range r.policy.Connectors {
 		r.answers = append(r.answers, engine.Signal{Name: ruleset.ConnectorPrefix + name, Status: engine.Passed})
 	}
 	return r, nil
+}
+
+// answersFor returns what the connectors are taken to say about a document, which is nil if none was read.
+func (r *Rules) answersFor(d *document.Document, hasSelfie bool) []engine.Signal {
+	all := slices.Clone(r.answers)
+	if d == nil {
+		return all
+	}
+	for _, registry := range r.settings.registries() {
+		all = append(all, registry.AssumeConfirmed(d, hasSelfie)...)
+	}
+	return all
 }
 
 func (r *Rules) compile(ctx context.Context, text []byte, c *pack.Calibration) (*ruleset.Rules, error) {
@@ -45,12 +63,12 @@ func (r *Rules) compile(ctx context.Context, text []byte, c *pack.Calibration) (
 		}
 		return rules, err
 	}
-	whole, document, err := r.settings.whole.CheckRules(ctx, text, c)
+	whole, source, err := r.settings.whole.CheckRules(ctx, text, c)
 	if err != nil {
 		return nil, err
 	}
 	r.version = whole.Version()
-	if text, err = r.omitUntestable(whole, document.JSON); err != nil {
+	if text, err = r.omitUntestable(whole, source.JSON); err != nil {
 		return nil, err
 	}
 	return ruleset.Compile(text)

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/barcode/aadhaar"
+	"gatehouse/engine/document"
 	"gatehouse/store/state"
 )
 
@@ -51,6 +52,16 @@ func (a answer) registrySignals(r request) []engine.Signal {
 		faceNote = "there is no selfie"
 	}
 	return []engine.Signal{signal(ruleset.RegistryData, a.data, hasData, unread), signal(ruleset.RegistryFace, a.face, hasData && hasSelfie, faceNote)}
+}
+
+// AssumeConfirmed returns the signals of a registry that confirms whatever it is sent in full. It is for a pilot, which asks nobody.
+// A node must never call it, because it would approve any card.
+func (d Definition) AssumeConfirmed(read *document.Document, hasSelfie bool) []engine.Signal {
+	r := request{Connector: d.Name, Person: PersonOf(read).only(d.Send)}
+	if hasSelfie {
+		r.Pictures = []sentPicture{{Name: state.SlotSelfie}}
+	}
+	return answer{data: engine.Passed, face: engine.Passed}.registrySignals(r)
 }
 
 // describeVerdicts returns a registry's verdicts as the beginning of a test's note, or "" for another service.
