@@ -46,6 +46,7 @@ type Case struct {
 	MayJudge              bool        // the user may confirm or dismiss hits
 	NotScreened           bool        // a list is active, and the case has no name
 	Entered               []EnteredIdentity
+	Candidates            []Candidate
 	Identity              Identity // the values of the form
 	Typing                bool     // its form is open, because it was refused or is what the case is for
 	Follows               string   // the customer's case that decides this one
@@ -98,6 +99,14 @@ func (c *Case) Mismatches() (n int) {
 
 // Identity is a name, date of birth and document number as a reviewer types them.
 type Identity struct{ Name, Birth, Number string }
+
+// Candidate is what the print probably says in a field that was not read. It never fills the form by itself, because a
+// reviewer must first compare it with the picture.
+type Candidate struct {
+	Label, Value string
+	Input        string // the ID of the input that can take it; empty if the form has none
+	Typed        string // what that input then holds
+}
 
 // EnteredIdentity is an identity that was typed into a case.
 type EnteredIdentity struct {

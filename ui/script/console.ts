@@ -6,6 +6,7 @@ import "./camera";
 import "./carry";
 import "./copy";
 import "./draft";
+import "./fill";
 import "./page";
 import "./passkey";
 import "./picture";

@@ -117,6 +117,17 @@ func (r *simulation) removeMRZ() {
 	}
 }
 
+// addCandidates offers the holder's data as uncertain values, so that reviewers can practise with them.
+func (r *simulation) addCandidates() {
+	values := r.document.Values()
+	r.document.Uncertain = map[string]string{}
+	for _, field := range []string{document.FieldSurname, document.FieldGiven, document.FieldBirth, document.FieldNumber, document.FieldExpiry} {
+		if values[field] != "" {
+			r.document.Uncertain[field] = values[field]
+		}
+	}
+}
+
 // setPrinted sets the printed text of an MRZ field.
 func (r *simulation) setPrinted(field, text string) {
 	value := r.document.Fields[field].Value
@@ -220,6 +231,9 @@ func (r *simulation) apply(s Specimen) error {
 		r.document.Type, r.document.Outcome = document.DrivingLicence, layout.Found
 		r.document.Merge(document.Reading{Source: document.FromPrint, Values: values})
 	case "document.unknown_layout", "document.unsupported_script":
+		if s.Name == "document.unknown_layout" {
+			r.addCandidates()
+		}
 		r.removeMRZ()
 		r.document.Type, r.document.Outcome = document.Unknown, layout.Outcome(strings.TrimPrefix(s.Name, "document."))
 	case "document.hidden":

@@ -45,6 +45,7 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 		p.Before = append(p.Before, decisionView(d))
 	}
 	p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
+	p.Candidates = seen.candidates()
 	read := documentPerson(seen)
 	p.Identity = ui.Identity{Name: read.name, Birth: read.born, Number: read.document}
 	for _, e := range c.Entered {
@@ -129,14 +130,50 @@ func documentPerson(d *resultDetail) *screenedPerson {
 	if c := d.Customer; c != nil {
 		return &screenedPerson{strings.Join(c.Names, "; "), strings.Join(c.Births, "; "), strings.Join(c.Nationalities, ", "), strings.Join(c.Documents, "; ")}
 	}
+	all, name := d.Document.Fields, joinNames(d.readName(document.FieldGiven), d.readName(document.FieldSurname))
+	return &screenedPerson{name, all["birth"].Value, all["nationality"].Value, all["number"].Value}
+}
+
+// readName returns the surname or the given names, as they are printed if that is known.
+func (d *resultDetail) readName(of string) string {
 	all := d.Document.Fields
-	name := func(of string) string {
-		if all[of].AccentsUnconfirmed {
-			return (&document.Document{MRZ: d.Document.MRZ, Fields: all}).SpellName(of)
-		}
-		return cmp.Or(all[of].Visual, all[of].Value)
+	if all[of].AccentsUnconfirmed {
+		return (&document.Document{MRZ: d.Document.MRZ, Fields: all}).SpellName(of)
 	}
-	return &screenedPerson{strings.TrimSpace(name("given_names") + " " + name("surname")), all["birth"].Value, all["nationality"].Value, all["number"].Value}
+	return cmp.Or(all[of].Visual, all[of].Value)
+}
+
+func joinNames(given, surname string) string { return strings.TrimSpace(given + " " + surname) }
+
+// candidates returns the uncertain values of the fields that were not read. The identity's form has one input for the whole
+// name, so the names make one candidate, which keeps the part that was read.
+func (d *resultDetail) candidates() []ui.Candidate {
+	uncertain := func(field string) string {
+		if d.Document.Fields[field].Value != "" {
+			return ""
+		}
+		return d.Document.Uncertain[field]
+	}
+	given, surname := uncertain(document.FieldGiven), uncertain(document.FieldSurname)
+	name := ui.Candidate{
+		Label: "Full name",
+		Value: joinNames(given, surname),
+		Input: "name",
+		Typed: joinNames(cmp.Or(given, d.readName(document.FieldGiven)), cmp.Or(surname, d.readName(document.FieldSurname))),
+	}
+	if given == "" {
+		name.Label = "Surname"
+	} else if surname == "" {
+		name.Label = "Given names"
+	}
+
+	birth, number := uncertain(document.FieldBirth), uncertain(document.FieldNumber)
+	return slices.DeleteFunc([]ui.Candidate{
+		name,
+		{Label: "Date of birth", Value: ui.Day(birth), Input: "birth", Typed: birth},
+		{Label: "Document number", Value: number, Input: "number", Typed: number},
+		{Label: "Expiry", Value: ui.Day(uncertain(document.FieldExpiry))},
+	}, func(c ui.Candidate) bool { return c.Value == "" })
 }
 
 // appendDistinct appends a typed value to those shown next to a hit, unless it is already among them.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -72,4 +74,47 @@ func TestIdentityKeepsTheNote(t *testing.T) {
 	evaluate[bool](b, `(document.getElementById("note").value = "half a thought", document.getElementById("birth").value = "26.05.1993",
 		document.querySelector("form.identity").requestSubmit(), true)`)
 	b.waitFor(`document.body?.textContent.includes("born 26 May 1993") && document.getElementById("note")?.value === "half a thought"`)
+}
+
+// uncertainCase returns the path of a case whose document has only uncertain values.
+func uncertainCase(t *testing.T, branch *appliancetest.Client) string {
+	form := appliancetest.VerificationFormOf(t, "K-1", appliancetest.Outcome(t, "document.unknown_layout"), appliancetest.Outcome(t, "approved"))
+	return "/console/cases/" + branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", form)).Text(t, "case")
+}
+
+func TestUncertainValuesAreOfferedButNotFilledIn(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.TestTenant(t, "specimens")
+	at, p := uncertainCase(t, home.Key(t, access.Operator)), newUser(t, n, home, "Rita Meyer", access.Reviewer)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	page := p.get(t, at).want(t, 200).page
+	for text, want := range map[string]int{
+		"Uncertain</span>":                4,
+		"data-fills=":                     3,
+		`name="name" value=""`:            1,
+		`name="birth_date" value=""`:      1,
+		`name="document_number" value=""`: 1,
+	} {
+		assert.Equal(t, want, strings.Count(page, text), "how often the page has %s", text)
+	}
+}
+
+func TestUncertainValuesAreAcceptedByKeyboard(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t)
+	home := n.TestTenant(t, "specimens")
+	at, p := uncertainCase(t, home.Key(t, access.Operator)), newUser(t, n, home, "Rita Meyer", access.Reviewer)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	b := openTab(t, n, p)
+	b.goTo(at)
+	b.waitFor(`document.readyState === "complete" && document.querySelector("[data-fills]")`)
+	evaluate[bool](b, `(document.querySelector("[data-fills]").focus(), true)`)
+	b.press("\r", "\t", "\r", "\t", "\r")
+	b.waitFor(`[...document.querySelectorAll("[data-fills]")].every((e) => document.getElementById(e.dataset.fills).value === e.value)`)
+	b.audit("uncertain values", displays()...)
+	b.screenshot("uncertain values")
+	b.click("form.identity button")
+	b.waitFor(`document.body?.textContent.includes("typed by Rita Meyer")`)
 }

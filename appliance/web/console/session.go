@@ -121,6 +121,7 @@ type resultDetail struct {
 		MRZ         *mrz.Reading
 		Fields      map[string]document.Field
 		AlsoPrinted []document.Holder `json:"also_printed"`
+		Uncertain   map[string]string
 	}
 	Outlines       records.Outlines
 	Likeness       *measurement.SearchResult `json:"likeness"`

@@ -131,6 +131,7 @@ func (s *Service) ReadDocument(ctx context.Context, c access.Caller, data []byte
 	if err != nil {
 		return nil, err
 	}
+	d.Uncertain = nil // no reviewer compares this answer with the picture
 	e := proposal.Event(c, audit.DocumentRead, "request", c.Request)
 	e.Facts = map[string]string{"type": d.Type, "zone": "none"}
 	if d.MRZ != nil {

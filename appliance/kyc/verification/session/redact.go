@@ -1,6 +1,7 @@
 package session
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -166,4 +167,17 @@ func redactChip(read json.RawMessage) (json.RawMessage, error) {
 	}
 	d.RemoveChip()
 	return json.Marshal(d)
+}
+
+// redactUncertain removes a document's uncertain values. They are for a reviewer's eyes, and a bank's system could take them for facts.
+func redactUncertain(read json.RawMessage) (json.RawMessage, error) {
+	if !bytes.Contains(read, []byte(`"uncertain"`)) {
+		return read, nil
+	}
+	var all map[string]json.RawMessage
+	if err := json.Unmarshal(read, &all); err != nil {
+		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
+	}
+	delete(all, "uncertain")
+	return json.Marshal(all)
 }

@@ -59,7 +59,7 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 	return s.redactResult(ctx, c, row, u, b)
 }
 
-// redactResult removes face candidates and screening hits from a result unless the caller is staff, and drops
+// redactResult removes face candidates, screening hits and uncertain values from a result unless the caller is staff, and drops
 // candidates that were erased since. It adds the expected and the current identity.
 func (s *Service) redactResult(ctx context.Context, c access.Caller, row *command.Session, u *keys.Subject, detail []byte) (_ json.RawMessage, err error) {
 	var kept struct {
@@ -101,6 +101,9 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 			if kept.Document, err = redactChip(kept.Document); err != nil {
 				return nil, err
 			}
+		}
+		if kept.Document, err = redactUncertain(kept.Document); err != nil {
+			return nil, err
 		}
 		kept.Chip, kept.Challenge = nil, nil
 	} else if kept.Screening, err = s.store.Hits(ctx, s.allHits, row, u); err != nil {

@@ -190,7 +190,8 @@ Example:
 Enters the person's identity in a case. While a screening list is active, a case without
 a name has the reason screening.not_screened and cannot be approved. Type the identity
 as it appears on the document. You can also complete or correct an identity that was
-misread.
+misread. 'session result' shows under "uncertain" what the print probably says where
+nothing was read. Compare those values with the picture before you enter them.
 
 The node records that you typed the identity. It screens the identity now, and again
 whenever a list changes. A screening hit moves the case to compliance. Names that were
