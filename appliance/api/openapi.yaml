@@ -2708,7 +2708,7 @@ paths:
       tags: [policy]
       summary: Replace the tenant's decision rules
       description: |
-        A rule set is YAML or JSON, up to 128 KiB. It can extend the built-in set and contain
+        A rule set is YAML or JSON, up to 190 KiB. It can extend the built-in set and contain
         test cases; `docs/reference/configuration.md` describes it. It must keep what a bank must always do.
 
         The new version counts at once on all nodes. If the settings require a second
@@ -2854,12 +2854,12 @@ paths:
       x-roles: [tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
       x-handler: [large-body]
-      x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, changes `proofs` or `reauthentication.imported_faces`, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
+      x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, changes `proofs` or `reauthentication.imported_faces`, changes `layouts` while a card has a proof, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
       x-audit: config.activate
       tags: [policy]
       summary: Replace the tenant's settings
       description: |
-        The document is YAML or JSON, up to 128 KiB: thresholds as error rates, accepted
+        The document is YAML or JSON, up to 190 KiB: thresholds as error rates, accepted
         documents, review policy and branding. `docs/reference/settings.md` describes it.
 
         The new version counts at once on all nodes. If the settings require a second
@@ -7579,14 +7579,14 @@ components:
       required: [document]
       additionalProperties: false
       properties:
-        document: {type: string, maxLength: 131072, description: YAML or JSON}
+        document: {type: string, maxLength: 194560, description: YAML or JSON}
         seen: {type: integer, format: int64, minimum: 0, description: "`revision` of the answer that the change is based on: refused if somebody else has made a change since"}
     PolicyTrialRequest:
       type: object
       required: [document]
       additionalProperties: false
       properties:
-        document: {type: string, maxLength: 131072}
+        document: {type: string, maxLength: 194560}
         check_only: {type: boolean, description: Do not decide past sessions again}
         created_after: {type: string, format: date-time, description: "Sessions created at or after this time. Default: 30 days ago"}
         created_before: {type: string, format: date-time}
@@ -9381,6 +9381,6 @@ components:
         sbom: {$ref: "#/components/schemas/ReportPart"}
         audit_log: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
     AuditEvent: {type: object, additionalProperties: true, description: "An event as it stands in the log (docs/spec/audit-bundle.md)"}
-    DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing"}
+    DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing. In a session's result, reviewers and compliance also get `uncertain`: by field, what the print probably says where `fields` has no value. Compare it with the picture; nothing automatic may rest on it"}
     FaceData: {type: object, additionalProperties: true, description: What was measured on the face}
     Timings: {type: object, additionalProperties: {type: number, format: double}, description: Milliseconds of each step}

@@ -6605,14 +6605,15 @@ func (x *SetProvider) GetProvider() *Provider {
 // ChangePolicy has another version of a tenant's rules or settings count, or wait for a
 // second person: a new one, or one that there was.
 type ChangePolicy struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`          // rules, settings
-	Policy        *Policy                `protobuf:"bytes,2,opt,name=policy,proto3" json:"policy,omitempty"`      // the new one; none: number says which
-	Number        uint64                 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`     // 0: what comes with the program
-	Undo          bool                   `protobuf:"varint,4,opt,name=undo,proto3" json:"undo,omitempty"`         // the one that counted before
-	Revision      uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"` // of the standing that its proposer has seen
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Kind                string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`                                                             // rules, settings
+	Policy              *Policy                `protobuf:"bytes,2,opt,name=policy,proto3" json:"policy,omitempty"`                                                         // the new one; none: number says which
+	Number              uint64                 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`                                                        // 0: what comes with the program
+	Undo                bool                   `protobuf:"varint,4,opt,name=undo,proto3" json:"undo,omitempty"`                                                            // the one that counted before
+	Revision            uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`                                                    // of the standing that its proposer has seen
+	ChangesProofLayouts bool                   `protobuf:"varint,6,opt,name=changes_proof_layouts,json=changesProofLayouts,proto3" json:"changes_proof_layouts,omitempty"` // it changes layouts on which an enabled proof may rest, which needs four eyes
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ChangePolicy) Reset() {
@@ -6678,6 +6679,13 @@ func (x *ChangePolicy) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *ChangePolicy) GetChangesProofLayouts() bool {
+	if x != nil {
+		return x.ChangesProofLayouts
+	}
+	return false
 }
 
 type SettlePolicy struct {
@@ -22396,13 +22404,14 @@ const file_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12\x19\n" +
 	"\buntil_ns\x18\x02 \x01(\x03R\auntilNs\"F\n" +
 	"\vSetProvider\x127\n" +
-	"\bprovider\x18\x01 \x01(\v2\x1b.gatehouse.command.ProviderR\bprovider\"\x9d\x01\n" +
+	"\bprovider\x18\x01 \x01(\v2\x1b.gatehouse.command.ProviderR\bprovider\"\xd1\x01\n" +
 	"\fChangePolicy\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x121\n" +
 	"\x06policy\x18\x02 \x01(\v2\x19.gatehouse.command.PolicyR\x06policy\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04undo\x18\x04 \x01(\bR\x04undo\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x04R\brevision\"T\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\x122\n" +
+	"\x15changes_proof_layouts\x18\x06 \x01(\bR\x13changesProofLayouts\"T\n" +
 	"\fSettlePolicy\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\x04R\x06change\x12\x18\n" +

@@ -291,6 +291,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Evidence.judged":                   8,
 	"AddEvidence.max_reauthentications": 8,
 	"AdvanceChallenge.is_attack":        8,
+
+	"ChangePolicy.changes_proof_layouts": 8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

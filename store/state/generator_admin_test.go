@@ -38,7 +38,7 @@ func (g *generator) policyMove() {
 		if g.oneIn(4) {
 			p.Connectors = []*command.Connector{{Name: "registry", Host: "registry.test", UrlSum: hash(oneOf(g, "a", "b")), Fields: []string{"surname"}}}
 		}
-		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Policy: p})))
+		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Policy: p, ChangesProofLayouts: g.knows(8) && p.ProofsSum != nil})))
 	}
 }
 

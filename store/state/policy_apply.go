@@ -23,6 +23,8 @@ const (
 	maxUndoDepth = 100
 	// maxUnpublished is the number of proposals whose outcome is kept. It exceeds what the history lists.
 	maxUnpublished = 100
+	// sinceProofLayouts is the command version from which the layouts under an enabled proof need four eyes.
+	sinceProofLayouts = 8
 )
 
 // loadPolicyStatus returns the row that tracks the active version of the tenant's rules or settings.
@@ -82,6 +84,8 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 	if err != nil {
 		return err
 	}
+	// Only the proposer can compare the layouts, which are sealed. The revision ties its answer to the active version.
+	two = two || (p.ChangesProofLayouts && a.isVersionActive(sinceProofLayouts))
 	acts := actionsForKind(p.Kind)
 	if u := FindUnpublished(s, s.Waiting.GetChange()); u != nil {
 		u.Replaced, u.ReplacedBy = true, next.Number

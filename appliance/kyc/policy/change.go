@@ -186,14 +186,18 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 	})
 }
 
-// checkSize refuses settings that are too large for a node of an earlier release, until the upgrade is finalised.
+// checkSize refuses a document that is too large for a node of an earlier release, until the upgrade is finalised.
 func (m *Manager) checkSize(kind string, size int) error {
-	const earlierLimit, raisedIn = 64 << 10, 7
 	version, err := m.State.ActiveVersion()
-	if err == nil && kind == state.Settings && size > earlierLimit && version < raisedIn {
+	switch {
+	case err != nil:
+		return err
+	case version < 7 && kind == state.Settings && size > 64<<10:
 		return problem.NotFinalised("the settings cannot exceed 64 KiB", "leave a language out of capture.texts")
+	case version < 8 && size > 128<<10:
+		return problem.NotFinalised("the "+kind+" cannot exceed 128 KiB", "shorten the document")
 	}
-	return err
+	return nil
 }
 
 // hasMember reports whether a JSON object has a member, whatever its value.
@@ -239,7 +243,7 @@ func (m *Manager) diffWithActive(tenant, kind string, now, then *ruleset.Rules, 
 		if err != nil {
 			return nil, err
 		}
-		return strictyaml.Diff(before, settings)
+		return diffSettings(before, settings)
 	}
 	before, err := now.JSON()
 	if err != nil {
@@ -312,7 +316,11 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	if err != nil {
 		return nil, err
 	}
-	return m.proposeChange(ctx, c, &command.ChangePolicy{Kind: kind, Policy: p, Revision: s.Revision}, seen, idem, e)
+	change := &command.ChangePolicy{Kind: kind, Policy: p, Revision: s.Revision}
+	if kind == state.Settings {
+		change.ChangesProofLayouts = m.changesProofLayouts(c.Tenant, s.Number, func() (*Settings, error) { return d.Settings, nil })
+	}
+	return m.proposeChange(ctx, c, change, seen, idem, e)
 }
 
 // Restore reactivates version n, or the previously active version if n is nil.
@@ -334,6 +342,9 @@ func (m *Manager) Restore(ctx context.Context, c access.Caller, kind string, n *
 		if err := m.identifyStored(e, c.Tenant, kind, *n); err != nil {
 			return nil, err
 		}
+		if kind == state.Settings {
+			p.ChangesProofLayouts = m.changesProofLayouts(c.Tenant, s.Number, func() (*Settings, error) { return m.loadSettings(c.Tenant, *n) })
+		}
 	}
 	return m.proposeChange(ctx, c, p, seen, idem, e)
 }
@@ -352,8 +363,9 @@ func (m *Manager) activeVersion(ctx context.Context, tenant, kind string) (s *co
 
 func (m *Manager) proposeChange(ctx context.Context, c access.Caller, p *command.ChangePolicy, seen *uint64, idem *proposal.Idempotency,
 	e *command.Event) (*Document, error) {
-	if seen != nil {
-		p.Revision = *seen
+	if seen != nil && *seen != p.Revision {
+		// The state refuses this, unless the caller has guessed a revision to come, whose layouts were not compared.
+		p.Revision, p.ChangesProofLayouts = *seen, p.Kind == state.Settings
 	}
 	if _, err := m.Propose(ctx, c, command.Type_CHANGE_POLICY, p, idem, e); err != nil {
 		return nil, err

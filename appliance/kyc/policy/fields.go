@@ -112,7 +112,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 				{Key: "connector", Label: "Connector", Kind: Text}}},
 		{Path: "layouts", Label: "Own layouts", Layout: Listed, Otherwise: "only the built-in layouts",
 			Inputs: []Input{{Label: "Layout", Kind: YAML, Order: layout.Keys()}},
-			Help:   "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout."},
+			Help: "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout. " +
+				"While a card has a proof, every change needs approval."},
 		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
 		{Path: "reauthentication/max_attempts", Label: "Attempts at re-authentication", Inputs: period(state.DefaultMaxReauthentications, "in a row"),

@@ -292,6 +292,12 @@ func (f *Field) describeRows(rows Rows) string {
 func (form Form) Changes(was, is []byte) (all []strictyaml.Change) {
 	before, after := form.Read(was), form.Read(is)
 	for _, f := range form {
+		if f.Path == "layouts" {
+			if changes := layoutChanges(f.Label, was, is); changes != nil {
+				all = append(all, changes...)
+				continue
+			}
+		}
 		if a, b := f.Describe(before[f.Path]), f.Describe(after[f.Path]); a != b || !f.Equal(before[f.Path].Rows, after[f.Path].Rows) {
 			all = append(all, strictyaml.Change{Path: f.Label, Was: a, Is: b})
 		}

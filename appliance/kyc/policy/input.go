@@ -166,7 +166,7 @@ func readObject(text string) (object map[string]any, err error) {
 	return object, nil
 }
 
-// describe returns the text with its unit.
+// describe returns the text with its unit. A picture or an object is too long for that, and is only named.
 func (in *Input) describe(text string) string {
 	switch {
 	case in.Kind == Choice:
@@ -174,6 +174,10 @@ func (in *Input) describe(text string) string {
 	case in.Kind == Picture && text != "":
 		sum := sha256.Sum256([]byte(text))
 		return fmt.Sprintf("picture %x", sum[:4])
+	case in.Kind == YAML:
+		object, _ := readObject(text) // what cannot be read has no name
+		name, _ := object["name"].(string)
+		return name
 	case text == "" || in.Unit == "":
 		return text
 	case in.Kind == Rate:

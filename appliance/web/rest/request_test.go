@@ -21,5 +21,5 @@ func TestOversizedUploadIsRefusedUnread(t *testing.T) {
 func TestOversizedPolicyIsRefusedWithTheLimitOfTheDocument(t *testing.T) {
 	r := &request{Request: httptest.NewRequest("PUT", "/", strings.NewReader(strings.Repeat(" ", maxPolicy+1)))}
 	r.Header.Set("Content-Type", "application/json")
-	assert.Equal(t, "131072 bytes", ToProblem(r.readPolicyJSON(new(struct{}))).Limit, "limit in the refusal")
+	assert.Equal(t, "194560 bytes", ToProblem(r.readPolicyJSON(new(struct{}))).Limit, "limit in the refusal")
 }

@@ -40,7 +40,7 @@ import (
 const (
 	// maxJSON limits a JSON body. The largest value, a certificate, has 16 KiB.
 	maxJSON = 64 << 10
-	// maxPolicy limits a body with rules or settings of 128 KiB, in which every character may be escaped.
+	// maxPolicy limits a body with rules or settings of 190 KiB, in which every character may be escaped.
 	maxPolicy   = 512 << 10
 	MaxWait     = 30 * time.Second // longest wait for a decision
 	defaultWait = 10 * time.Second

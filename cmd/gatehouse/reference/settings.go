@@ -22,7 +22,7 @@ A tenant's settings hold for the whole cluster, and are changed in the console o
 
 ## Settings of a tenant
 
-A settings document is UTF-8 YAML or JSON of at most 128 KiB, and starts with ‹format: 1›. Unknown and repeated members are
+A settings document is UTF-8 YAML or JSON of at most 190 KiB, and starts with ‹format: 1›. Unknown and repeated members are
 refused, and absent ones have their defaults. A dot in a name stands for nesting. ‹gatehouse settings show› prints an example.
 
 A rate is a fraction in a document, and a percentage in the console. The thresholds' defaults and ranges are those of the built-in

@@ -180,7 +180,7 @@ func TestRefusedDocuments(t *testing.T) {
 		"a list":                   {"[]", ""},
 		"null":                     {"null", "members"},
 		"nested":                   {strings.Repeat("[", 60000), ""},
-		"too large":                {good + strings.Repeat(" ", 128<<10), "bytes"},
+		"too large":                {good + strings.Repeat(" ", 190<<10), "bytes"},
 		"no UTF-8":                 {swap(`"text":"text"`, "\"text\":\"\xff\""), ""},
 		"too many rules":           {document(many...), "201 rules"},
 		"unknown member":           {swap(`"name"`, `"names":1,"name"`), `"name"`},

@@ -9,9 +9,9 @@ import (
 	"gatehouse/appliance/base/strictyaml"
 )
 
-// MaxDocument is the size limit of a rule set or of the settings, in bytes. It leaves room in a command, and holds five
-// translations of the capture page in a script of three bytes a letter.
-const MaxDocument = 128 << 10
+// MaxDocument is the size limit of a rule set or of the settings, in bytes. Sealed, it stays within state.MaxPolicy. It holds
+// twenty learned layouts of 6 KB beside the largest logo.
+const MaxDocument = 190 << 10
 
 // These limits are checked before a rule set is compiled. The default set has about 65 rules in 21 KiB. They
 // allow several times that, and keep each rule short enough to review.
