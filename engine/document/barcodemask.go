@@ -63,6 +63,9 @@ func (d *Document) maskFields() {
 		}
 		d.Fields[name] = f
 	}
+	for name, value := range d.Uncertain {
+		d.Uncertain[name] = maskValue(name, value)
+	}
 	for i, c := range d.Conflicts {
 		d.Conflicts[i] = Conflict{c.Field, maskValue(c.Field, c.Zone), maskValue(c.Field, c.Visual)}
 	}

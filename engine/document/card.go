@@ -3,6 +3,7 @@ package document
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,6 +35,7 @@ func interpretCard(ctx context.Context, sides []*side) *side {
 func checkCard(ctx context.Context, sides []*side, main *side) {
 	main.readBarcodes(ctx, sides, main.options.UIDAI)
 	main.dropDoubtfulName()
+	maps.DeleteFunc(main.Uncertain, func(field, _ string) bool { return main.Fields[field].Value != "" })
 	if main.Identity() == nil || len(main.sheets[0].Lines) == 0 {
 		return
 	}
@@ -70,12 +72,14 @@ func (s *side) readCard(ctx context.Context) {
 	}
 	s.Obstructed = s.isCut() && slices.ContainsFunc(s.Text, func(t Text) bool { return t.touchesEdge(s.whole.Original) })
 	s.Merge(printReading(read))
+	for field, v := range read.Uncertain {
+		s.suggest(field, v.Value)
+	}
 }
 
 // readLayout returns what a sheet says, and whether it has a fragment of an MRZ.
 func (s *side) readLayout(ctx context.Context, sh *printed.Sheet) (read layout.Reading, fragment bool) {
-	sh.DivideByType(ctx)
-	read, respelled := sh.RespellNames(ctx, s.whole.Picture, sh.ReadByLayout(ctx, s.applyLayouts), s.applyLayouts)
+	read, respelled := s.readFields(ctx, sh)
 	s.respelled = append(s.respelled, respelled...)
 	var texts []string
 	for _, t := range s.textsOf(sh) {
@@ -88,6 +92,17 @@ func (s *side) readLayout(ctx context.Context, sh *printed.Sheet) (read layout.R
 	}
 	read.Type = cmp.Or(read.Type, kind)
 	return read, fragment
+}
+
+// readFields reads a known design by its boxes, and any other by the general reader. If the boxes do not give the holder, the picture
+// is poor, and the general reader could only guess.
+func (s *side) readFields(ctx context.Context, sh *printed.Sheet) (_ layout.Reading, respelled []string) {
+	if fit := sh.Fit(ctx, s.layouts, s.options.Layouts, s.whole.Picture); fit != nil {
+		s.boxes = s.placeBoxes(sh, fit)
+		return sh.ReadByBoxes(ctx, fit, s.whole.Picture, s.today)
+	}
+	sh.DivideByType(ctx)
+	return sh.RespellNames(ctx, s.whole.Picture, sh.ReadByLayout(ctx, s.applyLayouts), s.applyLayouts)
 }
 
 func (s *side) applyLayouts(lines []layout.Line) layout.Reading {
@@ -174,4 +189,15 @@ func (d *Document) absorb(other *Document) {
 	}
 	d.InvalidMRZ = cmp.Or(d.InvalidMRZ, other.InvalidMRZ)
 	d.fragment = d.fragment || other.fragment
+}
+
+// suggest notes what a field that has no value probably says.
+func (d *Document) suggest(field, value string) {
+	if field == FieldIssued || field == FieldSex || value == "" {
+		return
+	}
+	if d.Uncertain == nil {
+		d.Uncertain = map[string]string{}
+	}
+	d.Uncertain[field] = value
 }

@@ -73,8 +73,9 @@ type Document struct {
 	named bool // the surname is among them
 	// outlines are the possible outlines of the side with the portrait, best first, and others those of other documents.
 	outlines, others []Outline
-	frames           []Outline  // whatever else may be the edge of a document or a photograph
-	lines            []geom.Box // all lines of print that were detected, in original pixels
+	frames           []Outline         // whatever else may be the edge of a document or a photograph
+	lines            []geom.Box        // all lines of print that were detected, in original pixels
+	boxes            []layout.FieldBox // of a learned layout, in original pixels
 	cutOff           bool
 	// corrected names the printed fields whose reading a chip has corrected.
 	corrected []string

@@ -51,6 +51,7 @@ func (d *Document) dropDoubtfulName() {
 	}
 	for _, name := range []string{FieldSurname, FieldGiven} {
 		if !d.Fields[name].Has(FromMRZ) {
+			d.suggest(name, d.Fields[name].Value)
 			delete(d.Fields, name)
 		}
 	}

@@ -1,6 +1,10 @@
 package document
 
-import "time"
+import (
+	"time"
+
+	"gatehouse/engine/document/issuer"
+)
 
 // Longest validity periods in years. Each has a year to spare: some issuers add the remainder of
 // the old document, or round up to the next birthday.
@@ -55,7 +59,7 @@ func (d *Document) PlausibleValidity(today time.Time) (plausible, known bool) {
 	switch senior := !today.Before(birth.AddDate(seniorAge, 0, 0)); {
 	case !birth.Before(expiry):
 		return false, true
-	case d.Type == Passport && !(senior && f.Issuer == "BLR"), d.Type == Visa: // Belarus: until the holder is 100.
+	case d.Type == Passport && !(senior && issuer.Of(f.Issuer).SeniorPassports), d.Type == Visa:
 		longest = longestPassport
 	case senior:
 		return true, true

@@ -30,9 +30,29 @@ type LineNetwork struct{ *Network }
 // dictionary the classes whose probabilities each Step holds; it may be nil. Networks with the same m.SHA256 share a session,
 // so keep must depend on nothing else, and may never be called.
 func (r *Runtime) NewLineNetwork(m *pack.Model, file []byte, keep func(dictionary string) ([]int, error)) *LineNetwork {
+	return r.newLineNetwork(m, file, keep, nil)
+}
+
+// NewShrunkLineNetwork is NewLineNetwork for the result of rewrite.ShrinkRecogniser, which knows the characters that isKnown accepts.
+func (r *Runtime) NewShrunkLineNetwork(m *pack.Model, file []byte, keep func(string) ([]int, error), isKnown func(string) bool) *LineNetwork {
+	shrunk := *m
+	shrunk.Name, shrunk.Input.Height = m.Name+".shrunk", rewrite.ShrunkHeight
+	return r.newLineNetwork(&shrunk, file, keep, func(model []byte) ([]byte, error) {
+		return rewrite.ShrinkRecogniser(model, m.Input.Name, m.Outputs[0], DictionaryKey, isKnown)
+	})
+}
+
+func (r *Runtime) newLineNetwork(m *pack.Model, file []byte, keep func(string) ([]int, error), adapt func([]byte) ([]byte, error)) *LineNetwork {
 	height := cmp.Or(m.Input.Height, defaultLineHeight)
-	s := r.NewSession(m.Name, file, m.Input.Name, m.Outputs, lineShapes(m.Input.Colour.Channels(), height)...)
-	s.lines = &lineFormat{session: s, keep: keep}
+	shapes := lineShapes(m.Input.Colour.Channels(), height)
+	if adapt != nil { // A second form of a model gets little of a GPU's memory: half the batch, and not the widest lines, which are rare.
+		shapes = shapes[:len(shapes)-1]
+		for _, shape := range shapes {
+			shape[0] = max(shape[0]/2, 1)
+		}
+	}
+	s := r.NewSession(m.Name, file, m.Input.Name, m.Outputs, shapes...)
+	s.lines, s.adapt = &lineFormat{session: s, keep: keep}, adapt
 	n := r.newNetwork(m, s)
 	n.Target.Height = height
 	return &LineNetwork{n}

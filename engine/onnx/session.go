@@ -20,6 +20,7 @@ type Session struct {
 	rt      *Runtime
 	name    string
 	model   []byte
+	adapt   func(model []byte) ([]byte, error) // changes the model when it is loaded; may be nil
 	input   string
 	outputs []string
 	size    Size        // of its input; 0 where it is free or unknown
@@ -87,11 +88,22 @@ func (s *Session) FitsGPU(input Shape) bool {
 
 // GPUModel returns the model as a GPU runs it in FP32.
 func (s *Session) GPUModel() ([]byte, error) {
-	model, err := rewrite.EqualPadding(s.model, s.input, s.size.Width, s.size.Height)
+	model, err := s.adapted()
+	if err != nil {
+		return nil, err
+	}
+	model, err = rewrite.EqualPadding(model, s.input, s.size.Width, s.size.Height)
 	if err != nil || s.lines == nil {
 		return model, err
 	}
 	return s.lines.forGPU(model)
+}
+
+func (s *Session) adapted() ([]byte, error) {
+	if s.adapt == nil {
+		return s.model, nil
+	}
+	return s.adapt(s.model)
 }
 
 // GPUShapes returns the shapes in which the model is ready to run on a device.
@@ -135,8 +147,12 @@ func (s *Session) newORTSession() (*ort.DynamicAdvancedSession, error) {
 		}
 	}
 	defer s.rt.beginLoad()()
+	model, err := s.adapted()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %v", s.name, ErrModel, err)
+	}
 	defer preferHugePages()()
-	session, err := ort.NewDynamicAdvancedSessionWithONNXData(s.model, []string{s.input}, s.outputs, o)
+	session, err := ort.NewDynamicAdvancedSessionWithONNXData(model, []string{s.input}, s.outputs, o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %v", s.name, ErrModel, err)
 	}

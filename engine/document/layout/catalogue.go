@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"gatehouse/engine/document/issuer"
 )
 
 //go:embed builtin/*.yaml
@@ -43,11 +45,31 @@ func parseBuiltin() (*Catalogue, error) {
 		}
 		c.layouts = append(c.layouts, l)
 	}
+
+	for _, l := range c.layouts {
+		// A built-in layout is of the edition that the issuer's facts describe.
+		if form := numberFormOf(l.Issuer, c.rulesOf(l).kind); form != nil && l.patterns[Number] == nil {
+			l.patterns[Number], l.anywhere[Number] = form, form
+		}
+	}
 	return c, nil
+}
+
+// numberFormOf returns the form of the numbers that an issuer prints on a kind of document, or nil. An unknown kind counts as a card.
+func numberFormOf(state, kind string) *regexp.Regexp {
+	facts := issuer.Of(state)
+	form := map[string]string{"": facts.CardNumber, identityCard: facts.CardNumber, drivingLicence: facts.LicenceNumber}[kind]
+	if form == "" {
+		return nil
+	}
+	return regexp.MustCompile(wholeWords(form))
 }
 
 // applies reports whether the lines have one of the layout's titles, and the text that it shows.
 func (l *Layout) applies(lines []Line) bool {
+	if l.IsLearned() {
+		return false
+	}
 	titles := foldAll(l.file.Titles)
 	titled, shown := len(titles) == 0, l.shows == nil
 	for _, line := range lines {
@@ -67,8 +89,8 @@ type caption struct{ key, field string }
 
 // rules are a layout together with its bases. Its own captions, labels and patterns come first.
 type rules struct {
-	kind, issuer, dates, names, above string
-	lifelong, oneSided, mask          bool
+	kind, issuer, dates, names, above   string
+	lifelong, oneSided, mask, isLearned bool
 
 	captions           []caption
 	labels             map[string]string   // field by label
@@ -78,6 +100,7 @@ type rules struct {
 
 func (c *Catalogue) rulesOf(l *Layout) *rules {
 	r := &rules{labels: map[string]string{}, words: map[string][]string{}, patterns: map[string]*regexp.Regexp{}, anywhere: map[string]*regexp.Regexp{}}
+	r.isLearned = l.IsLearned()
 	for {
 		f := &l.file
 		r.kind, r.issuer, r.dates, r.names = cmp.Or(r.kind, f.Type), cmp.Or(r.issuer, f.Issuer), cmp.Or(r.dates, f.Dates), cmp.Or(r.names, f.Names)
@@ -86,15 +109,13 @@ func (c *Catalogue) rulesOf(l *Layout) *rules {
 			rule := f.Fields[field]
 			r.above, r.mask = cmp.Or(r.above, rule.Above), r.mask || rule.Mask
 			r.patterns[field], r.anywhere[field] = cmp.Or(r.patterns[field], l.patterns[field]), cmp.Or(r.anywhere[field], l.anywhere[field])
-			for _, key := range foldAll(rule.Captions) {
-				r.captions = append(r.captions, caption{key, field})
-			}
 			for _, label := range rule.Labels {
 				r.labels[label] = cmp.Or(r.labels[label], field)
 			}
 		}
-		for key, words := range f.Words {
-			r.words[key] = append(r.words[key], foldAll(words)...)
+		r.captions = append(r.captions, l.captions...)
+		for key, words := range l.words {
+			r.words[key] = append(r.words[key], words...)
 		}
 		i := slices.IndexFunc(c.layouts, func(base *Layout) bool { return base.Name == f.Base })
 		if i < 0 {

@@ -8,45 +8,50 @@ import (
 	"unicode/utf8"
 )
 
-// dropUncertain removes the values that may be misread, and notes that it did. It runs once all fields are found, so that no other text
+// dropUncertain withdraws the values that may be misread, and notes that it did. It runs once all fields are found, so that no other text
 // takes the place of an uncertain one.
 func (p *page) dropUncertain() {
-	// Where a card has a field for the surname and no given names were found, these may be the surname's second line.
-	undivided := p.found[GivenNames].in == nil && p.found[fullName].in == nil && !p.hasTwoSurnames()
 	for field, c := range p.found {
-		parts := p.partsOf(field, c)
-		if field == Surname && undivided && len(parts) > 1 || slices.ContainsFunc(parts, func(part candidate) bool { return p.isUncertain(field, part) }) {
-			delete(p.found, field)
+		lines := c.lines
+		if lines == nil {
+			lines = []candidate{c}
+		}
+		mayGoOn := c.isWhole && !p.isLearned && lines[len(lines)-1].in.line.HiddenBelow
+		if mayGoOn || (field != Sex && slices.ContainsFunc(lines, func(line candidate) bool { return p.isUncertain(field, line) })) {
+			p.withdraw(field)
 			p.withheld = true
 		}
 	}
 }
 
-// partsOf returns each line of a name, a date or the number.
-func (p *page) partsOf(field string, c candidate) (parts []candidate) {
-	if isDate(field) || field == Number {
-		return []candidate{c}
-	}
-	for _, s := range p.segments {
-		if isName(field) && (s == c.in || strings.Contains(" "+c.Printed+" ", " "+strings.Trim(s.text(), " :")+" ") && s.text() != c.in.text()) {
-			parts = append(parts, p.candidates(s, field)...)
-		}
-	}
-	return parts
-}
-
 func (p *page) isUncertain(field string, c candidate) bool {
 	l := c.in.line
 	switch {
-	case isName(field) && (l.Hidden || l.Foreign && mayBeCyrillic(fold(c.Value.Value).key)):
+	case isName(field) && (l.Hidden || (l.Foreign && !p.isLearned && mayBeCyrillic(fold(c.Value.Value).key))):
 		return true
-	case field == Number && p.patterns[Number] == nil && (l.Hidden || len(p.labels) == 0 && c.mayStartInCaption()):
+	case isName(field) && p.isLearned: // No caption is split off, and the script may be any.
+		return slices.ContainsFunc(l.Rivals, func(rival string) bool {
+			return !strings.Contains(string(spell(rival).letters), string(spell(c.Printed).letters))
+		}) ||
+			(c.to-c.from == len(l.Text) && slices.ContainsFunc(l.Rivals, func(rival string) bool { return p.contradicts(rival, field, c) }))
+	case isDate(field) && (l.Hidden || p.padsDates) && unpaddedDate.MatchString(c.Printed): // It has lost a digit.
+		return true
+	case field == Number && !c.hasForm && (l.Hidden || (len(p.labels) == 0 && c.mayStartInCaption())):
 		return true // Only a form would show that a character is missing or added.
 	}
 	return slices.ContainsFunc(l.Rivals, func(rival string) bool { return p.contradicts(rival, field, c) })
 }
 
+// hasPaddedDate reports whether a date among the lines has a day or a month such as 07.
+func (p *page) hasPaddedDate(lines []Line) bool {
+	return slices.ContainsFunc(lines, func(l Line) bool {
+		return slices.ContainsFunc(p.findDates(l.Text), func(d printedDate) bool { return paddedDate.MatchString(l.Text[d.from:d.to]) })
+	})
+}
+
 var (
+	paddedDate   = regexp.MustCompile(`\b0\d\b.*\d{4}|\d{4}.*\b0\d\b`)
+	unpaddedDate = regexp.MustCompile(`^\d\b[-./ ]+\d|\d[-./ ]+\d\b[-./ ]+\d`)
 	endsInWord   = regexp.MustCompile(`\pL[/ ]*$`)
 	looseLetters = regexp.MustCompile(`^[A-Z] |^N[OR]O? `)
 )

@@ -36,3 +36,35 @@ func TestUncertainSurnameAsksForABetterPicture(t *testing.T) {
 		assert.Equal(t, Illegible, r.Outcome, "%s: outcome", name)
 	}
 }
+
+func TestAWholeNameKeepsItsSecondLine(t *testing.T) {
+	for _, pitch := range []float64{24, 32} {
+		lines := linesOf("UTOPIA\nRESIDENT SERVICE CARD\n^Name\nANNA MARIA\nERIKSSON\n\n^Date of birth\n12.08.1974")
+		lines[4].Y = lines[3].Y + pitch
+		r := newCatalogue(t).Read(lines, nil, today)
+		assert.Contains(t, []string{"", "ANNA MARIA ERIKSSON"}, r.Fields[Surname].Value, "the name with lines %v apart", pitch)
+	}
+}
+
+func TestFactsOfTheIssuerApply(t *testing.T) {
+	for want, card := range map[string]string{
+		"ktp|IDN|ANNA ERIKSSON||1974-08-12|3201015208740001|" + lifelong: `
+			KARTU TANDA PENDUDUK
+			NIK : 3201015208740001
+			Nama : ANNA ERIKSSON
+			Tempat/Tgl Lahir : BOGOR, 12-08-1974
+			Berlaku Hingga : 12-08-2017`,
+		"aadhaar|IND|ANNA ERIKSSON||1974|XXXXXXXX0124|" + lifelong: `
+			AADHAAR
+			Anna Eriksson
+			Year of Birth: 1974
+			2345 6789 0124`,
+		"captions|PHL|ERIKSSON|ANNA|1974-03-11||": `
+			REPUBLIC OF THE PHILIPPINES
+			Last name: ERIKSSON
+			Given names: ANNA
+			Date of birth: 03/11/1974`,
+	} {
+		assert.Equal(t, want, summary(newCatalogue(t).Read(linesOf(card), nil, today)), "the reading of %s", card)
+	}
+}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gatehouse/engine/document/issuer"
 )
 
 // printedDate is a date in a line, before its order and century are known.
@@ -25,7 +27,7 @@ const (
 	monthWord = `(\pL[\pL ./]{1,24}?)`
 )
 
-// dateForms are tried in order. In parts, d, m and y are digits, and n is the name of a month.
+// dateForms are tried in order. In parts, d, m and y are digits, n is the name of a month, and e that of an era.
 var dateForms = []struct {
 	pattern *regexp.Regexp
 	parts   string
@@ -33,6 +35,8 @@ var dateForms = []struct {
 }{
 	{regexp.MustCompile(`(\d\d)` + dateGap + `(\d\d)` + dateGap + fullYear), "dmy", false},
 	{regexp.MustCompile(fullYear + dateGap + `(\d\d)` + dateGap + `(\d\d)`), "ymd", false},
+	{regexp.MustCompile(fullYear + ` ?年 ?(\d\d?) ?月 ?(\d\d?)`), "ymd", false},
+	{regexp.MustCompile(`(民[國国]|大正|昭和|平成|令和) ?(\d{1,3}) ?年 ?(\d\d?) ?月 ?(\d\d?)`), "eymd", false},
 	{regexp.MustCompile(`(\d\d?) ?[-./] ?(\d\d?) ?[-./] ?` + fullYear), "dmy", false},
 	{regexp.MustCompile(`(\d\d?)[-./ ]{0,2}` + monthWord + `[-./, ]{0,2}` + fullYear), "dny", false},
 	{regexp.MustCompile(fullYear + `[-./ ]{0,2}` + monthWord + `[-./ ]{0,2}(\d\d?)`), "ynd", false},
@@ -60,8 +64,10 @@ func (r *rules) findDates(text string) []printedDate {
 					d.month = n
 				case 'n':
 					d.month = r.monthOf(s)
+				case 'e':
+					d.year = yearBefore(s)
 				case 'y':
-					d.year = n
+					d.year += n
 				}
 			}
 			if !continuesNumber(t, d) && (d.isValid() || d.swappable && d.swapped().isValid()) {
@@ -72,6 +78,19 @@ func (r *rules) findDates(text string) []printedDate {
 	}
 	slices.SortFunc(found, func(a, b printedDate) int { return a.from - b.from })
 	return found
+}
+
+// yearBefore returns the year that precedes the first of an era of Japan or Taiwan.
+func yearBefore(era string) int {
+	switch era {
+	case "昭和":
+		return 1925
+	case "平成":
+		return 1988
+	case "令和":
+		return 2018
+	}
+	return 1911
 }
 
 var (
@@ -130,9 +149,8 @@ func (d printedDate) isValid() bool {
 	return t.Day() == d.day && int(t.Month()) == d.month
 }
 
-// chooseDateOrder decides whether the month comes first. A date such as 08/25/2030 outweighs the layout, unless
-// another date contradicts it.
-func (p *page) chooseDateOrder(issuer string) {
+// chooseDateOrder decides whether the month comes first: by a layout of one issuer, by the issuer, or else by a date such as 08/25/2030.
+func (p *page) chooseDateOrder() {
 	var days, months bool
 	for _, s := range p.segments {
 		for _, d := range p.findDates(s.text()) {
@@ -142,11 +160,16 @@ func (p *page) chooseDateOrder(issuer string) {
 			}
 		}
 	}
-	// Licences in the American style are also issued by countries that write the day first.
-	p.monthFirst = p.dates == monthFirst && (p.issuer != "" || issuer == "" || issuer == "USA")
-	p.orderInDoubt = p.monthFirst && issuer == ""
-	if days != months && (p.issuer == "" || p.dates == "") && issuer != "USA" {
+	switch {
+	case p.dates != "" && (p.issuer != "" || p.isLearned):
+		p.monthFirst = p.dates == monthFirst
+	case p.facts.Dates == issuer.MonthFirst && (!days || p.dates == monthFirst):
+		p.monthFirst = true
+	case days != months:
 		p.monthFirst, p.orderInDoubt = months, months && p.dates != monthFirst
+	default: // Licences in the American style are also issued by countries that write the day first.
+		p.monthFirst = p.dates == monthFirst && p.country == ""
+		p.orderInDoubt = p.monthFirst || p.facts.Dates == issuer.Either
 	}
 }
 

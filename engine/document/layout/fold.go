@@ -1,7 +1,6 @@
 package layout
 
 import (
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -107,27 +106,29 @@ func (f folded) matchWithin(phrase string, at, limit int) (end, errs int) {
 	if limit == 0 || len(text) < len(phrase)-limit {
 		return 0, 0
 	}
-	var cells [3 * maxPhrase]int
+	var cells [2 * maxPhrase]uint8
 	row := cells[:len(text)+1] // edit distances between the phrase so far and each prefix of text
 	for j := range row {
-		row[j] = j
+		row[j] = uint8(j)
 	}
 	for i := range len(phrase) {
 		diagonal := row[0]
 		row[0]++
+		least := row[0]
 		for j := range len(text) {
 			if text[j] != phrase[i] {
 				diagonal++
 			}
 			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+			least = min(least, row[j+1])
 		}
-		if slices.Min(row) > limit {
+		if int(least) > limit {
 			return 0, 0
 		}
 	}
 	errs = limit + 1
-	for j, d := range row {
-		if endsWord(at+j) && (d < errs || d == errs && end > 0 && f.starts[at+j]) {
+	for j, cell := range row {
+		if d := int(cell); endsWord(at+j) && (d < errs || (d == errs && end > 0 && f.starts[at+j])) {
 			end, errs = at+j, d
 		}
 	}

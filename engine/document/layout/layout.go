@@ -38,6 +38,13 @@ const (
 	other          = "other"           // captions whose values must not be taken for the holder's data
 )
 
+// Kinds of document.
+const (
+	identityCard    = "identity_card"
+	drivingLicence  = "driving_licence"
+	residencePermit = "residence_permit"
+)
+
 // Limits of a layout file. The largest built-in layout has a quarter of the size.
 const (
 	MaxSize    = 64 << 10
@@ -69,6 +76,8 @@ type Layout struct {
 	patterns map[string]*regexp.Regexp // by field
 	anywhere map[string]*regexp.Regexp // by field
 	shows    *regexp.Regexp
+	captions []caption
+	words    map[string][]string // folded
 }
 
 // file is a layout as it is written.
@@ -85,6 +94,7 @@ type file struct {
 	OneSided bool                `yaml:"one_sided"`
 	Fields   map[string]rule     `yaml:"fields"`
 	Words    map[string][]string `yaml:"words"`
+	Marks    []mark              `yaml:"marks"`
 }
 
 // rule says how one field is found.
@@ -95,6 +105,11 @@ type rule struct {
 	Anywhere string   `yaml:"anywhere"`
 	Pattern  string   `yaml:"pattern"`
 	Mask     bool     `yaml:"mask"`
+	// The rest is of a layout with marks. Size is the height of a line, and the first one stands at the top of each box.
+	Boxes  []Box   `yaml:"boxes"`
+	Size   float64 `yaml:"size"`
+	Script string  `yaml:"script"`
+	Start  float64 `yaml:"start"` // the x of the first character's middle, if it is always the same
 }
 
 // Parse reads a layout file. An error about one key wraps a KeyError.
@@ -113,7 +128,7 @@ func Parse(data []byte) (*Layout, error) {
 // stored settings keep opening.
 func ParseStored(data []byte) (*Layout, error) {
 	l, err := parse(data)
-	if err == nil && len(l.file.Titles) == 0 && l.shows == nil {
+	if err == nil && len(l.file.Titles) == 0 && l.shows == nil && !l.IsLearned() {
 		err = keyErrorf("titles", "give a phrase that is printed on this kind of document and on no other")
 	}
 	if err != nil {
@@ -155,6 +170,16 @@ func parse(data []byte) (*Layout, error) {
 		if l.anywhere[name], err = compilePattern("fields."+name+".anywhere", f.Fields[name].Anywhere); err != nil {
 			return nil, err
 		}
+		for _, phrase := range f.Fields[name].Captions {
+			l.captions = append(l.captions, caption{fold(phrase).key, name})
+			if blurred := strings.ReplaceAll(phrase, "rn", "m"); blurred != phrase && isName(name) { // A name must never be "Sumame".
+				l.captions = append(l.captions, caption{fold(blurred).key, name})
+			}
+		}
+	}
+	l.words = map[string][]string{}
+	for key, words := range f.Words {
+		l.words[key] = foldAll(words)
 	}
 	return l, nil
 }
@@ -189,7 +214,8 @@ func (f *file) check() error {
 		checkChoice("base", f.Base, "captions", "iso-18013", "aamva"),
 		checkChoice("dates", f.Dates, dayFirst, monthFirst),
 		checkChoice("names", f.Names, whole, givenFirst, surnameFirst),
-		checkPhrases("titles", f.Titles))
+		checkPhrases("titles", f.Titles),
+		f.checkDesign())
 }
 
 // checkCaptions refuses a caption under two fields, of which only one could get the value.
@@ -217,7 +243,7 @@ func (r rule) check(name string) error {
 	switch {
 	case name == "":
 		return keyErrorf("fields", "a field has no name")
-	case len(r.Labels)+len(r.Captions) == 0 && r.Above+r.Anywhere+r.Pattern == "":
+	case len(r.Labels)+len(r.Captions)+len(r.Boxes) == 0 && r.Above+r.Anywhere+r.Pattern == "":
 		return keyErrorf(key, "give labels, captions, above, anywhere or pattern")
 	case r.Mask && (r.Pattern == "" || name != Number):
 		return keyErrorf(key+".mask", "only a number with a pattern can be masked")
@@ -266,9 +292,11 @@ func compilePattern(key, pattern string) (*regexp.Regexp, error) {
 	if alone.MatchString("") {
 		return nil, keyErrorf(key, "the pattern matches an empty text")
 	}
-	re, err := regexp.Compile(`(?:^|[^0-9A-Z])(` + pattern + `)(?:$|[^0-9A-Z])`)
+	re, err := regexp.Compile(wholeWords(pattern))
 	if err != nil {
 		return nil, keyErrorf(key, "%v", err)
 	}
 	return re, nil
 }
+
+func wholeWords(pattern string) string { return `(?:^|[^0-9A-Z])(` + pattern + `)(?:$|[^0-9A-Z])` }

@@ -21,6 +21,24 @@ func (p *page) isForeignTwin(s, latin *segment) bool {
 	return len(p.candidates(s, Surname)) == 0 || isLookAlike(key) && (s.line.isUnsure() || lostLetters) || soundsLike(key, latinKey)
 }
 
+// findTwins returns the lines without a caption that repeat the name above or below them in Cyrillic or Greek.
+func (p *page) findTwins() map[*segment]bool {
+	twins := map[*segment]bool{}
+	if len(p.labels) > 0 && !p.hasMark(GivenNames) { // The second line is then the given names.
+		return twins
+	}
+	for _, s := range slices.Concat(p.segments, p.unread) {
+		if s.owner != nil || !p.mayBeName(s) {
+			continue
+		}
+		for _, direction := range []float64{1, -1} {
+			latin := p.nextValue(s, direction)
+			twins[s] = twins[s] || (latin != nil && !twins[latin] && p.isForeignTwin(s, latin))
+		}
+	}
+	return twins
+}
+
 func isLookAlike(key string) bool { return strings.Trim(key, lookAlikes) == "" }
 
 // mayBeCyrillic reports whether a text has only what the recogniser makes of Cyrillic capitals, such as JI of Л and 3 of З.

@@ -20,11 +20,10 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 		fewLines   = 3
 		clearScore = 0.9
 	)
-	has := func(field string) bool { return r.Fields[field].Value != "" }
 	if p.foreignNames {
 		return UnsupportedScript
 	}
-	if has(Surname) && (has(Birth) || has(Number)) {
+	if p.hasHolder(r) {
 		return Found
 	}
 	lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.W < 2*l.H || p.isSmall(&l) && l.Score < clearScore })
@@ -51,12 +50,20 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 		return NoDocument
 	case 2*clear < len(lines) && numbers > 0 && !known: // Blur would not spare the digits.
 		return UnsupportedScript
-	case 2*clear < len(lines), p.withheld:
+	case 2*clear < len(lines), p.withheld, p.printsGivenNames && r.Fields[Surname].Value != "" && r.Fields[GivenNames].Value == "":
 		return Illegible
 	case known || numbers > 0:
 		return UnknownLayout
 	}
 	return NoDocument
+}
+
+// hasHolder reports whether a reading has the whole name, and a date of birth or a number. A surname whose given names were not read would
+// pass screening.
+func (p *page) hasHolder(r Reading) bool {
+	has := func(field string) bool { return r.Fields[field].Value != "" }
+	lacksGivenNames := p.printsGivenNames && !has(GivenNames)
+	return has(Surname) && !lacksGivenNames && (has(Birth) || has(Number))
 }
 
 func (p *page) countCaptions() (n int) {

@@ -7,21 +7,28 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gatehouse/engine/document/issuer"
 )
 
 // page is one side of a document while it is read with one layout.
 type page struct {
 	*rules
-	segments  []*segment // from top to bottom
-	unread    []*segment // whole lines that are illegible
-	valueSize typeSize
-	countries countries
-	country   string // the issuer, if it is known
-	today     time.Time
-	found     map[string]candidate
+	segments         []*segment // from top to bottom
+	unread           []*segment // whole lines that are illegible
+	valueSize        typeSize
+	countries        countries
+	country          string // the issuer, if it is known
+	facts            issuer.Facts
+	form             *regexp.Regexp // of the issuer's numbers, which another edition may lack; may be nil
+	today            time.Time
+	captioned        map[string][]candidate // what the marks of each field announce
+	found, uncertain map[string]candidate
 
 	monthFirst, orderInDoubt bool
 	foreignNames             bool // the names are only in Cyrillic or Greek
+	padsDates                bool // with zeros
+	printsGivenNames         bool // in a field of their own
 	withheld                 bool // a value was found, but is uncertain
 }
 
@@ -114,6 +121,9 @@ func (p *page) textBelow(mark *segment) (text, last *segment) {
 func (p *page) continuesCaption(mark, s *segment) bool {
 	if isInCapitals(s.text()) || s.height() > 1.15*mark.height() || mark.isLabel {
 		return false
+	}
+	if next := p.neighbour(s, 1); next != nil && next.isMark() && next.line != s.line && next.left()-s.right() < s.height()/2 {
+		return true
 	}
 	return mark.field != other && len(p.candidates(s, mark.field)) == 0 || strings.HasSuffix(strings.TrimSpace(mark.line.Text), "/")
 }

@@ -292,7 +292,7 @@ var cards = []struct{ name, card, want string }{
 		NIK               : 3201O10203800001
 		Nama              : SITI NURHALIZA, S.PD
 		Tempat/Tgl Lahir  : BOGOR, 02-03-1980
-		Berlaku Hingga    : 02-03-2017`, "ktp|IDN|SITI NURHALIZA||1980-03-02|3201010203800001|2017-03-02"},
+		Berlaku Hingga    : 02-03-2017`, "ktp|IDN|SITI NURHALIZA||1980-03-02|3201010203800001|lifelong"},
 	{"PAN without captions", `
 		INCOME TAX DEPARTMENT     GOVT. OF INDIA
 		RAVI KUMAR

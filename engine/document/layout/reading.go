@@ -4,13 +4,17 @@ import "regexp"
 
 // Line is one printed line. Its box is in any unit, with the document upright.
 type Line struct {
-	Text       string
-	Score      float64  // mean probability of its characters
-	Rivals     []string // other readings of the line that may be the right one
-	Foreign    bool     // one recogniser saw letters of another script
-	Hidden     bool     // glare may hide a character
-	Small      bool     // its letters are a caption's, however large blur has made its box
-	X, Y, W, H float64
+	Text        string
+	Places      []float64 // of the bytes of Text, from 0 at the left to 1 at the right; nil if they are unknown
+	Slope       float64   // by how much Y grows with X along the line
+	Score       float64   // mean probability of its characters
+	Rivals      []string  // other readings of the line that may be the right one
+	Foreign     bool      // one recogniser saw letters of another script
+	Hidden      bool      // glare or a finger may hide a character
+	HiddenBelow bool      // glare may hide the next line
+	isJoined    bool      // it joins other lines, while a layout is learned
+	Small       bool      // its letters are a caption's, however large blur has made its box
+	X, Y, W, H  float64
 }
 
 func (l *Line) isUnsure() bool { return len(l.Rivals) > 0 || l.Score < sureScore }
@@ -19,7 +23,7 @@ func (l *Line) isUnsure() bool { return len(l.Rivals) > 0 || l.Score < sureScore
 type Outcome string
 
 const (
-	Found             Outcome = "found"              // a name, and a date of birth or a number
+	Found             Outcome = "found"              // the whole name, and a date of birth or a number
 	UnknownLayout     Outcome = "unknown_layout"     // a legible document whose fields were not found
 	UnsupportedScript Outcome = "unsupported_script" // a document that is not in Latin script
 	Illegible         Outcome = "illegible"          // text that is too blurred or too small
@@ -46,6 +50,8 @@ type Reading struct {
 	// Fields may hold some values even if Outcome is not Found, as on the back of a card. A name that is
 	// printed in one field and cannot be split is the surname.
 	Fields map[string]Value
+	// Uncertain holds the likeliest value of a field that has none. Only a person may take it.
+	Uncertain map[string]Value
 	// Lifelong is true if the document says that it does not expire, or is of a kind that never does.
 	Lifelong bool
 	// LifelongText is the text that says so, if any.

@@ -119,7 +119,7 @@ func (s *segment) isJoinedTo(next *segment) bool {
 	return strings.ContainsAny(s.line.Text[s.to:next.from], separators)
 }
 
-var captionTail = regexp.MustCompile(`^\s*(\(\pL{1,2}\)|\([0-9][a-e]?\)|\([^)]*\p{Ll}[^)]*\))`)
+var captionTail = regexp.MustCompile(`^\p{Ll}{1,2}\)|^\s*(\(\pL{1,2}\)|\([0-9][a-e]?\)|\([^)]*\p{Ll}[^)]*\))`)
 
 // translationLength returns how much of the text after a caption still belongs to it: a plural, a remark in
 // brackets, or another language.
@@ -159,6 +159,7 @@ func looksLikeCaption(text string) bool {
 // findCaptions returns the captions in a line. Of those that start at one word, the longest wins, so that
 // "Name of father" is not "Name".
 func (r *rules) findCaptions(l *Line) []*segment {
+	const bothNames = 11 // letters. A caption of this length names the parts of a name, which that of a parent's does not.
 	f := fold(l.Text)
 	var found []*segment
 	after := 0 // the end of the last caption in f.key
@@ -195,7 +196,8 @@ func (r *rules) findCaptions(l *Line) []*segment {
 			if follows && after > 0 && at > after {
 				s.from = f.from[after]
 			}
-			if before := l.Text[:s.from]; s.field == fullName && !follows && countFunc(before, unicode.IsLower) > 3 && !isAfterSeparator(before) {
+			if before := l.Text[:s.from]; s.field == fullName && len(best.key) < bothNames && !follows &&
+				countFunc(before, unicode.IsLower) > 3 && !isAfterSeparator(before) {
 				s.field = other // somebody's name
 			}
 			found, after, at = append(found, s), bestEnd, bestEnd-1

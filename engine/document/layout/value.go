@@ -21,7 +21,11 @@ const (
 type candidate struct {
 	Value
 	in       *segment
-	from, to int // bytes of the line
+	from, to int  // bytes of the line
+	hasForm  bool // it is a number that fits a pattern
+	// lines holds each line of a name, which Value joins. isWhole means that it is surname and given names in one.
+	lines   []candidate
+	isWhole bool
 }
 
 // candidates returns the parts of a text that have the form of a field.
@@ -33,7 +37,7 @@ func (p *page) candidates(s *segment, field string) []candidate {
 	var found []candidate
 	add := func(v Value, from, to int) {
 		v.Printed, v.Unsure = strings.Trim(text[from:to], " :"), v.Unsure || s.line.isUnsure()
-		found = append(found, candidate{v, s, s.from + from, s.from + to})
+		found = append(found, candidate{Value: v, in: s, from: s.from + from, to: s.from + to})
 	}
 	switch field {
 	case Birth, Expiry, Issued:
@@ -42,12 +46,26 @@ func (p *page) candidates(s *segment, field string) []candidate {
 				add(v, d.from, d.to)
 			}
 		}
+		if at := yearAlone.FindStringSubmatchIndex(text); field == Birth && p.facts.BirthYear && at != nil && text[at[2]:at[3]] <= p.today.Format("2006") {
+			add(Value{Value: text[at[2]:at[3]]}, at[2], at[3])
+		}
 		if field == Expiry && len(found) == 0 && fold(text).has(p.words[lifelong]) {
 			add(Value{Value: lifelong}, 0, len(text))
 		}
 	case Number, personalNumber:
-		for _, at := range p.findNumbers(text, p.patterns[field]) {
+		pattern := p.patterns[field]
+		if pattern == nil && field == Number && p.form != nil && len(p.findNumbers(text, p.form)) > 0 {
+			pattern = p.form
+		}
+		numbers := p.findNumbers(text, pattern)
+		if p.isLearned && pattern != nil { // A box holds nothing else, so the pattern applies to all of it, without punctuation.
+			if numbers = p.findNumbers(fold(text).key, pattern); len(numbers) == 1 {
+				numbers[0].from, numbers[0].to = 0, len(text)
+			}
+		}
+		for _, at := range numbers {
 			add(Value{Value: at.value, Unsure: at.unsure}, at.from, at.to)
+			found[len(found)-1].hasForm = pattern != nil
 		}
 	case Sex:
 		if sex := p.sexOf(text); sex != "" {
@@ -65,9 +83,12 @@ func (p *page) candidates(s *segment, field string) []candidate {
 	return found
 }
 
-// numberForm matches groups that have a digit, after at most two short groups of letters and before a check letter.
+// yearAlone matches a text that has a year and no other digit.
+var yearAlone = regexp.MustCompile(`^\D*((?:19|20)\d\d)\D*$`)
+
+// numberForm matches groups that have a digit, after at most two short groups of letters and before a check character.
 var numberForm = regexp.MustCompile(`(?:^|[^\pL\d])((?:[A-Z]{1,3}[- ]){0,2}[A-Z]*\d[A-Z\d]*(?:(?:[-./]| ?- ?| )[A-Z]*\d[A-Z\d]*|-[A-Z]+)*` +
-	`(?: [A-EG-LN-Z]$)?)(?:$|[^\pL\d])`)
+	`(?: [A-EG-LN-Z]$| ?\([\dA]\))?)(?:$|[^\pL\d])`)
 
 // printedNumber is a number in a text.
 type printedNumber struct {
@@ -152,9 +173,20 @@ func (p *page) nameOf(text string) string {
 		}
 	}
 	text = strings.TrimRight(text[len(namePrefix.FindString(text)):], " *:-")
+	if fold(text).has(p.words["headings"]) || text == p.country || p.isPartOfCaption(text) {
+		return ""
+	}
+	if first, rest, ok := strings.Cut(text, " "); ok && spellName(text) != "" && slices.Contains(p.words["honorifics"], fold(first).key) {
+		text = rest
+	}
+	return spellName(text)
+}
+
+// spellName returns a text in Latin letters as a name in capitals, or "" if it does not have that form.
+func spellName(text string) string {
 	words := strings.Fields(norm.NFC.String(text))
 	capitals, small := countFunc(text, unicode.IsUpper), countFunc(text, unicode.IsLower)
-	if !nameForm.MatchString(text) || capitals == 0 || capitals+small < 2 || fold(text).has(p.words["headings"]) || p.isPartOfCaption(text) {
+	if !nameForm.MatchString(strings.TrimSpace(text)) || capitals == 0 || capitals+small < 2 {
 		return ""
 	}
 	for _, w := range words {
@@ -163,9 +195,6 @@ func (p *page) nameOf(text string) string {
 		if upper == 0 && lower > 3 || small > capitals && upper > 2 && lower > 2 && !strings.ContainsAny(w, "-'’") {
 			return ""
 		}
-	}
-	if len(words) > 1 && slices.Contains(p.words["honorifics"], fold(words[0]).key) {
-		words = words[1:]
 	}
 	if small < capitals { // Among capitals, a small l is a misread I.
 		for i, w := range words {

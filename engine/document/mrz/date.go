@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gatehouse/engine/document/issuer"
 )
 
 // Date is a date with its century resolved. ISO has as many parts as are known ("1974-08-12", "1974-08",
@@ -75,22 +77,14 @@ func (d Date) CenturyBefore() (time.Time, bool) {
 // an invalid date.
 var noExpiryDates = []string{"990101", "991231", "999999"}
 
-// noExpiryByIssuer maps the issuers known to use such a value to the one they use:
-//   - Spain, 01 01 9999, for holders aged 70 or more (Real Decreto 1553/2005,
-//     article 6, and 255/2025);
-//   - Italy, 01.01.9999, for holders aged 70 or more, since July 2026 (circular
-//     60/2026 of the ministry of the interior). No Italian card with an MRZ had
-//     expired by 1999.
-var noExpiryByIssuer = map[string]string{"ESP": "990101", "ITA": "990101"}
-
 // expiryDate resolves an expiry date to within 50 years of today. Doc 9303 gives no rule; passports are valid
 // for at most ten years, and are presented for decades afterwards. A passport always expires.
-func expiryDate(f Format, issuer, raw string, today time.Time) Date {
+func expiryDate(f Format, state, raw string, today time.Time) Date {
 	card := f != TD3 && f != RUIP && f != MRVA && f != MRVB
 	switch {
 	case strings.Trim(raw, "<") == "", raw == zeroDate:
 		return Date{Raw: raw, Possible: true, Absent: true}
-	case card && raw == noExpiryByIssuer[issuer]:
+	case card && raw == issuer.Of(state).NoExpiry:
 		return Date{Raw: raw, ISO: "9999-" + raw[2:4] + "-" + raw[4:6], Possible: true, Unlimited: true}
 	case card && slices.Contains(noExpiryDates, raw):
 		return Date{Raw: raw, Possible: true, Uncertain: true}

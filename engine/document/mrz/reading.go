@@ -124,6 +124,15 @@ func (r *Reading) IsPadding(h HiddenChar) bool {
 	return names.contains(position{h.Line, h.Pos}) && clearPadding(names.slice(r.Lines))[h.Pos-names.from] == '<'
 }
 
+// HasDoubtfulLetter reports whether all that the reading lacks is one character of the names, which has ink and is not covered.
+func (r *Reading) HasDoubtfulLetter() bool {
+	if len(r.Hidden) != 1 {
+		return false
+	}
+	h := r.Hidden[0]
+	return h.By == Unclear && layouts[r.Format].names.contains(position{h.Line, h.Pos}) && !r.IsPadding(h)
+}
+
 // MayBeCutOff reports whether the MRZ may be the left part of a longer one whose right end is covered or
 // outside the picture. A cut-off large visa is a valid small visa, check digits included, and nearly the same
 // applies to passports. Three fillers prove that the names have ended, as one or two may separate names; for

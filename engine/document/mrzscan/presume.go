@@ -52,6 +52,24 @@ func (c *Candidate) readThroughOrnament(lines []matchedLine, recognised []decode
 	return c
 }
 
+// WithEachLetter returns the whole readings that an MRZ with a doubtful letter may have. One counts only if the print confirms it.
+func (c *Candidate) WithEachLetter() (all []mrz.Reading) {
+	if !c.HasDoubtfulLetter() {
+		return nil
+	}
+	for letter := byte('A'); letter <= 'Z'; letter++ {
+		var sure mrz.Probabilities
+		sure[mrz.Index(letter)] = 1
+		read := c.cloneRead()
+		read[c.Hidden[0].Line].set(c.Hidden[0].Pos, letter, sure)
+		if whole := c.withRead(read, nil).Reading; whole.Trusted {
+			whole.Trusted = false
+			all = append(all, whole)
+		}
+	}
+	return all
+}
+
 // withoutInvented marks as hidden the characters that nobody saw. If a cover shortens a line, the grammar stretches the rest to its full
 // length, so that no grid fits, or takes it for a shorter format. Check digits may pass by chance or by a repair.
 func (c *Candidate) withoutInvented() *Candidate {

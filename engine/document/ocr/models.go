@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
@@ -25,6 +27,8 @@ type Models struct {
 	First *Recogniser
 	// General is the pack's recogniser. It takes about thirty times as long as the other two.
 	General *Recogniser
+	// Western is General for Latin and Greek letters, in half the time. It is General itself if the pack's recogniser is a bank's own.
+	Western *Recogniser
 	// MRZ reads only MRZs. It is First if the pack has no such model.
 	MRZ *Recogniser
 }
@@ -44,19 +48,33 @@ func New(rt *onnx.Runtime, p *pack.Pack, readFile func(name string) ([]byte, err
 	m := &Models{
 		detector: rt.NewNetwork(p, detector, detectorSizes()...),
 		spellers: &spellers{rt: rt, readFile: readFile, loaded: map[Script]*speller{}},
-		First:    newRecogniser(rt, first, firstFile, smallModelCost),
-		General:  newRecogniser(rt, general, p.Bytes(general), generalCost),
+		First:    newRecogniser(rt.NewLineNetwork(first, firstFile, mrzClasses), smallModelCost),
+		General:  newRecogniser(rt.NewLineNetwork(general, p.Bytes(general), mrzClasses), generalCost),
 	}
 	m.First.stretch = 1.4
-	m.MRZ = m.First
+	m.MRZ, m.Western = m.First, m.General
+	if general.SHA256 == shrinkable {
+		m.Western = newRecogniser(rt.NewShrunkLineNetwork(general, p.Bytes(general), mrzClasses, isWestern), westernCost)
+		m.Western.stretch, m.Western.share = 1.25, 5.0/6 // A line keeps its columns, and loses only a part of its margin.
+	}
 	if len(p.Find(pack.MRZRecognise)) > 0 {
 		mrzOnly, err := findModel(p, pack.MRZRecognise)
 		if err != nil {
 			return nil, err
 		}
-		m.MRZ = newRecogniser(rt, mrzOnly, p.Bytes(mrzOnly), smallModelCost)
+		m.MRZ = newRecogniser(rt.NewLineNetwork(mrzOnly, p.Bytes(mrzOnly), mrzClasses), smallModelCost)
 	}
 	return m, nil
+}
+
+// shrinkable is the SHA-256 of PP-OCRv6's small recogniser, the only one that is known to read as well after shrinking.
+const shrinkable = "6f327246b50388f3c176ae304bd95767ea6dc0c9ae92153ef8cbe210b3c14884"
+
+// isWestern reports whether a dictionary's entry is a Latin or Greek letter, or a sign that documents print beside them.
+func isWestern(entry string) bool {
+	const firstSymbol = 0x2100 // Letters and punctuation come before it.
+	r, size := utf8.DecodeRuneInString(entry)
+	return size > 0 && (r < firstSymbol || strings.ContainsRune(lookAlikes+"№", r))
 }
 
 func findModel(p *pack.Pack, task pack.Task) (*pack.Model, error) {
@@ -73,7 +91,7 @@ func findModel(p *pack.Pack, task pack.Task) (*pack.Model, error) {
 
 // Networks returns each model once.
 func (m *Models) Networks() []*onnx.Network {
-	return slices.Compact([]*onnx.Network{m.detector, m.General.Network, m.First.Network, m.MRZ.Network})
+	return slices.Compact([]*onnx.Network{m.detector, m.General.Network, m.Western.Network, m.First.Network, m.MRZ.Network})
 }
 
 // ErrUnsuitable is returned for a model that the document reader cannot use.

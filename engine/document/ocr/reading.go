@@ -19,6 +19,8 @@ type Reading struct {
 	Alternatives []string
 	// Unknown is the share of the characters that the first reader took for another script, and left out.
 	Unknown float64
+	// Places holds for each byte of Text where its character stands, from 0 at the start of the cut to 1 at its end.
+	Places []float64
 }
 
 const (
@@ -55,8 +57,18 @@ func (a *alphabet) decodeFirst(steps []onnx.Step) Reading {
 		r = a.decode(steps)
 	}
 	r.Unknown = float64(strings.Count(r.Text, "?")) / float64(max(len(r.Text), 1))
-	r.Text, r.Alternatives = strings.TrimSpace(strings.ReplaceAll(r.Text, "?", "")), nil
+	r.Alternatives = nil
+	for i := strings.IndexByte(r.Text, '?'); i >= 0; i = strings.IndexByte(r.Text, '?') {
+		r.Text, r.Places = r.Text[:i]+r.Text[i+1:], slices.Delete(r.Places, i, i+1)
+	}
+	r.trim()
 	return r
+}
+
+// trim removes the spaces around the text.
+func (r *Reading) trim() {
+	text := strings.TrimSpace(r.Text)
+	r.Text, r.Places = text, r.Places[strings.Index(r.Text, text):][:len(text)]
 }
 
 func (a *alphabet) decode(steps []onnx.Step) (out Reading) {
@@ -65,9 +77,14 @@ func (a *alphabet) decode(steps []onnx.Step) (out Reading) {
 		if path[t] = step.Best; path[t] != 0 && (t == 0 || path[t] != path[t-1]) {
 			out.Score += float64(step.BestProbability)
 			n++
+			out.Text += a.classes[path[t]]
+			for len(out.Places) < len(out.Text) {
+				out.Places = append(out.Places, (float64(t)+0.5)/float64(len(steps)))
+			}
 		}
 	}
-	out.Text, out.Score = a.collapsePath(path), out.Score/float64(max(n, 1))
+	out.Score /= float64(max(n, 1))
+	out.trim()
 	for t, step := range steps {
 		if step.SecondProbability < secondChoice || len(out.Alternatives) == maxAlternatives {
 			continue

@@ -13,7 +13,6 @@ import (
 	"gatehouse/engine/document/geom"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/onnx"
-	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
 )
 
@@ -28,24 +27,27 @@ type Recogniser struct {
 	*onnx.LineNetwork
 	cost     float64 // of a column
 	stretch  float64 // at which it was trained
+	share    float64 // of a box's height that it sees
 	alphabet func() (*alphabet, error)
 }
 
-func newRecogniser(rt *onnx.Runtime, m *pack.Model, file []byte, cost float64) *Recogniser {
-	n := rt.NewLineNetwork(m, file, func(dictionary string) ([]int, error) {
-		a, err := newAlphabet(dictionary)
-		if err != nil {
-			return nil, err
-		}
-		return slices.Concat(a.columns[:]...), nil
-	})
-	return &Recogniser{n, cost, 1, sync.OnceValues(func() (*alphabet, error) {
+func newRecogniser(n *onnx.LineNetwork, cost float64) *Recogniser {
+	return &Recogniser{n, cost, 1, 1, sync.OnceValues(func() (*alphabet, error) {
 		dictionary, err := n.Metadata(onnx.DictionaryKey)
 		if err != nil {
 			return nil, err
 		}
 		return newAlphabet(dictionary)
 	})}
+}
+
+// mrzClasses returns the classes of a dictionary that an MRZ needs.
+func mrzClasses(dictionary string) ([]int, error) {
+	a, err := newAlphabet(dictionary)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(a.columns[:]...), nil
 }
 
 // lookAlikes are the characters that the recogniser outputs for the filler, which it was not trained on.
@@ -109,7 +111,7 @@ func (c Cut) transform(model *Recogniser) (width int, _ picture.Transform) {
 		u = u.Times(-1)
 	}
 	v := u.Normal()
-	long, short := max(b.Long+b.Short*c.Crop.Widen, 1), max(b.Short*(1+c.Crop.Grow), 1)
+	long, short := max(b.Long+b.Short*c.Crop.Widen, 1), max(b.Short*(1+c.Crop.Grow)*model.share, 1)
 	width = max(minWidth, min(MaxWidth, widthStep*int(math.Ceil(float64(height)*long/short*c.Crop.Stretch*model.stretch/widthStep))))
 	du, dv := u.Times(long/float64(width)), v.Times(short/float64(height))
 	origin := b.Centre.Sub(u.Times(long / 2)).Sub(v.Times(short / 2)).Add(du.Add(dv).Times(0.5)).Sub(geom.XY(0.5, 0.5))

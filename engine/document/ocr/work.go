@@ -16,6 +16,7 @@ import (
 const (
 	detectorCost   = 0.00035 // for each pixel
 	generalCost    = 0.09    // for each column of a line
+	westernCost    = 0.045
 	smallModelCost = 0.0035
 )
 

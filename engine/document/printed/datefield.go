@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/engine/document/issuer"
 	"gatehouse/engine/document/ocr"
 
 	"github.com/agnivade/levenshtein"
@@ -16,11 +17,8 @@ import (
 // closer to the expiry than this may be the issue date.
 const longestValidity = 15
 
-// monthFirst lists the issuers that print the month before the day in numeric dates.
-var monthFirst = []string{"USA", "CAN", "PHL", "FSM", "MHL", "PLW", "BLZ"}
-
 func (m Claim) datesIn(text string) []date {
-	return datesIn(text, slices.Contains(monthFirst, m.MRZ.Fields.Issuer))
+	return datesIn(text, issuer.Of(m.MRZ.Fields.Issuer).Dates != issuer.DayFirst)
 }
 
 // findDate looks for the date of birth or of expiry.

@@ -33,13 +33,18 @@ var numberedField = regexp.MustCompile(`^\d\d?[a-e]?([.,) ]\D|[A-Z]{2})|^\d[a-e]
 // DivideByType separates the captions that the detector has joined to their values. It goes by the height and the weight of the ink,
 // because a caption that is small enough to be joined is often too small to be read, and its remains pass for a part of the value.
 func (s *Sheet) DivideByType(ctx context.Context) {
+	s.divideLines(ctx, func(*Line) bool { return true })
+}
+
+func (s *Sheet) divideLines(ctx context.Context, wanted func(*Line) bool) {
 	small := smallType * s.valueHeight()
 	var lines []*Line
 	for _, l := range s.Lines {
 		parts := []*Line{l}
 		// Trying to divide a few lines of a letter would cost more than a whole passport.
 		isRunningText := l.isProse() && !l.hasNumber() && l.Ratio() >= 2*longRatio
-		if l.rough && l.Short >= small && l.IsAlong(s.Right) && !isRunningText && !numberedField.MatchString(l.first.Text) && !looksLikeMRZ(l.first.Text) {
+		mayBeJoined := l.rough && l.Short >= small && l.IsAlong(s.Right) && !isRunningText
+		if mayBeJoined && wanted(l) && !numberedField.MatchString(l.first.Text) && !looksLikeMRZ(l.first.Text) {
 			parts = s.divide(ctx, l)
 		}
 		lines = append(lines, parts...)

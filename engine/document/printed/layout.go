@@ -10,14 +10,15 @@ import (
 
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/document/ocr"
 )
 
-// ReadByLayout returns the fields that interpret finds on a sheet without an MRZ. The general recogniser reads the numbers, the doubtful
-// lines in their type, and every line that gives a value. It reads the other doubtful lines only if something is then missing.
+// ReadByLayout returns the fields that interpret finds on a sheet without an MRZ. The general recogniser reads the doubtful
+// lines in the type of values, and every line that gives a value. It reads the other doubtful lines only if something is then missing.
 func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
 	small := smallType * s.valueHeight()
 	s.read(ctx, func(l *Line) bool {
-		return l.hasNumber() || l.Ratio() <= longRatio && !l.isProse() && l.isDoubtful() && l.Short >= small
+		return l.isDoubtful() && (l.hasNumber() || (l.Ratio() <= longRatio && !l.isProse() && l.Short >= small))
 	})
 	read := s.readValues(ctx, interpret)
 	readMore := func(wanted func(*Line) bool) {
@@ -31,9 +32,11 @@ func (s *Sheet) ReadByLayout(ctx context.Context, interpret func([]layout.Line) 
 		})
 	}
 	lacks := func(field string) bool { return read.Fields[field].Value == "" }
-	if slices.ContainsFunc([]string{layout.Surname, layout.GivenNames, layout.Birth, layout.Number}, lacks) ||
-		lacks(layout.Expiry) && !read.Lifelong || read.Type == "" {
+	switch {
+	case slices.ContainsFunc([]string{layout.Surname, layout.GivenNames, layout.Birth, layout.Number}, lacks), read.Type == "":
 		readMore(s.doubtfulLines())
+	case lacks(layout.Expiry) && !read.Lifelong:
+		readMore(s.datesAndCaptions(read))
 	}
 	if lacks(layout.Surname) { // The first reader lacks signs, such as those of the caption "[a] Name".
 		readMore(func(l *Line) bool { return l.names != "" })
@@ -57,11 +60,26 @@ func (s *Sheet) doubtfulLines() func(*Line) bool {
 	}
 }
 
+// datesAndCaptions returns whether a line may be an expiry that a reading lacks, or its caption.
+func (s *Sheet) datesAndCaptions(read layout.Reading) func(*Line) bool {
+	wanted := map[*Line]bool{}
+	for _, l := range s.Lines {
+		if l.hasNumber() && !l.holds(read.Fields[layout.Birth], read.Fields[layout.Number]) {
+			wanted[l] = true
+			if caption := s.captionLine(l); caption != nil && caption.isDoubtful() {
+				wanted[caption] = true
+			}
+		}
+	}
+	return func(l *Line) bool { return wanted[l] || (l.names == fieldExpiry && l.isDoubtful()) }
+}
+
 // readValues interprets the sheet until no value comes from a rough or a contested line.
 func (s *Sheet) readValues(ctx context.Context, interpret func([]layout.Line) layout.Reading) layout.Reading {
 	for {
 		read := interpret(s.uprightLines())
-		values := append(slices.Collect(maps.Values(read.Fields)), layout.Value{Printed: read.LifelongText})
+		values := slices.AppendSeq([]layout.Value{{Printed: read.LifelongText}}, maps.Values(read.Fields))
+		values = slices.AppendSeq(values, maps.Values(read.Uncertain))
 		isValue := func(l *Line) bool { return l.holds(values...) }
 		if !s.read(ctx, isValue) && !s.voteOnValues(ctx, read) {
 			return read
@@ -87,33 +105,55 @@ func (s *Sheet) uprightLines() []layout.Line {
 	digits := sync.OnceValue(s.digitHeight)
 	smallBox := captionBox * s.valueHeight()
 	var out []layout.Line
-	k := s.Picture.Reduction()
-	for _, l := range s.Lines {
-		if isSentence := l.isProse() && l.Ratio() > 3*longRatio; !isSentence && math.Abs(l.Along.Dot(s.Right)) > sidewaysCosine {
-			x, y := l.Centre.Dot(s.Right)-l.Long/2, l.Centre.Dot(s.Right.Normal())-l.Short/2
-			text, score := l.forLayout()
-			out = append(out, layout.Line{
-				Text:    spellIl(text),
-				Score:   score,
-				Rivals:  l.rivals(),
-				Foreign: l.first.Unknown >= foreignShare,
-				Hidden:  !l.rough && !l.isProse() && s.fadesIntoGlare(l),
-				Small:   score < legibleScore && l.Short > smallBox && s.letterHeight(l) < smallerType*digits(),
-				X:       k * x, Y: k * y, W: k * l.Long, H: k * l.Short})
+	for _, l := range s.levelLines() {
+		line := s.upright(l)
+		line.Rivals, line.Foreign = l.rivals(), l.first.Unknown >= foreignShare
+		if !l.rough && !l.isProse() {
+			line.Hidden, line.HiddenBelow = s.isBesideCover(l)
+			line.Hidden = line.Hidden || s.fadesIntoGlare(l)
 		}
+		line.Small = line.Score < legibleScore && l.Short > smallBox && s.letterHeight(l) < smallerType*digits()
+		out = append(out, line)
 	}
 	return out
 }
 
-// forLayout returns a line's text and score. The first reader may lower the score, and may supply a blurred caption, but never a value.
-func (l *Line) forLayout() (text string, score float64) {
-	const sure, noValue = 0.95, 0.79 // Layouts take values from 0.8.
-	switch best := l.Readings[0]; {
-	case l.first.Unknown == 1 && l.first.Score > sure && len(best.Text) > 1 && best.Text == mrz.Transliterate(best.Text):
-		return best.Text, min(best.Score, minTextScore) // another script or an ornament, read as Latin letters
-	case l.isProse() && l.first.Unknown == 0 && best.Score < min(l.first.Score, noValue) && captionOf(best.Text) == "":
-		return l.first.Text, min(l.first.Score, noValue)
-	default:
-		return best.Text, best.Score * (1 - best.Unknown)
+// levelLines returns the lines that may be a card's captions and values.
+func (s *Sheet) levelLines() []*Line {
+	return slices.DeleteFunc(slices.Clone(s.Lines), func(l *Line) bool {
+		isSentence := l.isProse() && l.Ratio() > 3*longRatio
+		return isSentence || math.Abs(l.Along.Dot(s.Right)) <= sidewaysCosine
+	})
+}
+
+// upright returns a line's text and place, without what takes a look at its pixels.
+func (s *Sheet) upright(l *Line) layout.Line {
+	k, down := s.Picture.Reduction(), s.Right.Normal()
+	read := l.forLayout()
+	return layout.Line{
+		Text:   spellIl(read.Text),
+		Places: read.Places,
+		Score:  read.Score,
+		Slope:  l.Along.Dot(down) / l.Along.Dot(s.Right),
+		X:      k * (l.Centre.Dot(s.Right) - l.Long/2),
+		Y:      k * (l.Centre.Dot(down) - l.Short/2),
+		W:      k * l.Long,
+		H:      k * l.Short,
 	}
+}
+
+// forLayout returns a line's text and score. The first reader may lower the score, and may supply a blurred caption, but never a value.
+func (l *Line) forLayout() ocr.Reading {
+	const sure, noValue = 0.95, 0.79 // Layouts take values from 0.8.
+	best := l.Readings[0]
+	switch {
+	case l.first.Unknown == 1 && l.first.Score > sure && len(best.Text) > 1 && best.Text == mrz.Transliterate(best.Text):
+		best.Score = min(best.Score, minTextScore) // another script or an ornament, read as Latin letters
+	case l.isProse() && l.first.Unknown == 0 && best.Score < min(l.first.Score, noValue) && captionOf(best.Text) == "":
+		best = l.first
+		best.Score = min(best.Score, noValue)
+	default:
+		best.Score *= 1 - best.Unknown
+	}
+	return best
 }

@@ -33,34 +33,44 @@ func (s *Sheet) RespellNames(ctx context.Context, whole *picture.Picture, read l
 			return l.holds(read.Fields[layout.Surname], read.Fields[layout.GivenNames]) || s.mayBeName(l) && (l.reread || read.Outcome != layout.Found)
 		})
 	}
-	respelled := slices.DeleteFunc(r.LegibleLines(), func(l *Line) bool { return l.own == nil })
-	if len(respelled) == 0 {
+	if len(r.respelledLines()) == 0 {
 		return read, nil
 	}
+
 	again := r.ReadByLayout(ctx, interpret)
-	inOwnLetters, allCertain := maps.Clone(again.Fields), true
-	for _, field := range nameFields() {
+	isDoubtful := slices.ContainsFunc(nameFields(), func(field string) bool {
 		v, ok := again.Fields[field]
-		own, sure := ownSpelling(v.Value, field, respelled...)
-		switch {
-		case ok && isCyrillic && (own == "" || v.Unsure): // Look-alikes, or a word that no caption calls a name.
-			return read, nil
-		case sure:
-			v.Value = own
-			inOwnLetters[field], certain = v, append(certain, own)
-		case ok:
-			allCertain = false
-		}
-	}
-	if allCertain || !isCyrillic { // Both names stay in one script.
-		again.Fields = inOwnLetters
-	}
-	if isCyrillic && again.Outcome != layout.Found {
+		own, _ := ownSpelling(v.Value, field, r.respelledLines()...)
+		return ok && (own == "" || v.Unsure) // Look-alikes, or a word that no caption calls a name.
+	})
+	if isCyrillic && (isDoubtful || again.Outcome != layout.Found) {
 		return read, nil
 	}
 	again.Type, again.Issuer = cmp.Or(read.Type, again.Type), cmp.Or(read.Issuer, again.Issuer)
 	s.Lines = r.Lines
-	return again, certain
+	return r.inOwnLetters(again)
+}
+
+func (r respelling) respelledLines() []*Line {
+	return slices.DeleteFunc(r.LegibleLines(), func(l *Line) bool { return l.own == nil })
+}
+
+// inOwnLetters returns a reading with the names that a speller is certain of as they are printed, and those names.
+func (r respelling) inOwnLetters(read layout.Reading) (_ layout.Reading, certain []string) {
+	fields, allCertain := maps.Clone(read.Fields), true
+	for _, field := range nameFields() {
+		v, ok := read.Fields[field]
+		own, sure := ownSpelling(v.Value, field, r.respelledLines()...)
+		if sure {
+			v.Value = own
+			fields[field], certain = v, append(certain, own)
+		}
+		allCertain = allCertain && (sure || !ok)
+	}
+	if allCertain || r.alphabet.Script != ocr.Cyrillic { // Both names stay in one script.
+		read.Fields = fields
+	}
+	return read, certain
 }
 
 // alphabetFor returns the alphabet in which a card's names must be read again, if any. A heading in that alphabet has not told

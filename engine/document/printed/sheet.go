@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"regexp"
 	"slices"
 
 	"gatehouse/engine/document/geom"
@@ -35,6 +36,7 @@ type Sheet struct {
 	Lines []*Line  // the largest first
 	// Obstructed is true if a part of a field's line is hidden.
 	Obstructed bool
+	isHan      bool // it has Chinese or Japanese print, which the first reader may take for Latin letters
 }
 
 // Line is one detected line of a sheet.
@@ -115,27 +117,51 @@ func (s *Sheet) reread(ctx context.Context, l *Line) {
 	if l.reread {
 		return
 	}
-	l.reread = true
-	for _, c := range rereadCrops {
+	l.reread, l.rough = true, l.own == nil // The shrunk recogniser has no say in a dispute.
+	for _, c := range append([]ocr.Crop{l.usualCrop()}, rereadCrops...) {
 		s.readCrops(ctx, []*Line{l}, func(*Line) ocr.Crop { return c })
 	}
 }
 
 func (s *Sheet) readCrops(ctx context.Context, lines []*Line, cropOf func(*Line) ocr.Crop) {
-	lines = slices.DeleteFunc(slices.Clone(lines), func(l *Line) bool { return l.own != nil })
-	var cuts []ocr.Cut
-	for _, l := range lines {
-		c := cropOf(l)
-		c.Flipped = s.IsFlipped(l.Box)
-		cuts = append(cuts, ocr.Cut{Box: l.Box, Crop: c})
-	}
-	for i, got := range s.work.Read(ctx, s.work.General, s.Picture, cuts) {
-		if lines[i].rough {
-			lines[i].Readings, lines[i].rough = nil, false
+	read := func(model *ocr.Recogniser, some []*Line) {
+		var cuts []ocr.Cut
+		for _, l := range some {
+			c := cropOf(l)
+			c.Flipped = s.IsFlipped(l.Box)
+			cuts = append(cuts, ocr.Cut{Box: l.Box, Crop: c})
 		}
-		lines[i].addReading(got)
+		for i, got := range s.work.Read(ctx, model, s.Picture, cuts) {
+			if some[i].rough {
+				some[i].Readings, some[i].rough = nil, false
+			}
+			some[i].addReading(got)
+			s.isHan = s.isHan || (got.Score > clearHan && hanWord.MatchString(got.Text))
+		}
+	}
+
+	var full, rest []*Line
+	for _, l := range lines {
+		switch {
+		case l.own != nil:
+		case l.isMostlyForeign(), l.first.Text == "", l.reread: // another script, or a line that is in question
+			full = append(full, l)
+		default:
+			rest = append(rest, l)
+		}
+	}
+	read(s.work.General, full)
+	if s.isHan {
+		read(s.work.General, rest)
+	} else {
+		read(s.work.Western, rest)
 	}
 }
+
+// hanWord matches Chinese or Japanese print, if it is read with a score of clearHan. An ornament may be read as one character.
+var hanWord = regexp.MustCompile(`\p{Han}.*\p{Han}`)
+
+const clearHan = 0.9
 
 // Boxes returns the boxes of all lines, mapped by a transform.
 func (s *Sheet) Boxes(t picture.Transform) (all []geom.Box) {

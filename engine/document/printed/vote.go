@@ -24,13 +24,25 @@ func (s *Sheet) voteOnValues(ctx context.Context, read layout.Reading) bool {
 		return l.rough || l.reread || len(read.Fields) == 0 || !l.needsVote(read)
 	})
 	open := slices.Clone(contested)
-	for _, c := range votingCrops() {
-		s.readCrops(ctx, open, func(l *Line) ocr.Crop {
-			crop := c
-			crop.Stretch *= l.usualCrop().Stretch
-			return crop
-		})
+	vote := func(c ocr.Crop) {
+		s.readCrops(ctx, open, func(l *Line) ocr.Crop { return l.votingCrop(c) })
 		open = slices.DeleteFunc(open, (*Line).isSettled)
+	}
+	for _, l := range open {
+		l.reread = !l.suitsShrunk()
+	}
+	vote(votingCrops()[0])
+
+	for _, l := range open { // The shrunk recogniser may confirm a line, but has no vote in a dispute.
+		l.rough = l.own == nil && (!l.reread || !l.isUnanimous())
+		l.reread = true
+	}
+	restarted := slices.DeleteFunc(slices.Clone(open), func(l *Line) bool { return !l.rough })
+	s.readCrops(ctx, restarted, (*Line).usualCrop)
+	s.readCrops(ctx, restarted, func(l *Line) ocr.Crop { return l.votingCrop(votingCrops()[0]) })
+	open = slices.DeleteFunc(open, (*Line).isSettled)
+	for _, c := range votingCrops()[1:] {
+		vote(c)
 	}
 	for _, l := range contested {
 		l.reread = true
@@ -40,6 +52,18 @@ func (s *Sheet) voteOnValues(ctx context.Context, read layout.Reading) bool {
 		})
 	}
 	return len(contested) > 0
+}
+
+func (l *Line) votingCrop(c ocr.Crop) ocr.Crop {
+	c.Stretch *= l.usualCrop().Stretch
+	return c
+}
+
+// suitsShrunk reports whether the shrunk recogniser can confirm a line. It mistakes letters that reach below it, such as q for g, so the
+// line must be in capitals that the first reader has seen alike.
+func (l *Line) suitsShrunk() bool {
+	text := l.Readings[0].Text
+	return text == strings.ToUpper(text) && plain(text) == plain(l.first.Text) && !l.isDoubtful()
 }
 
 // plain returns the letters and digits of a text. Accents are judged apart from them.
@@ -66,7 +90,7 @@ func (l *Line) needsVote(read layout.Reading) bool {
 		return true
 	case l.holds(read.Fields[layout.Number], read.Fields[layout.Birth], read.Fields[layout.Expiry]):
 		return differs || !isBeyondDoubt(best)
-	case len(ocr.DigitsOf(best.Text)) < fewDigits:
+	case len(ocr.DigitsOf(best.Text)) < fewDigits, l.holds(read.Fields[layout.Issued]) && len(ocr.DigitsOf(best.Text)) < 3*fewDigits:
 		return false
 	}
 	// Squeezing a line can cost it a separator or a repeated digit.
@@ -77,8 +101,11 @@ func (l *Line) needsVote(read layout.Reading) bool {
 // isSettled reports whether all readings agree, and the best is beyond doubt and has no f, which may have swallowed an i.
 func (l *Line) isSettled() bool {
 	best := l.Readings[0]
-	return isBeyondDoubt(best) && !strings.Contains(best.Text, "f") &&
-		!slices.ContainsFunc(l.Readings, func(r ocr.Reading) bool { return plain(r.Text) != plain(best.Text) })
+	return isBeyondDoubt(best) && !strings.Contains(best.Text, "f") && l.isUnanimous()
+}
+
+func (l *Line) isUnanimous() bool {
+	return !slices.ContainsFunc(l.Readings, func(r ocr.Reading) bool { return plain(r.Text) != plain(l.Readings[0].Text) })
 }
 
 // votesFor weighs the readings of a line that have the letters and digits of r. A reading with a doubt has half a vote, and so has the

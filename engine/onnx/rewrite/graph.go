@@ -1,4 +1,4 @@
-// Package rewrite adapts ONNX models to GPUs. It works in memory, so packs and their hashes stay as they are.
+// Package rewrite adapts ONNX models, mostly to GPUs. It works in memory, so packs and their hashes stay as they are.
 //
 // A rewrite never proves that a model tolerates it. The caller must compare the results with the original's.
 package rewrite
@@ -79,9 +79,21 @@ func (g *graph) ints(values ...int64) string { return g.add(intsNode("", values)
 
 func (g *graph) float(v float32) string { return g.add(floatNode("", v)) }
 
-// redeclare makes an input or output a float32 tensor of any shape.
-func (g *graph) redeclare(name string) {
-	kind := appendBytes(nil, typeTensor, appendInt(nil, typeElement, typeFloat32))
+// redeclare makes an input or output a float32 tensor of the given sizes, where 0 is any. Without sizes, it may have any shape.
+func (g *graph) redeclare(name string, sizes ...uint64) {
+	var shape []byte
+	for _, size := range sizes {
+		var dim []byte
+		if size > 0 {
+			dim = appendInt(nil, dimValue, size)
+		}
+		shape = appendBytes(shape, shapeDim, dim)
+	}
+	tensor := appendInt(nil, typeElement, typeFloat32)
+	if shape != nil {
+		tensor = appendBytes(tensor, typeShape, shape)
+	}
+	kind := appendBytes(nil, typeTensor, tensor)
 	for i, f := range g.rest {
 		if (f.number == graphInput || f.number == graphOutput) && f.message().get(valueName).text() == name {
 			g.rest[i] = bytesField(f.number, appendBytes(appendBytes(nil, valueName, []byte(name)), valueType, kind))

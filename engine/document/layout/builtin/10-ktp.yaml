@@ -7,5 +7,5 @@ titles: [NIK, Tempat/Tgl Lahir, Berlaku Hingga, Status Perkawinan, Kewarganegara
 names: whole
 one_sided: true
 fields:
-  number: {captions: [NIK], pattern: '\d{16}', anywhere: '\d{16}'}
+  number: {captions: [NIK]}
   other: {captions: [RT/RW, Kel/Desa, Kecamatan, Agama, Status Perkawinan, Pekerjaan, Gol. Darah]}

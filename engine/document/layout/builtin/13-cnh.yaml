@@ -8,6 +8,6 @@ names: whole
 one_sided: true
 fields:
   name: {captions: [Nome e sobrenome]}
-  number: {captions: [Nº Registro, No Registro, Registro], pattern: '\d{11}'}
+  number: {captions: [Nº Registro, No Registro, Registro]}
   birth: {captions: ['Data, local e UF de nascimento']}
   other: {captions: [Doc. Identidade, Org. Emissor, CPF, 1ª Habilitação, Habilitação, Permissão, Cat. Hab., ACC, Observações, Nome social]}

@@ -6,4 +6,4 @@ base: captions
 shows: '784-?(19|20)\d\d-?\d{7}-?\d'
 names: whole
 fields:
-  number: {captions: [ID Number], pattern: '784-?\d{4}-?\d{7}-?\d', anywhere: '784-?\d{4}-?\d{7}-?\d'}
+  number: {captions: [ID Number]}

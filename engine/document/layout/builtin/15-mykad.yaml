@@ -7,5 +7,3 @@ titles: [MyKad, Kad Pengenalan]
 names: whole
 lifelong: true
 one_sided: true
-fields:
-  number: {pattern: '\d{6}-\d\d-\d{4}', anywhere: '\d{6}-\d\d-\d{4}'}

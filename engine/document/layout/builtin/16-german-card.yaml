@@ -1,9 +1,7 @@
-# Germany: the number has no caption, and no letter O.
+# Germany: the number has no caption.
 name: german-card
 type: identity_card
 issuer: DEU
 base: captions
 titles: [Personalausweis]
 shows: 'DEUTSCHLAND|GERMANY'
-fields:
-  number: {pattern: '[LMNPRTVWXY][0-9CFGHJKLMNPRTVWXYZ]{8}', anywhere: '[LMNPRTVWXY][0-9CFGHJKLMNPRTVWXYZ]{8}'}

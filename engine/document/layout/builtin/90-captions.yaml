@@ -19,7 +19,8 @@ fields:
       Ime i prezime, Ime in priimek, Nume, Nume și prenume, Név, Családi és utónév, Namn, Navn, Nimi, Nafn, Adı Soyadı, Nama, Nama lengkap, Họ và tên,
       Họ tên, Pangalan, 'Last name, first name, middle name']
   birth:
-    captions: [Date of birth, Birth date, DOB, Born, Date and place of birth, Place and date of birth, Date de naissance, Né le, Née le, Né(e) le,
+    captions: [Year of birth, YOB,
+      Date of birth, Birth date, DOB, Born, Date and place of birth, Place and date of birth, Date de naissance, Né le, Née le, Né(e) le,
       Date de naiss., Date et lieu de naissance, Geburtsdatum, Geburtstag, Geburtstag und -ort, Fecha de nacimiento, Nacimiento, Data de nascimento,
       Data nascimento, Nascimento, Data di nascita, Luogo e data di nascita, Nato il, Geboortedatum, Data urodzenia, Datum narození, Dátum narodenia,
       Datum rojstva, Datum rođenja, Data nașterii, Születési idő, Datëlindja, Data e lindjes, Födelsedatum, Fødselsdato, Syntymäaika, Fæðingardagur,
@@ -46,7 +47,7 @@ fields:
       Seria i numer, Seria i numer dokumentu, Numer dowodu osobistego, Numer dokumentu, Číslo dokladu, Številka dokumenta, Številka izkaznice, Broj osobne iskaznice,
       Broj dokumenta, Serijski broj, Reg. br., Număr document, Nr. document, Seria, Okmányazonosító, Okmányszám, Nr. letërnjoftim, Numri i dokumentit, Kortnummer,
       Kortnr., Dokumentnummer, Kortin numero, Korttinumero, Dokumendi number, Dokumenta Nr., Kortelės Nr., Dokumento Nr., Seri No, Belge No, Nomor kartu]
-    anywhere: '[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}|\d{3}[. ]?\d{3}[. ]?\d{3}|\d{7,8}'
+    anywhere: '[A-Z]{0,2}\d{6,7} ?\([\dA]\)|[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}|\d{3}[. ]?\d{3}[. ]?\d{3}|\d{7,8}'
   personal_number:
     captions: [Personal No, Personal number, Personal code, Personal ID number, ID No, ID number, Identity No, Identity number, Identification number,
       National ID No, National No, National Register N°, NIN, Numéro personnel, N° registre national, Nationalregisternr., Rijksregisternr., DNI, NUIP, RUN,
@@ -58,7 +59,7 @@ fields:
   other:
     captions: [
       # Names that are not the holder's present ones.
-      Father, Mother, Father's name, Mother's name, Name of father, Name of mother, Husband's name, Spouse's name, Parents, Parents' names,
+      Father, Mother, Spouse, Father's name, Mother's name, Name of father, Name of mother, Husband's name, Spouse's name, Parents, Parents' names,
       Parents' given names, Father's given name, Mother's given name, Guardian, S/O, D/O, W/O, Middle name, Gitnang apelyido, Maiden name, Name at birth, Birth name,
       Surname at birth, Family name at birth, Alternate name, Patronymic, Nom du père, Nom de la mère, Nom de naissance, Nom d'usage, Épouse, Geburtsname, Geb.,
       Künstlername, Nombre del padre, Nombre de la madre, Hijo de, Padres, Filiação, Nome do pai, Nome da mãe, Cognome e nome del padre, Imiona rodziców,
