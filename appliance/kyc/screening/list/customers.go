@@ -41,6 +41,7 @@ type Customer struct {
 	Reference     string // the bank's ID for the customer; may be empty
 	Kind          Kind   // empty if the file does not say
 	Names         []string
+	Surname       string // only with CustomerOptions.Pilot, and if it has its own column
 	Births        []Date
 	Nationalities []string
 	Documents     []string
@@ -437,6 +438,9 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 		r.cells[slices.Index(r.fields, "name")] = company
 	} else if strings.ContainsFunc(company, unicode.IsLetter) {
 		c.Parties = append(c.Parties, strings.Clone(clean(company)))
+	}
+	if r.Pilot {
+		c.Surname = strings.Clone(r.cell("surname"))
 	}
 	r.addOtherNames(&c)
 	for i, field := range r.fields {

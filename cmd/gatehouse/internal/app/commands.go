@@ -44,7 +44,8 @@ func Groups(yield func(string, []cli.Command) bool) {
 func (a *app) groups() []group {
 	return []group{
 		{locally, "On this machine", slices.Concat([]cli.Command{local.VerifyCommand(), local.PilotCommand()}, local.FaceCommands(),
-			[]cli.Command{local.DocumentCommand()}, local.ModelCommands(), []cli.Command{local.SpecimenCommand(), local.SpecimenTestCommand()})},
+			[]cli.Command{local.DocumentCommand(), local.LearnCommand()}, local.ModelCommands(),
+			[]cli.Command{local.SpecimenCommand(), local.SpecimenTestCommand()})},
 		{servers, "This server", slices.Concat(host.InstallCommands(), []cli.Command{host.DoctorCommand()}, host.ConfigCommands())},
 		{servers, "A node", slices.Concat([]cli.Command{host.RunCommand()}, host.DataCommands())},
 		{servers, "A cluster of nodes", cluster.ClusterCommands()},

@@ -50,8 +50,9 @@ and not counted.
 
 A document without an MRZ, such as a driving licence, is read from its print and its
 barcode. Each field names its sources and says whether they agree. Such a document is
-never trusted. --layout tries a layout file of your own before the built-in layouts
-(docs/reference/layouts.md); put it into the tenant's settings to use it in verifications.
+never trusted. A value that is only probable is marked as uncertain. --layout tries a
+layout file of your own, such as one from 'gatehouse document learn', before the built-in
+layouts; put it into the tenant's settings to use it in verifications.
 If the layout file cannot be read, or is too large, the command exits with 1.
 
 A picture without a document gives an empty result.`,
@@ -262,6 +263,9 @@ func describeWithoutMRZ(w *cli.Text, d *document.Document) {
 			f.Value = "never"
 		}
 		w.Printf("  %-14s %s (%s)\n", strings.ReplaceAll(name, "_", " "), cli.OneLine(f.Value), strings.Join(sources, ", "))
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.Uncertain)) {
+		w.Printf("  %-14s uncertain, perhaps %s\n", strings.ReplaceAll(name, "_", " "), cli.OneLine(d.Uncertain[name]))
 	}
 	if b := d.Barcode; b != nil {
 		w.Printf("  %s\n", cmp.Or(b.Problem, fmt.Sprintf("%s barcode with %s data, signature: %s", b.Format, b.Standard, b.Signature)))

@@ -43,7 +43,8 @@ FILE may also be a folder with one subfolder per person, which holds pictures na
 document.jpg, back.jpg and selfie.jpg.
 
 --settings takes what 'gatehouse settings show' prints. Thresholds, documents, layouts
-and the minimum age apply. The report names the settings that need more than pictures.
+and the minimum age apply. So do proofs: a registry is taken to confirm every card, and a
+signed code needs --trust. The report names the settings that need more than pictures.
 
 After an interruption, the same command continues. It judges a row again if its data or
 pictures have changed, and all rows if the rules, settings or models have. Until the end,
@@ -58,6 +59,7 @@ Examples:
 			fs.StringVar(&o.rules, "rules", "", "decide by the rule set in this `FILE` (default: the built-in rules)")
 			fs.StringVar(&o.settings, "settings", "", "decide by the tenant's settings in this `FILE` (default: the built-in ones)")
 			o.pilotInput.define(fs)
+			o.trusted.define(fs)
 			fs.BoolVar(&o.example, "example", false, "draw invented customers into the new folder FILE, and judge nothing")
 		},
 		Run: o.run,
@@ -66,6 +68,7 @@ Examples:
 
 type pilotOptions struct {
 	pilotInput
+	trusted              trustFlags
 	out, rules, settings string
 	example              bool
 }
@@ -111,6 +114,10 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 	if err != nil {
 		return nil, err
 	}
+	trusted, err := o.trusted.load(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if config.Engine, err = c.OpenEngine(); err != nil {
 		return nil, err
 	}
@@ -121,7 +128,7 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 	if err != nil {
 		return nil, &cli.InputError{File: o.settings, Err: err}
 	}
-	if config.Rules, err = pilot.ReadRules(ctx, rules, settings, calibration); err != nil {
+	if config.Rules, err = pilot.ReadRules(ctx, rules, settings.WithTrust(trusted), calibration); err != nil {
 		return nil, &cli.InputError{File: o.rules, Err: err}
 	}
 	config.Verifier = measurement.New(config.Engine, nil, time.Now)
@@ -174,6 +181,10 @@ func (o *pilotOptions) describe(r *pilot.Report) string {
 		w.Printf("Settings that applied: %s.\n", cmp.Or(strings.Join(s.Applied, ", "), "none"))
 		if len(s.NotApplicable) > 0 {
 			w.Printf("Settings that cannot apply to old pictures: %s.\n", strings.Join(s.NotApplicable, ", "))
+		}
+		if len(s.AssumedRegistries) > 0 {
+			w.Printf("No registry was asked. The pilot assumes that %s confirms every card, so its approvals are an upper bound.\n",
+				strings.Join(s.AssumedRegistries, " or "))
 		}
 	}
 	if r.LacksRejected() {

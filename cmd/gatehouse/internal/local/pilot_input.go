@@ -82,6 +82,6 @@ func warnOfFile(c *cli.Call, file *archive.File) {
 	}
 	c.Warn(file.Warnings...)
 	if file.Mapping != "" {
-		c.Warn(fmt.Sprintf("to settle that, edit %s, and run the pilot with --mapping %[1]s", file.Mapping))
+		c.Warn(fmt.Sprintf("to settle that, edit %s, and repeat the command with --mapping %[1]s", file.Mapping))
 	}
 }
