@@ -42,6 +42,7 @@ type command struct {
 func commands() []command {
 	return []command{
 		{"camera", "verify real phone pictures of specimens and of their photocopies", decisions.Camera},
+		{"layouts", "learn real cards from five holders and read the others; try other designs and other sizes", decisions.Layouts},
 		{"decisions", "verify honest customers, forgeries and attacks, and count the outcomes", decisions.Run},
 		{"chips", "verify genuine, altered and foreign chips, and count those that get chip assurance", decisions.Chips},
 		{"proofs", "count whom a chip, a signed code and a registry approve", decisions.Proofs},
@@ -94,8 +95,8 @@ type target struct {
 
 func targets() []target {
 	return []target{
-		{name: "eval", commands: []string{"camera", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails", "challenge --seed 3",
-			"journeys", "liveness", "scripts", "accuracy", "barcodes"}},
+		{name: "eval", commands: []string{"camera", "layouts", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails",
+			"challenge --seed 3", "journeys", "liveness", "scripts", "accuracy", "barcodes"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", unpublished: true,

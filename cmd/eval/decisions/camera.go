@@ -170,17 +170,11 @@ func hasOutline(s *shot, r *measurement.Result) bool {
 }
 
 // compareValues counts the fields that were read right and wrong. Accents, spaces and punctuation are ignored.
-func compareValues(s *shot, r *measurement.Result) (right, wrong int) {
-	plain := func(field, text string) string {
-		if field == document.FieldSurname || field == document.FieldGiven {
-			text = mrz.Transliterate(text)
-		}
-		return strings.NewReplacer(" ", "", "-", "", ".", "", "/", "").Replace(strings.ToUpper(text))
-	}
-	values := r.Document.Values()
+func compareValues(s *shot, d *document.Document) (right, wrong int) {
+	values := d.Values()
 	for field, truth := range s.truth {
-		switch got := plain(field, values[field]); {
-		case slices.ContainsFunc(strings.Split(truth, "|"), func(t string) bool { return plain(field, t) == got }):
+		switch got := plainValue(field, values[field]); {
+		case slices.ContainsFunc(strings.Split(truth, "|"), func(t string) bool { return plainValue(field, t) == got }):
 			right++
 		case got != "":
 			wrong++
@@ -189,12 +183,20 @@ func compareValues(s *shot, r *measurement.Result) (right, wrong int) {
 	return right, wrong
 }
 
+// plainValue returns a value without accents and punctuation.
+func plainValue(field, text string) string {
+	if field == document.FieldSurname || field == document.FieldGiven {
+		text = mrz.Transliterate(text)
+	}
+	return strings.NewReplacer(" ", "", "-", "", ".", "", "/", "").Replace(strings.ToUpper(text))
+}
+
 func isReadRight(s *shot, r *measurement.Result) bool {
-	right, _ := compareValues(s, r)
+	right, _ := compareValues(s, r.Document)
 	return right == len(s.truth)
 }
 
 func hasWrongValue(s *shot, r *measurement.Result) bool {
-	_, wrong := compareValues(s, r)
+	_, wrong := compareValues(s, r.Document)
 	return wrong > 0
 }

@@ -48,7 +48,7 @@ func readMoreShots(dir string, tuning bool) (all []*shot, err error) {
 	}
 	rows, err := readTable(name, data, "file,surname,given_names,birth,number,text,labelled_by")
 	for _, row := range rows {
-		s := &shot{file: row[0], passport: path.Dir(row[0]) == "passports"}
+		s := &shot{file: row[0], passport: path.Dir(row[0]) == "passports", legible: true}
 		s.setTruth(row[1:])
 		holder, _, _ := strings.Cut(s.file, ".")
 		isEven := strings.TrimRight(holder, "02468") != holder
