@@ -2536,14 +2536,14 @@ type DismissalRequest struct {
 
 // Document defines model for Document.
 type Document struct {
-	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
+	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing. In a session's result, reviewers and compliance also get `uncertain`: by field, what the print probably says where `fields` has no value. Compare it with the picture; nothing automatic may rest on it
 	Document DocumentData `json:"document"`
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`
 }
 
-// DocumentData What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
+// DocumentData What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing. In a session's result, reviewers and compliance also get `uncertain`: by field, what the print probably says where `fields` has no value. Compare it with the picture; nothing automatic may rest on it
 type DocumentData map[string]interface{}
 
 // DocumentForm defines model for DocumentForm.
@@ -4340,7 +4340,7 @@ type Result struct {
 	// Chip What was found of the document's chip. Only for the roles reviewer and compliance
 	Chip *ChipReport `json:"chip,omitempty"`
 
-	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
+	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing. In a session's result, reviewers and compliance also get `uncertain`: by field, what the print probably says where `fields` has no value. Compare it with the picture; nothing automatic may rest on it
 	Document DocumentData `json:"document"`
 
 	// EarlierSession The session in which this customer was last approved with another name, date of birth or face; only for the roles reviewer and compliance

@@ -1518,6 +1518,6 @@ components:
         id: {type: string}
         event: {type: string, description: "`session`"}
         data: {type: string, description: "A `Session` as JSON"}
-    DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing"}
+    DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing. In a session's result, reviewers and compliance also get `uncertain`: by field, what the print probably says where `fields` has no value. Compare it with the picture; nothing automatic may rest on it"}
     FaceData: {type: object, additionalProperties: true, description: What was measured on the face}
     Timings: {type: object, additionalProperties: {type: number, format: double}, description: Milliseconds of each step}
