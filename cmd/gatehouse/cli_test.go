@@ -186,7 +186,7 @@ func TestModelsTellLicenceAndOrigin(t *testing.T) {
 		Models []string
 		OK     bool
 	}](t, mustRun(t, "models", "verify", "--json"))
-	assert.Len(t, v.Models, len(models)+1, "models verify: those of the pack, and the first reader")
+	assert.Len(t, v.Models, len(models)+2, "models verify: those of the pack, the first reader and the shrunk recogniser")
 	assert.True(t, v.OK, "models verify: OK")
 	texts := decodeOne[struct{ Licences string }](t, mustRun(t, "licences", "--json")).Licences
 	assert.Equal(t, mustRun(t, "licences"), texts, "%d bytes of licences: texts", len(texts))
