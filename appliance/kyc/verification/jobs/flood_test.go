@@ -2,6 +2,7 @@ package jobs_test
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,13 +19,16 @@ func TestFloodLeavesRoom(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 4, Limit: 1000})
 			require.NoError(t, err)
-			go p.Run(t.Context(), worker{work: func(ctx context.Context, _ jobs.Job) error {
+			slow := worker{work: func(ctx context.Context, _ jobs.Job) error {
 				select {
 				case <-time.After(time.Second):
 				case <-ctx.Done():
 				}
 				return nil
-			}})
+			}}
+			var running sync.WaitGroup
+			running.Go(func() { p.Run(t.Context(), slow) })
+			t.Cleanup(running.Wait) // The pool writes to its folder until it has stopped.
 			runningAfter := func(d time.Duration) int {
 				<-time.After(d)
 				synctest.Wait()
