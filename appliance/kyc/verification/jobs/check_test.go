@@ -16,7 +16,7 @@ func TestChecksGoBeforeBatchJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 2, Limit: 100})
 		require.NoError(t, err)
-		go p.Run(t.Context(), worker{work: func(ctx context.Context, _ jobs.Job) error { <-ctx.Done(); return nil }})
+		runPool(t, p, worker{work: func(ctx context.Context, _ jobs.Job) error { <-ctx.Done(); return nil }})
 		for n := range 10 {
 			j := job(n)
 			j.Batch = true

@@ -19,16 +19,13 @@ func TestFloodLeavesRoom(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 4, Limit: 1000})
 			require.NoError(t, err)
-			slow := worker{work: func(ctx context.Context, _ jobs.Job) error {
+			runPool(t, p, worker{work: func(ctx context.Context, _ jobs.Job) error {
 				select {
 				case <-time.After(time.Second):
 				case <-ctx.Done():
 				}
 				return nil
-			}}
-			var running sync.WaitGroup
-			running.Go(func() { p.Run(t.Context(), slow) })
-			t.Cleanup(running.Wait) // The pool writes to its folder until it has stopped.
+			}})
 			runningAfter := func(d time.Duration) int {
 				<-time.After(d)
 				synctest.Wait()
@@ -46,4 +43,11 @@ func TestFloodLeavesRoom(t *testing.T) {
 			assert.Equal(t, 4, runningAfter(10*time.Second), "jobs of the flood once that tenant is idle")
 		})
 	}
+}
+
+// runPool runs a pool until the test ends, and waits for it then, because it writes to its folder until it has stopped.
+func runPool(t *testing.T, p *jobs.Pool, w worker) {
+	var running sync.WaitGroup
+	running.Go(func() { p.Run(t.Context(), w) })
+	t.Cleanup(running.Wait)
 }

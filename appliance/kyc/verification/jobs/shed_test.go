@@ -29,7 +29,7 @@ func TestLastingOverload(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go p.Run(t.Context(), worker{work: work})
+		runPool(t, p, worker{work: work})
 		sent := 0
 		send := func(n int, every time.Duration) (refused int) {
 			for range n {
@@ -93,7 +93,7 @@ func TestOverloadOfSlowWorkers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go p.Run(t.Context(), worker{work: work})
+		runPool(t, p, worker{work: work})
 		random, sent := rand.New(rand.NewPCG(1, 2)), 0
 		for end := time.Now().Add(1000 * service); time.Now().Before(end); sent++ {
 			if _, slow := p.ShouldShed("", false); !slow {
