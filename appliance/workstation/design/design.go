@@ -100,7 +100,7 @@ func Learn(ctx context.Context, c Config) (*Report, error) {
 		return r, err
 	}
 
-	_, strangers, _ := c.learn(r.Pictures) // Without the strangers, the same error comes again.
+	_, strangers, _ := c.learn(r.Pictures) // An error leaves no strangers, so the second call below returns it.
 	for _, i := range slices.Backward(strangers) {
 		r.skip(r.Pictures[i].Line, "its print is not that of the other pictures: it is another design, or too poor")
 		r.Pictures = slices.Delete(r.Pictures, i, i+1)
@@ -261,9 +261,8 @@ func (r *Report) testPicture(ctx context.Context, c Config, p *Picture, heldOut 
 	r.HeldOut.add(p.Comparison)
 	r.General.add(general.CompareWith(p.known))
 	for _, field := range []string{document.FieldSurname, document.FieldBirth, document.FieldExpiry} {
-		byBoxes, byCaptions := final.Fields[field].Value, general.Fields[field].Value
 		isDivided := field != document.FieldSurname || final.Fields[document.FieldGiven].Value != ""
-		if isDivided && byBoxes != "" && byCaptions != "" && !strings.Contains(byBoxes, byCaptions) && !strings.Contains(byCaptions, byBoxes) {
+		if isDivided && areUnrelated(final.Fields[field].Value, general.Fields[field].Value) {
 			r.Disputed[field]++
 		}
 	}
@@ -273,3 +272,6 @@ func (r *Report) testPicture(ctx context.Context, c Config, p *Picture, heldOut 
 	p.page, p.scan = nil, nil
 	return nil
 }
+
+// areUnrelated reports whether neither of two values is a part of the other, as an empty one is.
+func areUnrelated(a, b string) bool { return !strings.Contains(a, b) && !strings.Contains(b, a) }

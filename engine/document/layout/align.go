@@ -152,8 +152,10 @@ func (a alignment) isConvincing(f *file, lines []Line) bool {
 		}
 
 		isHeading, isCaption := m.At.middle() < top && m.At[3] > smallType*valueSize, m.At[3] < captionSize*valueSize
+		hasOtherHeading := isHeading && replaced > 0
+		hasOtherCaption := isCaption && replaced >= sureScore
 		switch {
-		case n >= word && ((isHeading && replaced > 0) || (isCaption && replaced >= sureScore)):
+		case n >= word && (hasOtherHeading || hasOtherCaption):
 			return false
 		case slices.ContainsFunc(a.inPlace, func(s sighting) bool { return s.mark == i }):
 			found += weight
@@ -224,8 +226,9 @@ func (a *alignment) settle(fields map[string]rule, lines []Line) {
 			for _, b := range r.Boxes {
 				for i := range lines {
 					l, y := lines[i].through(a.toDesign), b.top()+r.Size/2
-					isLike := l.Text != "" && l.Score >= minScore && math.Abs(l.H/r.Size-1) < 0.25 && l.X > b.left()-2*r.Size && l.X < b.left()+2*r.Size
-					if !isLike || math.Abs(l.pointAt(l.X).y-y) > reach*r.Size {
+					isLegible := l.Text != "" && l.Score >= minScore
+					beginsAtBox := math.Abs(l.X-b.left()) < 2*r.Size && math.Abs(l.pointAt(l.X).y-y) <= reach*r.Size
+					if !isLegible || !r.hasSizeOf(l) || !beginsAtBox {
 						continue
 					}
 

@@ -53,7 +53,9 @@ func (f *Fit) hasValuesInPlace(lines []Line) bool {
 			s, _ := clip(row[0], b, r.Size)
 			digits, letters := countFunc(s.text(), unicode.IsDigit), countFunc(s.text(), unicode.IsLetter)
 			isWord := len(row) == 1 && digits == 0 && letters >= fewDigits/2
-			if row[0].Score >= minScore && ((isName(field) && digits >= fewDigits) || ((field == Birth || field == Number) && isWord)) {
+			isNumberForName := isName(field) && digits >= fewDigits
+			isWordForNumber := (field == Birth || field == Number) && isWord
+			if row[0].Score >= minScore && (isNumberForName || isWordForNumber) {
 				return false
 			}
 		}
@@ -77,7 +79,9 @@ func rowIn(lines []Line, b Box, y, size float64) (row []*Line) {
 		l := &lines[i]
 		inside := min(l.X+l.W, b.right()) - max(l.X, b.left())
 		isShrunk := l.W > longName*size && l.H > smallest*smallest*size && l.X < b.left()+2*size // to fit a long name
-		if offset(l) < tolerance*size && (l.H > smallest*size || isShrunk) && l.H < largest*size && inside > min(l.W/2, size) {
+		hasSize := (l.H > smallest*size || isShrunk) && l.H < largest*size
+		isInBox := offset(l) < tolerance*size && inside > min(l.W/2, size)
+		if hasSize && isInBox {
 			row = append(row, l)
 		}
 	}

@@ -67,7 +67,9 @@ func (p *page) readName(lines []Line, r rule) (_ candidate, isSure bool) {
 	for _, b := range r.Boxes {
 		inside := linesIn(lines, b, r.Size)
 		taken = append(taken, inside...)
-		isSure = isSure && len(inside) > 0 && !r.beginsLate(inside[0], b) && (r.Script == Han || !hasGap(inside, b, r.Size))
+		lacksStart := len(inside) == 0 || r.beginsLate(inside[0], b)
+		lacksMiddle := r.Script != Han && hasGap(inside, b, r.Size) // Han characters may be spaced widely.
+		isSure = isSure && !lacksStart && !lacksMiddle
 		for _, l := range inside {
 			isSure = isSure && (!l.HiddenBelow || l.Y+l.H+r.Size/2 > b.bottom())
 			s, isClean := clip(l, b, r.Size)
@@ -90,7 +92,7 @@ func (p *page) readName(lines []Line, r rule) (_ candidate, isSure bool) {
 		isInside := slices.ContainsFunc(r.Boxes, func(b Box) bool {
 			return l.X > b.left()-r.Size && l.X+l.W/2 < b.right() && l.Y+l.H/2 > b.top() && l.Y+l.H/2 < b.bottom()
 		})
-		isLikeName := l.Score >= sureScore && math.Abs(l.H/r.Size-1) < 0.25 && l.W > 2*l.H && nameIn(l.Text, r.Script) != ""
+		isLikeName := l.Score >= sureScore && r.hasSizeOf(*l) && l.W > 2*l.H && nameIn(l.Text, r.Script) != ""
 		isSure = isSure && (!isInside || !isLikeName || slices.Contains(taken, l))
 	}
 	name := joinLines(parts)
@@ -99,6 +101,9 @@ func (p *page) readName(lines []Line, r rule) (_ candidate, isSure bool) {
 	}
 	return name, isSure
 }
+
+// hasSizeOf reports whether a line is about as high as the field's.
+func (r rule) hasSizeOf(l Line) bool { return math.Abs(l.H/r.Size-1) < 0.25 }
 
 // beginsLate reports whether a value begins further right than those of its design, so that something may cover its start.
 func (r rule) beginsLate(l *Line, b Box) bool {
