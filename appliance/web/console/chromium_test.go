@@ -260,12 +260,13 @@ func (b *tab) screenshot(name string) {
 	}
 }
 
-// chooseFile puts a file into a file field.
+// chooseFile puts a file into a file field, and waits for its preview. That moves all below it, so an earlier click could miss.
 func (b *tab) chooseFile(field string, data []byte) {
 	b.t.Helper()
 	path := filepath.Join(b.t.TempDir(), "picture.jpg")
 	require.NoError(b.t, os.WriteFile(path, data, 0o600))
 	b.do(chromedp.SetUploadFiles(chromedp.CSS("[name="+field+"]"), []string{path}))
+	b.waitFor(`!document.querySelector("[name=` + field + `] ~ [data-camera] .remove")?.hidden`)
 }
 
 // waitAndAudit waits for a page, and checks that it is accessible.
