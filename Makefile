@@ -38,7 +38,7 @@ CHAOS_TESTS  := $(addprefix chaos-,generator backup sweeps journeys races releas
 # with. DURATION=10m or ROWS=N shortens a run, which then leaves the page of measurements alone.
 MEASUREMENTS := eval $(addprefix eval-,zones screening clients schema) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
 
-.PHONY: gatehouse run install cluster deps asset-tool assets manual libraries goflags generate references screenshots lint-quick lint quick test test-full test-times fuzz $(MEASUREMENTS) \
+.PHONY: gatehouse run install cluster deps asset-tool assets manual libraries goflags generate references screenshots lint-quick lint quick test test-full test-times fuzz interop $(MEASUREMENTS) \
 	chaos $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby release-check release reproduce cuda-pack \
 	field field-install field-peers field-release field-packages clean
 
@@ -113,7 +113,7 @@ quick: assets
 	@sh cmd/quick.sh
 
 test-full: lint gatehouse
-test test-full test-times fuzz $(CHAOS_TESTS): assets manual
+test test-full test-times fuzz interop $(CHAOS_TESTS): assets manual
 	@bash cmd/tests/run.sh $@
 
 $(MEASUREMENTS): gatehouse

@@ -331,7 +331,8 @@ func (n *Node) openKYC() error {
 	n.webhooks = webhook.New(webhook.Config{Backend: n.backend,
 		IsLeader:       func() bool { return n.isEventSender() && n.isServing() },
 		LeaderAttempts: n.fetchLeaderAttempts, Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer})
-	if n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks}); err != nil {
+	n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks, OffersTestWallet: n.Demo && n.AcceptSpecimens})
+	if err != nil {
 		return err
 	}
 	workers, queue := n.jobLimits()

@@ -54,7 +54,7 @@ type Case struct {
 	Others                []SimilarPerson
 	Gone                  []string // notices of face matches that are no longer on file
 	Fields                FieldTable
-	Chip                  []ChipFact
+	Chip, Wallet          []ChipFact
 	Challenge             *Challenge
 	Applicant             Applicant
 	Decision              *Decision

@@ -22,7 +22,7 @@ type Session struct {
 	Purpose           string // access purpose; if empty, pictures and document are hidden
 	Pictures          []Picture
 	Fields            FieldTable
-	Chip              []ChipFact
+	Chip, Wallet      []ChipFact
 	Challenge         *Challenge
 	Applicant         Applicant
 	Report            *KYCReportForm // nil until a purpose is chosen

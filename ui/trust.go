@@ -11,11 +11,13 @@ type Trust struct {
 	Unreadable   string
 	Notes        []string
 	Items        []TrustItem
+	StatusLists  []TrustItem
 	CSCAs        int // of all countries
 	Countries    []TrustCountry
 	Pending      *TrustChange
-	// RootSHA256 and UIDAI keep the input of a refused import.
+	// RootSHA256, Wallet and UIDAI keep the input of a refused import.
 	RootSHA256 string
+	Wallet     string
 	UIDAI      bool
 }
 

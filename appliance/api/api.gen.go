@@ -1242,7 +1242,7 @@ type Assurance struct {
 	// CloningExcluded Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 
-	// Document How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication
+	// Document How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `wallet`: a wallet has presented a credential in its place. `none`: a re-authentication
 	//
 	// Example: visual
 	Document string `json:"document"`
@@ -1252,10 +1252,13 @@ type Assurance struct {
 	// Example: photo
 	Presence string `json:"presence"`
 
-	// Proof What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session
+	// Proof What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip`, `signed_code` or `wallet`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session
 	//
 	// Example: mrz
 	Proof *string `json:"proof,omitempty"`
+
+	// Statement What the proof says. Present with `proof`, from 0.7.0 on
+	Statement *ProofStatement `json:"statement,omitempty"`
 
 	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA
 	Waived *[]string `json:"waived,omitempty"`
@@ -1710,6 +1713,9 @@ type CaptureProgress struct {
 
 	// Step `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff. `done` means that the session has ended, in whatever state
 	Step CaptureStep `json:"step"`
+
+	// Wallet `presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`
+	Wallet *string `json:"wallet,omitempty"`
 }
 
 // CaptureRequest Asks for a capture link
@@ -2322,8 +2328,11 @@ type Customer struct {
 	ScreenedLists *[]ListScreened `json:"screened_lists,omitempty"`
 
 	// Session That the name is from
-	Session *string   `json:"session,omitempty"`
-	Since   time.Time `json:"since"`
+	Session *string `json:"session,omitempty"`
+
+	// Signed What the issuer of the customer's newest wallet has signed besides their name and date of birth
+	Signed *SignedAttributes `json:"signed,omitempty"`
+	Since  time.Time         `json:"since"`
 
 	// Status verified, review, monitored, rejected, former or unverified
 	Status string `json:"status"`
@@ -4119,6 +4128,18 @@ type Problem struct {
 	Type      string  `json:"type"`
 }
 
+// ProofStatement What the proof says. Present with `proof`, from 0.7.0 on
+type ProofStatement struct {
+	// Binding What ties it to whoever presented it: `face`, `chip_key` or `wallet_key`. Empty if nothing does
+	Binding []string `json:"binding"`
+
+	// Identity What vouches for the name and the date of birth: `mrz_and_print`, `issuer_signature` or `registry`
+	Identity string `json:"identity"`
+
+	// Validity What shows that it still counts: `expiry`, or `issuer_status` for a wallet
+	Validity string `json:"validity"`
+}
+
 // ProposedDismissal The first of the two dismissals that a confirmed finding takes
 type ProposedDismissal struct {
 	At     time.Time `json:"at"`
@@ -4380,6 +4401,9 @@ type Result struct {
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+
+	// Wallet What was found of a wallet's credential. Only for the roles reviewer and compliance
+	Wallet *WalletReport `json:"wallet,omitempty"`
 }
 
 // Retake A picture that must be taken again, or the side of a card that was not sent
@@ -4998,6 +5022,19 @@ type SignalChange struct {
 // SignalStatus defines model for SignalStatus.
 type SignalStatus string
 
+// SignedAttributes What the issuer of the customer's newest wallet has signed besides their name and date of birth
+type SignedAttributes struct {
+	Address    *string `json:"address,omitempty"`
+	BirthPlace *string `json:"birth_place,omitempty"`
+
+	// Issuer The issuer's state, in three letters
+	Issuer        string    `json:"issuer"`
+	Nationalities *[]string `json:"nationalities,omitempty"`
+
+	// Session In which the wallet was presented
+	Session string `json:"session"`
+}
+
 // SimilarCustomer defines model for SimilarCustomer.
 type SimilarCustomer struct {
 	Similarity float64 `json:"similarity"`
@@ -5321,6 +5358,11 @@ type StatusJobs struct {
 	ServiceMs       float64 `json:"service_ms"`
 	Waiting         int     `json:"waiting"`
 	Workers         int     `json:"workers"`
+}
+
+// StatusListForm defines model for StatusListForm.
+type StatusListForm struct {
+	File [][]byte `json:"file"`
 }
 
 // StoreAccess Credentials for a store. They need not allow to delete
@@ -5829,6 +5871,9 @@ type TrustForm struct {
 
 	// Uidai The certificates are UIDAI's, although their subject does not say so
 	Uidai *bool `json:"uidai,omitempty"`
+
+	// Wallet `issuer`: the files are the anchors of providers of PIDs. `access`: they are the bank's access certificate, its private key and its registration certificate
+	Wallet *string `json:"wallet,omitempty"`
 }
 
 // TrustItem defines model for TrustItem.
@@ -5845,7 +5890,7 @@ type TrustItem struct {
 	Id        string    `json:"id"`
 	IssuedAt  time.Time `json:"issued_at"`
 
-	// Kind `master_list`, `csca`, `crl`, `uidai` or `distrusted`
+	// Kind `master_list`, `csca`, `crl`, `uidai`, `distrusted`, `wallet_issuer`, `wallet_access` or `status_list`
 	Kind string `json:"kind"`
 
 	// Name The subject; of a list its signer's, of a CRL its issuer
@@ -5872,6 +5917,9 @@ type TrustStore struct {
 	// Notes Why an import has proposed nothing
 	Notes      []string `json:"notes"`
 	ProposedBy *string  `json:"proposed_by,omitempty"`
+
+	// StatusLists Of wallets' issuers. `name` is a list's address. A stale one does not count
+	StatusLists *[]TrustItem `json:"status_lists,omitempty"`
 
 	// Unreadable Why this node cannot load the store. It then trusts nothing
 	Unreadable *string `json:"unreadable,omitempty"`
@@ -5997,6 +6045,15 @@ type VerificationForm struct {
 
 // WaitUntil defines model for WaitUntil.
 type WaitUntil string
+
+// WalletReport What was found of a wallet's credential. Only for the roles reviewer and compliance
+type WalletReport struct {
+	// Signer The subject of its certificate, if a trusted issuer has signed it
+	Signer *string `json:"signer,omitempty"`
+
+	// StatusList The address of the status list that it names
+	StatusList *string `json:"status_list,omitempty"`
+}
 
 // Webhook defines model for Webhook.
 type Webhook struct {
@@ -6962,6 +7019,12 @@ type SubmitSessionParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// GetPresentationParams defines parameters for GetPresentation.
+type GetPresentationParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
 // GetSettingsParams defines parameters for GetSettings.
 type GetSettingsParams struct {
 	// Version An earlier version; 0 or less is the built-in one. Default: the one that counts
@@ -7423,6 +7486,9 @@ type ChangeTrustMultipartRequestBody = TrustForm
 
 // ApproveTrustJSONRequestBody defines body for ApproveTrust for application/json ContentType.
 type ApproveTrustJSONRequestBody = TrustApproval
+
+// PushStatusListsMultipartRequestBody defines body for PushStatusLists for multipart/form-data ContentType.
+type PushStatusListsMultipartRequestBody = StatusListForm
 
 // InviteUserJSONRequestBody defines body for InviteUser for application/json ContentType.
 type InviteUserJSONRequestBody = UserRequest

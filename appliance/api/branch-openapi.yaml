@@ -1032,6 +1032,7 @@ components:
         link_expires_at: {type: string, format: date-time}
         started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
         staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
+        wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`"}
     SessionRequest:
       type: object
       description: "`consent` is required unless there is `capture`; the customer then consents on the capture page"
@@ -1149,11 +1150,26 @@ components:
       description: What a decision rests on. Later releases add values for stronger evidence
       required: [document, presence]
       properties:
-        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication", example: visual}
-        proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
+        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `wallet`: a wallet has presented a credential in its place. `none`: a re-authentication", example: visual}
+        proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip`, `signed_code` or `wallet`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
+        statement: {$ref: "#/components/schemas/ProofStatement"}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
+    ProofStatement:
+      type: object
+      description: What the proof says. Present with `proof`, from 0.7.0 on
+      required: [identity, validity, binding]
+      properties:
+        identity: {type: string, description: "What vouches for the name and the date of birth: `mrz_and_print`, `issuer_signature` or `registry`"}
+        validity: {type: string, description: "What shows that it still counts: `expiry`, or `issuer_status` for a wallet"}
+        binding: {type: array, items: {type: string}, description: "What ties it to whoever presented it: `face`, `chip_key` or `wallet_key`. Empty if nothing does"}
+    WalletReport:
+      type: object
+      description: What was found of a wallet's credential. Only for the roles reviewer and compliance
+      properties:
+        signer: {type: string, description: "The subject of its certificate, if a trusted issuer has signed it"}
+        status_list: {type: string, description: The address of the status list that it names}
     ChallengeTry:
       type: object
       required: [started_at, result, chain]
@@ -1230,6 +1246,7 @@ components:
         identity: {$ref: "#/components/schemas/CurrentIdentity"}
         print: {type: array, items: {$ref: "#/components/schemas/PrintedField"}, description: "Absent if no MRZ was found, and in results of earlier releases"}
         chip: {$ref: "#/components/schemas/ChipReport"}
+        wallet: {$ref: "#/components/schemas/WalletReport"}
         challenge: {type: array, items: {$ref: "#/components/schemas/ChallengeTry"}, description: "The tries at the challenge, oldest first. Only for the roles reviewer and compliance"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
         proof: {type: string, description: As in the decision's assurance}

@@ -11,7 +11,8 @@ import (
 func TestEveryPostCanBeRepeated(t *testing.T) {
 	const (
 		sealAndCluster = "sealNode unsealNode resetHSMLogins addSlot inviteNode transferLeadership rotateAuthority changeClusterCA finaliseVersion rotateKeys"
-		harmless       = "runBackup cancelSession searchSubjects unlockSubject changeTrust screenFile resetTime acknowledgeAlarm continueAfterRollback"
+		harmless       = "runBackup cancelSession searchSubjects unlockSubject changeTrust pushStatusLists screenFile resetTime acknowledgeAlarm " +
+			"continueAfterRollback"
 	)
 	for _, path := range readDescription(t, "openapi.yaml")["paths"].(node) {
 		post, ok := path.(node)["post"].(node)

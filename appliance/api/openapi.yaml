@@ -3296,6 +3296,29 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/wallet:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    get:
+      operationId: getPresentation
+      x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
+      x-audit: access.evidence
+      tags: [sessions]
+      summary: Download what the customer's wallet has presented
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+      responses:
+        "200":
+          description: "JSON with `sd_jwt`, and the `audience`, `nonce`, `attributes` and `received_at` against which anybody can verify it again"
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/attendance:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
     put:
@@ -4199,6 +4222,36 @@ paths:
         content:
           multipart/form-data:
             schema: {$ref: "#/components/schemas/TrustForm"}
+      responses:
+        "200": {description: The trust store, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/trust/status-lists:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: pushStatusLists
+      x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
+      x-audit: trust.push
+      x-traits: [bulk]
+      tags: [policy]
+      summary: Store the status lists of wallets' issuers
+      description: |
+        Send Token Status Lists in JWT form, of at most 2 MiB each. They count at once. An issuer in the
+        trust store must have signed each, and none may be stale or older than the one that it replaces.
+        If one is refused, none is stored. A push can be repeated.
+      requestBody:
+        required: true
+        content:
+          multipart/form-data:
+            schema: {$ref: "#/components/schemas/StatusListForm"}
       responses:
         "200": {description: The trust store, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -7306,6 +7359,7 @@ components:
         document_number: {type: string}
         document_expiry: {type: string}
         session: {type: string, description: That the name is from}
+        signed: {$ref: "#/components/schemas/SignedAttributes"}
         branch: {type: string}
         status: {type: string, description: "verified, review, monitored, rejected, former or unverified"}
         risk: {type: string, description: "low, medium or high"}
@@ -7708,6 +7762,7 @@ components:
         link_expires_at: {type: string, format: date-time}
         started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
         staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
+        wallet: {type: string, description: "`presented` if a wallet's credential stands for the document. Otherwise why the customer uses pictures: `declined`, `failed`, `expired`, `other_type`, `incomplete`, `other_browser` or `abandoned`"}
     SessionRequest:
       type: object
       description: "`consent` is required unless there is `capture`; the customer then consents on the capture page"
@@ -7826,11 +7881,36 @@ components:
       description: What a decision rests on. Later releases add values for stronger evidence
       required: [document, presence]
       properties:
-        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication", example: visual}
-        proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip` or `signed_code`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
+        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `wallet`: a wallet has presented a credential in its place. `none`: a re-authentication", example: visual}
+        proof: {type: string, description: "What proves the holder's data and face. `mrz`: an MRZ with agreeing print. `chip`, `signed_code` or `wallet`: the issuer's signature. `registry`: a connector that the settings declare authoritative. Absent if nothing does, and in decisions before 0.6.0. Operators get it only if the rules have approved the session", example: mrz}
+        statement: {$ref: "#/components/schemas/ProofStatement"}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
+    ProofStatement:
+      type: object
+      description: What the proof says. Present with `proof`, from 0.7.0 on
+      required: [identity, validity, binding]
+      properties:
+        identity: {type: string, description: "What vouches for the name and the date of birth: `mrz_and_print`, `issuer_signature` or `registry`"}
+        validity: {type: string, description: "What shows that it still counts: `expiry`, or `issuer_status` for a wallet"}
+        binding: {type: array, items: {type: string}, description: "What ties it to whoever presented it: `face`, `chip_key` or `wallet_key`. Empty if nothing does"}
+    SignedAttributes:
+      type: object
+      description: What the issuer of the customer's newest wallet has signed besides their name and date of birth
+      required: [session, issuer]
+      properties:
+        session: {type: string, description: In which the wallet was presented}
+        issuer: {type: string, description: "The issuer's state, in three letters"}
+        birth_place: {type: string}
+        nationalities: {type: array, items: {type: string}}
+        address: {type: string}
+    WalletReport:
+      type: object
+      description: What was found of a wallet's credential. Only for the roles reviewer and compliance
+      properties:
+        signer: {type: string, description: "The subject of its certificate, if a trusted issuer has signed it"}
+        status_list: {type: string, description: The address of the status list that it names}
     ChallengeTry:
       type: object
       required: [started_at, result, chain]
@@ -7907,6 +7987,7 @@ components:
         identity: {$ref: "#/components/schemas/CurrentIdentity"}
         print: {type: array, items: {$ref: "#/components/schemas/PrintedField"}, description: "Absent if no MRZ was found, and in results of earlier releases"}
         chip: {$ref: "#/components/schemas/ChipReport"}
+        wallet: {$ref: "#/components/schemas/WalletReport"}
         challenge: {type: array, items: {$ref: "#/components/schemas/ChallengeTry"}, description: "The tries at the challenge, oldest first. Only for the roles reviewer and compliance"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
         proof: {type: string, description: As in the decision's assurance}
@@ -8074,7 +8155,14 @@ components:
         root: {type: array, items: {type: string, format: binary}, description: "Root certificates of the master lists. Without them and `root_sha256`, the roots pinned before apply"}
         root_sha256: {type: string, description: "SHA-256 fingerprints of the roots, with commas between them"}
         uidai: {type: boolean, description: "The certificates are UIDAI's, although their subject does not say so"}
+        wallet: {type: string, description: "`issuer`: the files are the anchors of providers of PIDs. `access`: they are the bank's access certificate, its private key and its registration certificate"}
         remove: {type: string, description: "Ids of items, fingerprints of CSCAs to distrust, or `all`, with spaces between them"}
+    StatusListForm:
+      type: object
+      required: [file]
+      additionalProperties: false
+      properties:
+        file: {type: array, items: {type: string, format: binary}}
     TrustApproval:
       type: object
       required: [version, approve]
@@ -8094,13 +8182,14 @@ components:
         items: {type: array, items: {$ref: "#/components/schemas/TrustItem"}}
         cscas: {type: array, items: {$ref: "#/components/schemas/TrustCertificate"}, description: "Of all items, by country"}
         waiting: {$ref: "#/components/schemas/TrustChange"}
+        status_lists: {type: array, items: {$ref: "#/components/schemas/TrustItem"}, description: "Of wallets' issuers. `name` is a list's address. A stale one does not count"}
         notes: {type: array, items: {type: string}, description: Why an import has proposed nothing}
     TrustItem:
       type: object
       required: [id, kind, name, country, sha256, issued_at, expires_at, stale, count, defects]
       properties:
         id: {type: string}
-        kind: {type: string, description: "`master_list`, `csca`, `crl`, `uidai` or `distrusted`"}
+        kind: {type: string, description: "`master_list`, `csca`, `crl`, `uidai`, `distrusted`, `wallet_issuer`, `wallet_access` or `status_list`"}
         name: {type: string, description: "The subject; of a list its signer's, of a CRL its issuer"}
         country: {type: string}
         sha256: {type: string}

@@ -60,3 +60,8 @@ func (c *Client) PutChip(ctx context.Context, session string, chip *Chip) (*api.
 func (c *Client) Chip(ctx context.Context, session string, why api.Purpose, w io.Writer) (string, error) {
 	return c.copyEvidence(ctx, newGet("v1", "sessions", session, "chip").withPurpose(why), w)
 }
+
+// Presentation writes what a wallet has presented in a session to w, as JSON, and returns the media type.
+func (c *Client) Presentation(ctx context.Context, session string, why api.Purpose, w io.Writer) (string, error) {
+	return c.copyEvidence(ctx, newGet("v1", "sessions", session, "wallet").withPurpose(why), w)
+}

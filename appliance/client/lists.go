@@ -44,12 +44,17 @@ type TrustEdit struct {
 	Roots      []*File
 	RootSHA256 []string
 	Remove     []string // ids of items, or fingerprints of CSCAs to distrust
+	// Wallet is "issuer" if Files are the anchors of providers of PIDs, and "access" if they are the bank's access certificate.
+	Wallet string
 }
 
 // ChangeTrust proposes a change of the trust store, which a second person must approve.
 func (c *Client) ChangeTrust(ctx context.Context, e TrustEdit) (*api.TrustStore, error) {
 	parts := []formPart{{name: "uidai", text: strconv.FormatBool(e.UIDAI)}, {name: "root_sha256", text: strings.Join(e.RootSHA256, ",")},
 		{name: "remove", text: strings.Join(e.Remove, " ")}}
+	if e.Wallet != "" { // earlier releases refuse the part
+		parts = append(parts, formPart{name: "wallet", text: e.Wallet})
+	}
 	for _, f := range e.Roots {
 		parts = append(parts, formPart{name: "root", file: f})
 	}
@@ -57,4 +62,13 @@ func (c *Client) ChangeTrust(ctx context.Context, e TrustEdit) (*api.TrustStore,
 		parts = append(parts, formPart{name: "file", file: f})
 	}
 	return doJSON[api.TrustStore](ctx, c, newPost("v1", "trust").withForm(parts...))
+}
+
+// PushStatusLists stores the status lists of wallets' issuers, all or none.
+func (c *Client) PushStatusLists(ctx context.Context, lists ...*File) (*api.TrustStore, error) {
+	var parts []formPart
+	for _, f := range lists {
+		parts = append(parts, formPart{name: "file", file: f})
+	}
+	return doJSON[api.TrustStore](ctx, c, newPost("v1", "trust", "status-lists").withForm(parts...))
 }

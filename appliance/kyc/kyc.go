@@ -65,6 +65,8 @@ type Config struct {
 	PackStatuses func() []packs.NodeStatus
 	// Embedder, if not nil, replaces the models that compute the templates of a single picture.
 	Embedder faces.Embedder
+	// Asker, if not nil, answers in the place of the connectors.
+	Asker verification.Connectors
 	// Fatal stops the node after a failed fsync.
 	Fatal func(error)
 }
@@ -100,17 +102,33 @@ func New(c Config) (Services, *verification.Pipeline) {
 	galleries := faces.New(c.Store, c.Galleries, c.Models, cmp.Or[faces.Embedder](c.Embedder, pictures))
 	people := &standing.Service{Store: c.Store, Screening: c.Screening, Policies: c.Policies, Models: c.Models, Galleries: c.Galleries, Faces: galleries}
 	galleries.Blocked = people.FollowUp
-	worker := verification.NewPipeline(verification.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
-		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
-		Connectors: c.Connectors, Trust: anchors, Standing: people, MemoBytes: c.MemoBytes})
+	worker := verification.NewPipeline(verification.Config{
+		Store:      c.Store,
+		Models:     c.Models,
+		Verifier:   c.Verifier,
+		Policies:   c.Policies,
+		Galleries:  c.Galleries,
+		Screening:  c.Screening,
+		Jobs:       c.Jobs,
+		Rollout:    c.Rollout,
+		Nodes:      c.Nodes,
+		Metrics:    c.Metrics,
+		Attempts:   c.Attempts,
+		Fatal:      c.Fatal,
+		Connectors: cmp.Or[verification.Connectors](c.Asker, c.Connectors),
+		Trust:      anchors,
+		Standing:   people,
+		MemoBytes:  c.MemoBytes,
+	})
 	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies})
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
 		Peers: c.Peers, PrecheckTimeout: c.PrecheckTimeout})
+	links := capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, Verifier: c.Verifier, Trust: anchors, BaseURL: c.CaptureURL})
 	files := batch.New(people)
 	return Services{
 		Sessions:        sessions,
-		Capture:         capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
+		Capture:         links,
 		Subjects:        customers.New(people, c.Jobs, c.Nodes),
 		Faces:           galleries,
 		Analysis:        pictures,

@@ -22,7 +22,7 @@ import (
 
 // checkedTargets returns the targets of make that a release must pass. Those that find a fault soonest come first.
 func checkedTargets() []string {
-	return []string{"test", "gpu-check", "eval-clients", "field-release", "field-install", "field-peers", "chaos-releases",
+	return []string{"test", "gpu-check", "eval-clients", "interop", "field-release", "field-install", "field-peers", "chaos-releases",
 		"chaos-histories", "chaos-faults", "test-full", "chaos-races", "reproduce"}
 }
 

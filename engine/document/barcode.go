@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/engine/barcode"
 	"gatehouse/engine/barcode/aadhaar"
@@ -21,6 +22,8 @@ type Barcode struct {
 	Signature aadhaar.Signature `json:"signature,omitempty"`
 	// Problem says why a barcode gave no fields. It contains no personal data.
 	Problem string `json:"problem,omitempty"`
+	// Created is as in aadhaar.Card.
+	Created time.Time `json:"created_at,omitzero"`
 	// Portrait and Digest are as in aadhaar.Card. They are not stored.
 	Portrait []byte `json:"-"`
 	Digest   []byte `json:"-"`
@@ -35,7 +38,6 @@ func (b *Barcode) IsAltered() bool { return b != nil && b.Signature == aadhaar.I
 const (
 	standardAAMVA   = "aamva"
 	standardAadhaar = "aadhaar"
-	fieldAddress    = "address"
 )
 
 // barcodeData is what one barcode says.
@@ -128,8 +130,17 @@ func (b *barcodeData) parseAAMVA(text string) error {
 	}
 	b.Signature, b.kind = aadhaar.Unsigned, IdentityCard
 	b.truncated = map[string]bool{FieldSurname: c.SurnameTruncated, FieldGiven: c.GivenNamesTruncated}
-	b.values = map[string]string{FieldIssuer: c.Country, FieldNumber: c.Number, FieldSurname: c.Surname, FieldGiven: c.GivenNames,
-		FieldSex: c.Sex, FieldBirth: c.Birth, FieldIssued: c.Issued, FieldExpiry: c.Expiry, fieldAddress: c.Address}
+	b.values = map[string]string{
+		FieldIssuer:  c.Country,
+		FieldNumber:  c.Number,
+		FieldSurname: c.Surname,
+		FieldGiven:   c.GivenNames,
+		FieldSex:     c.Sex,
+		FieldBirth:   c.Birth,
+		FieldIssued:  c.Issued,
+		FieldExpiry:  c.Expiry,
+		FieldAddress: c.Address,
+	}
 	if c.Licence {
 		b.kind = DrivingLicence
 	}
@@ -147,8 +158,9 @@ func (b *barcodeData) parseAadhaar(text string, uidai []*x509.Certificate) error
 	}
 	b.Signature, b.kind = c.Signature, IdentityCard
 	b.Portrait, b.Digest = c.Portrait, c.Digest
+	b.Created = c.Created
 	b.values = map[string]string{FieldIssuer: "IND", FieldNumber: c.Number, FieldSurname: c.Name, FieldSex: c.Sex, FieldBirth: c.Birth,
-		fieldAddress: c.Address}
+		FieldAddress: c.Address}
 	return nil
 }
 
@@ -167,7 +179,7 @@ func (d *Document) mergeBarcode(b *barcodeData) {
 		d.holdPrintTo(b.values)
 	}
 	// Addresses are abbreviated freely, and a replacement card may print another date of issue than it encodes.
-	excused := []string{fieldAddress, FieldIssued}
+	excused := []string{FieldAddress, FieldIssued}
 	printedName := d.Fields[FieldGiven].Value + " " + d.Fields[FieldSurname].Value
 	if b.values[FieldGiven] == "" && d.Fields[FieldGiven].Value != "" && hasSameWords(b.values[FieldSurname], printedName) {
 		delete(b.values, FieldSurname) // Only the print divides the name.

@@ -20,6 +20,7 @@ const (
 	FromChip    Source = "chip"
 	FromBarcode Source = "barcode"
 	FromPrint   Source = "print"
+	FromWallet  Source = "wallet" // the only source of its document
 )
 
 // precedence orders the sources. The first that has a field gives its value; print comes last because nothing
@@ -37,6 +38,10 @@ const (
 	FieldIssuer      = "issuer"
 	FieldNationality = "nationality"
 	FieldSex         = "sex"
+	FieldAddress     = "address"
+	FieldBirthPlace  = "birth_place"
+	// FieldNationalities has all of them, with spaces between. FieldNationality is the first.
+	FieldNationalities = "nationalities"
 )
 
 // NoExpiry is the expiry of a document that is valid for life.

@@ -39,7 +39,7 @@ func (d *Document) Identity() *mrz.Fields {
 // it would clear anybody.
 func (d *Document) isNameRead() bool {
 	surname := d.Fields[FieldSurname]
-	return surname.Value != "" && (d.Outcome == layout.Found || surname.Has(FromBarcode) || d.Fields[FieldBirth].Has(FromBarcode))
+	return surname.Value != "" && (d.Outcome == layout.Found || surname.Has(FromWallet) || surname.Has(FromBarcode) || d.Fields[FieldBirth].Has(FromBarcode))
 }
 
 // dropDoubtfulName removes the printed parts of a name that does not count as read, so that they name no customer.

@@ -213,6 +213,7 @@ const (
 	SessionStaffAsk      Action = "session.staff.ask"
 	SessionStaffWithdraw Action = "session.staff.withdraw"
 	SessionSubmit        Action = "session.submit"
+	SessionWallet        Action = "session.wallet"
 
 	SetupComplete Action = "setup.complete"
 	SetupDeny     Action = "setup.deny"
@@ -262,6 +263,7 @@ const (
 
 	TrustApprove Action = "trust.approve"
 	TrustPropose Action = "trust.propose"
+	TrustPush    Action = "trust.push"
 	TrustReject  Action = "trust.reject"
 
 	UpgradeInstall  Action = "upgrade.install"
@@ -460,6 +462,7 @@ var actionDescriptions = []actionDescription{
 	{action: SessionStaffAsk, text: "a customer asked for staff", since: 5},
 	{action: SessionStaffWithdraw, text: "a customer went on without staff", since: 5},
 	{action: SessionSubmit, text: "a verification was submitted"},
+	{action: SessionWallet, text: "a customer's wallet answered, its credential was accepted as presented, or the customer goes on with pictures", since: 8},
 	{action: SetupComplete, text: "the first administrator was created"},
 	{action: SetupDeny, text: "a setup code was not accepted", category: CategorySignIn},
 	{action: SubjectCreate, text: "a person's record was created", category: CategoryVerification},
@@ -502,6 +505,7 @@ var actionDescriptions = []actionDescription{
 	{action: TierReport, text: "the storage tier was scrubbed, or a problem with it began or ended", since: 5},
 	{action: TrustApprove, text: "a change of the trust store was approved by a second person", since: 5},
 	{action: TrustPropose, text: "a change of the trust store was proposed", since: 5},
+	{action: TrustPush, text: "status lists of wallets' issuers were stored", since: 8},
 	{action: TrustReject, text: "a proposed change of the trust store was rejected", since: 5},
 	{action: UpgradeInstall, text: "a version of the program was installed"},
 	{action: UpgradeRollback, text: "an earlier version of the program was installed again"},

@@ -221,6 +221,8 @@ const (
 	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it; from version 8, an impostor gets a record
 	Type_STORE_RECORDS           Type = 330 // people whom an earlier version approved get their records
 	Type_NOTE_CASE               Type = 141 // a note without a decision
+	Type_CHANGE_WALLET           Type = 440 // a wallet has answered, or its customer has returned
+	Type_PUSH_STATUS_LISTS       Type = 441 // they count at once, because issuers have signed them
 	Type_WITHDRAW_VOTE           Type = 331 // the actor's own, until the decision
 	Type_DISMISS_FINDING         Type = 332 // as an error; a confirmed one takes two people
 )
@@ -366,6 +368,8 @@ var (
 		261: "FOLLOW_UP",
 		330: "STORE_RECORDS",
 		141: "NOTE_CASE",
+		440: "CHANGE_WALLET",
+		441: "PUSH_STATUS_LISTS",
 		331: "WITHDRAW_VOTE",
 		332: "DISMISS_FINDING",
 	}
@@ -508,6 +512,8 @@ var (
 		"FOLLOW_UP":               261,
 		"STORE_RECORDS":           330,
 		"NOTE_CASE":               141,
+		"CHANGE_WALLET":           440,
+		"PUSH_STATUS_LISTS":       441,
 		"WITHDRAW_VOTE":           331,
 		"DISMISS_FINDING":         332,
 	}
@@ -10743,6 +10749,7 @@ type Tenant struct {
 	TokenIssuerSetBy []*Issuer              `protobuf:"bytes,201,rep,name=token_issuer_set_by,json=tokenIssuerSetBy,proto3" json:"token_issuer_set_by,omitempty"` // set by the state
 	Trust            *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                   // the active version of its trust store; set by the state
 	TrustWaiting     *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                 // set by the state
+	StatusLists      *TrustVersion          `protobuf:"bytes,440,opt,name=status_lists,json=statusLists,proto3" json:"status_lists,omitempty"`                    // of the issuers of wallets' credentials; set by the state
 	Deletions        []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                           // set by the state
 	EmergencyNs      int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                   // when it last got an emergency credential; set by the state
 	IdFloors         []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                             // one for each reset of the time; set by the state
@@ -10913,6 +10920,13 @@ func (x *Tenant) GetTrust() *TrustVersion {
 func (x *Tenant) GetTrustWaiting() *TrustVersion {
 	if x != nil {
 		return x.TrustWaiting
+	}
+	return nil
+}
+
+func (x *Tenant) GetStatusLists() *TrustVersion {
+	if x != nil {
+		return x.StatusLists
 	}
 	return nil
 }
@@ -12082,6 +12096,159 @@ func (x *ChangeTicket) GetResume() bool {
 	return false
 }
 
+// ChangeWallet has a code if it is about a response: with the evidence when that arrives, and with the outcome when a browser returns.
+type ChangeWallet struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Request       uint32                 `protobuf:"varint,2,opt,name=request,proto3" json:"request,omitempty"` // Wallet.requests, as the proposer read it; ignored when a browser returns
+	Evidence      *Evidence              `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Code          []byte                 `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
+	Outcome       string                 `protobuf:"bytes,5,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	NoSelfie      bool                   `protobuf:"varint,6,opt,name=no_selfie,json=noSelfie,proto3" json:"no_selfie,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeWallet) Reset() {
+	*x = ChangeWallet{}
+	mi := &file_command_proto_msgTypes[162]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeWallet) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeWallet) ProtoMessage() {}
+
+func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[162]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeWallet.ProtoReflect.Descriptor instead.
+func (*ChangeWallet) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{162}
+}
+
+func (x *ChangeWallet) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *ChangeWallet) GetRequest() uint32 {
+	if x != nil {
+		return x.Request
+	}
+	return 0
+}
+
+func (x *ChangeWallet) GetEvidence() *Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+func (x *ChangeWallet) GetCode() []byte {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *ChangeWallet) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *ChangeWallet) GetNoSelfie() bool {
+	if x != nil {
+		return x.NoSelfie
+	}
+	return false
+}
+
+type Wallet struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Requests      uint32                 `protobuf:"varint,1,opt,name=requests,proto3" json:"requests,omitempty"`                 // those that have ended; each has its own nonce and key
+	Code          []byte                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`                          // SHA-256 of the code with which the browser must return; empty: no response waits
+	Outcome       string                 `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`                    // presented, or why the customer goes on with pictures
+	NoSelfie      bool                   `protobuf:"varint,4,opt,name=no_selfie,json=noSelfie,proto3" json:"no_selfie,omitempty"` // the tenant asks for none beside the presentation
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Wallet) Reset() {
+	*x = Wallet{}
+	mi := &file_command_proto_msgTypes[163]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Wallet) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Wallet) ProtoMessage() {}
+
+func (x *Wallet) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[163]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
+func (*Wallet) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{163}
+}
+
+func (x *Wallet) GetRequests() uint32 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
+func (x *Wallet) GetCode() []byte {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *Wallet) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *Wallet) GetNoSelfie() bool {
+	if x != nil {
+		return x.NoSelfie
+	}
+	return false
+}
+
 type ExtendTicket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -12091,7 +12258,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12103,7 +12270,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12116,7 +12283,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -12175,6 +12342,7 @@ type Session struct {
 	AlertsOf          string                 `protobuf:"bytes,241,opt,name=alerts_of,json=alertsOf,proto3" json:"alerts_of,omitempty"`                              // of a monitoring record: the detached session whose alerts it keeps, or an impostor's
 	Marks             *Marks                 `protobuf:"bytes,260,opt,name=marks,proto3" json:"marks,omitempty"`                                                    // absent until it is decided or filed under version 7
 	Past              *Past                  `protobuf:"bytes,261,opt,name=past,proto3" json:"past,omitempty"`                                                      // set by the state
+	Wallet            *Wallet                `protobuf:"bytes,440,opt,name=wallet,proto3" json:"wallet,omitempty"`                                                  // absent until the customer has used a wallet or declined that; set by the state
 	Imported          *Imported              `protobuf:"bytes,320,opt,name=imported,proto3" json:"imported,omitempty"`                                              // of a monitoring record that an import has reached; set by the state
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -12182,7 +12350,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12194,7 +12362,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12207,7 +12375,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Session) GetId() string {
@@ -12539,6 +12707,13 @@ func (x *Session) GetPast() *Past {
 	return nil
 }
 
+func (x *Session) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
 func (x *Session) GetImported() *Imported {
 	if x != nil {
 		return x.Imported
@@ -12572,7 +12747,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12584,7 +12759,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12597,7 +12772,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Evidence) GetId() string {
@@ -12738,7 +12913,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12750,7 +12925,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12763,7 +12938,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Result) GetSession() string {
@@ -12810,7 +12985,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12822,7 +12997,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12835,7 +13010,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Template) GetSession() string {
@@ -12907,7 +13082,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12919,7 +13094,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12932,7 +13107,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -12973,7 +13148,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12985,7 +13160,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12998,7 +13173,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -13036,7 +13211,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13048,7 +13223,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13061,7 +13236,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -13140,7 +13315,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13152,7 +13327,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13165,7 +13340,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -13209,7 +13384,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13221,7 +13396,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13234,7 +13409,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -13283,7 +13458,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13295,7 +13470,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13308,7 +13483,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Embedding) GetModel() string {
@@ -13341,7 +13516,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13353,7 +13528,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13366,7 +13541,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ModelPack) GetName() string {
@@ -13429,7 +13604,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13441,7 +13616,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13454,7 +13629,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -13490,7 +13665,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13502,7 +13677,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13515,7 +13690,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -13596,7 +13771,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13608,7 +13783,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13621,7 +13796,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -13679,7 +13854,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13691,7 +13866,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13704,7 +13879,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -13755,7 +13930,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13767,7 +13942,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13780,7 +13955,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -13874,7 +14049,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13886,7 +14061,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13899,7 +14074,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -13947,7 +14122,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13959,7 +14134,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13972,7 +14147,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *TrialCount) GetName() string {
@@ -14004,7 +14179,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14016,7 +14191,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14029,7 +14204,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Trial) GetPair() string {
@@ -14089,7 +14264,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14101,7 +14276,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14114,7 +14289,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Enrolment) GetList() string {
@@ -14176,7 +14351,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14188,7 +14363,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14201,7 +14376,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Blocked) GetId() string {
@@ -14274,7 +14449,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14286,7 +14461,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14299,7 +14474,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -14362,7 +14537,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14374,7 +14549,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14387,7 +14562,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -14451,7 +14626,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14463,7 +14638,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14476,7 +14651,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -14515,7 +14690,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14527,7 +14702,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14540,7 +14715,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -14590,7 +14765,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14602,7 +14777,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14615,7 +14790,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -14646,7 +14821,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14658,7 +14833,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14671,7 +14846,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Invitation) GetId() string {
@@ -14731,7 +14906,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14743,7 +14918,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14756,7 +14931,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Member) GetId() string {
@@ -14863,7 +15038,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14875,7 +15050,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14888,7 +15063,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Location) GetNode() string {
@@ -14943,7 +15118,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14955,7 +15130,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14968,7 +15143,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Webhook) GetId() string {
@@ -15078,7 +15253,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15090,7 +15265,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15103,7 +15278,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -15123,7 +15298,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15135,7 +15310,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15148,7 +15323,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -15194,7 +15369,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15206,7 +15381,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15219,7 +15394,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Notice) GetId() string {
@@ -15370,7 +15545,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15382,7 +15557,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15395,7 +15570,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -15454,7 +15629,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15466,7 +15641,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15479,7 +15654,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -15540,7 +15715,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15552,7 +15727,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15565,7 +15740,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Case) GetTenant() string {
@@ -15735,7 +15910,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15747,7 +15922,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15760,7 +15935,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Step) GetAction() string {
@@ -15893,7 +16068,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15905,7 +16080,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15918,7 +16093,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -15963,7 +16138,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15975,7 +16150,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15988,7 +16163,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *User) GetId() string {
@@ -16139,7 +16314,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16151,7 +16326,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16164,7 +16339,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Login) GetAuthn() string {
@@ -16230,7 +16405,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16242,7 +16417,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16255,7 +16430,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Provider) GetTenant() string {
@@ -16351,7 +16526,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16363,7 +16538,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16376,7 +16551,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -16395,7 +16570,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16407,7 +16582,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16420,7 +16595,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -16449,7 +16624,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16461,7 +16636,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16474,7 +16649,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -16558,7 +16733,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16570,7 +16745,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16583,7 +16758,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Group) GetName() string {
@@ -16613,7 +16788,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16625,7 +16800,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16638,7 +16813,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -16684,7 +16859,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16696,7 +16871,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16709,7 +16884,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -16765,7 +16940,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16777,7 +16952,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16790,7 +16965,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -16821,7 +16996,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16833,7 +17008,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16846,7 +17021,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -16895,7 +17070,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16907,7 +17082,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16920,7 +17095,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -16948,7 +17123,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16960,7 +17135,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16973,7 +17148,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -17003,7 +17178,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17015,7 +17190,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17028,7 +17203,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -17073,7 +17248,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17085,7 +17260,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17098,7 +17273,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -17152,7 +17327,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17164,7 +17339,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17177,7 +17352,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Standby) GetId() string {
@@ -17238,7 +17413,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17250,7 +17425,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17263,7 +17438,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -17284,7 +17459,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17296,7 +17471,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17309,7 +17484,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -17344,7 +17519,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17356,7 +17531,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17369,7 +17544,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -17403,7 +17578,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17415,7 +17590,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17428,7 +17603,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -17458,7 +17633,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17470,7 +17645,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17483,7 +17658,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -17540,7 +17715,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17552,7 +17727,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17565,7 +17740,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -17700,7 +17875,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17712,7 +17887,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17725,7 +17900,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -17768,7 +17943,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17780,7 +17955,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17793,7 +17968,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -17834,7 +18009,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17846,7 +18021,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17859,7 +18034,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -17935,7 +18110,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17947,7 +18122,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17960,7 +18135,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Backup) GetTarget() string {
@@ -18031,7 +18206,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18043,7 +18218,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18056,7 +18231,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -18082,7 +18257,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18094,7 +18269,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18107,7 +18282,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -18129,7 +18304,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18141,7 +18316,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18154,7 +18329,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -18191,7 +18366,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18203,7 +18378,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18216,7 +18391,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -18250,7 +18425,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18262,7 +18437,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18275,7 +18450,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -18303,7 +18478,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18315,7 +18490,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18328,7 +18503,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -18410,7 +18585,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18422,7 +18597,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18435,7 +18610,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -18496,7 +18671,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18508,7 +18683,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18521,7 +18696,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -18540,7 +18715,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18552,7 +18727,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18565,7 +18740,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -18591,7 +18766,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18603,7 +18778,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18616,7 +18791,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Hold) GetTenant() string {
@@ -18679,7 +18854,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18691,7 +18866,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18704,7 +18879,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -18756,7 +18931,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18768,7 +18943,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18781,7 +18956,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Policy) GetTenant() string {
@@ -18923,7 +19098,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18935,7 +19110,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18948,7 +19123,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Connector) GetName() string {
@@ -18990,7 +19165,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19002,7 +19177,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19015,7 +19190,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -19044,7 +19219,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19056,7 +19231,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19069,7 +19244,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -19112,7 +19287,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19124,7 +19299,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19137,7 +19312,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -19222,7 +19397,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19234,7 +19409,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19247,7 +19422,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -19287,7 +19462,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19299,7 +19474,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19312,7 +19487,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -19378,7 +19553,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19390,7 +19565,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19403,7 +19578,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -19455,7 +19630,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19467,7 +19642,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19480,7 +19655,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *Quota) GetTenant() string {
@@ -19531,7 +19706,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19543,7 +19718,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19556,7 +19731,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -19607,7 +19782,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19619,7 +19794,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19632,7 +19807,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *List) GetTenant() string {
@@ -19723,7 +19898,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19735,7 +19910,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19748,7 +19923,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -19776,7 +19951,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19788,7 +19963,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19801,7 +19976,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -19842,7 +20017,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19854,7 +20029,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19867,7 +20042,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -19994,7 +20169,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20006,7 +20181,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20019,7 +20194,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Raised) GetSession() string {
@@ -20102,7 +20277,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20114,7 +20289,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20127,7 +20302,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -20169,7 +20344,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20181,7 +20356,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20194,7 +20369,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *ListVersion) GetId() string {
@@ -20370,7 +20545,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20382,7 +20557,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20395,7 +20570,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *ListFile) GetName() string {
@@ -20446,7 +20621,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20458,7 +20633,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20471,7 +20646,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -20555,6 +20730,7 @@ type Marks struct {
 	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`        // the document is on file with another face
 	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                   // a new selfie shows somebody else than the one that a finding is attached to
 	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                 // the selfie has a usable face, which has neither passed as live nor looks like a copy
+	SignedFace    bool                   `protobuf:"varint,440,opt,name=signed_face,json=signedFace,proto3" json:"signed_face,omitempty"`         // the selfie matches the portrait in a wallet's credential
 	ImportedFaces []string               `protobuf:"bytes,400,rep,name=imported_faces,json=importedFaces,proto3" json:"imported_faces,omitempty"` // the monitoring records whose faces have raised its suspicion
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -20562,7 +20738,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20574,7 +20750,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20587,7 +20763,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -20646,6 +20822,13 @@ func (x *Marks) GetUnproven() bool {
 	return false
 }
 
+func (x *Marks) GetSignedFace() bool {
+	if x != nil {
+		return x.SignedFace
+	}
+	return false
+}
+
 func (x *Marks) GetImportedFaces() []string {
 	if x != nil {
 		return x.ImportedFaces
@@ -20667,7 +20850,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20679,7 +20862,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20692,7 +20875,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *Past) GetApproved() bool {
@@ -20751,7 +20934,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20763,7 +20946,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20776,7 +20959,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *Finding) GetSession() string {
@@ -20875,7 +21058,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20887,7 +21070,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20900,7 +21083,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -20940,7 +21123,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20952,7 +21135,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20965,7 +21148,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *Filing) GetSession() string {
@@ -21028,7 +21211,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21040,7 +21223,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21053,7 +21236,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -21097,7 +21280,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21109,7 +21292,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21122,7 +21305,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -21257,7 +21440,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21269,7 +21452,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21282,7 +21465,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -21324,7 +21507,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21336,7 +21519,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21349,7 +21532,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -21387,7 +21570,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21399,7 +21582,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21412,7 +21595,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -21466,7 +21649,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21478,7 +21661,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21491,7 +21674,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -21513,7 +21696,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21525,7 +21708,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21538,7 +21721,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -21581,7 +21764,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21593,7 +21776,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21606,7 +21789,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -21651,7 +21834,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21663,7 +21846,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21676,7 +21859,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -21777,7 +21960,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21789,7 +21972,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21802,7 +21985,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *Impostor) GetSession() string {
@@ -22751,7 +22934,8 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xbb\t\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\x80\n" +
+	"\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -22774,7 +22958,8 @@ const file_command_proto_rawDesc = "" +
 	"\ftoken_issuer\x18\xc8\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\vtokenIssuer\x12I\n" +
 	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
-	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12:\n" +
+	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12C\n" +
+	"\fstatus_lists\x18\xb8\x03 \x01(\v2\x1f.gatehouse.command.TrustVersionR\vstatusLists\x12:\n" +
 	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\x12\"\n" +
 	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\x128\n" +
 	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\x12\x1e\n" +
@@ -22889,9 +23074,21 @@ const file_command_proto_rawDesc = "" +
 	"\aconsent\x18\x02 \x01(\v2\x1a.gatehouse.command.ConsentR\aconsent\x12\x17\n" +
 	"\ano_back\x18\x03 \x01(\bR\x06noBack\x12\x1b\n" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
-	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
+	"\x06resume\x18\x05 \x01(\bR\x06resume\"\xc6\x01\n" +
+	"\fChangeWallet\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\rR\arequest\x127\n" +
+	"\bevidence\x18\x03 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x12\n" +
+	"\x04code\x18\x04 \x01(\fR\x04code\x12\x18\n" +
+	"\aoutcome\x18\x05 \x01(\tR\aoutcome\x12\x1b\n" +
+	"\tno_selfie\x18\x06 \x01(\bR\bnoSelfie\"o\n" +
+	"\x06Wallet\x12\x1a\n" +
+	"\brequests\x18\x01 \x01(\rR\brequests\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\fR\x04code\x12\x18\n" +
+	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x1b\n" +
+	"\tno_selfie\x18\x04 \x01(\bR\bnoSelfie\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xbb\f\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xef\f\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -22947,7 +23144,8 @@ const file_command_proto_rawDesc = "" +
 	"detachedNs\x12\x1c\n" +
 	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\x12/\n" +
 	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
-	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x128\n" +
+	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\x122\n" +
+	"\x06wallet\x18\xb8\x03 \x01(\v2\x19.gatehouse.command.WalletR\x06wallet\x128\n" +
 	"\bimported\x18\xc0\x02 \x01(\v2\x1b.gatehouse.command.ImportedR\bimported\"\xdd\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -23693,7 +23891,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\x9c\x02\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xbe\x02\n" +
 	"\x05Marks\x12\x1c\n" +
 	"\tdocuments\x18\x01 \x03(\fR\tdocuments\x12\x12\n" +
 	"\x04live\x18\x02 \x01(\bR\x04live\x12\x1a\n" +
@@ -23703,7 +23901,9 @@ const file_command_proto_rawDesc = "" +
 	"\x0eother_identity\x18\x05 \x01(\bR\rotherIdentity\x12!\n" +
 	"\fother_holder\x18\x06 \x01(\bR\votherHolder\x12\x18\n" +
 	"\aswapped\x18\a \x01(\bR\aswapped\x12\x1a\n" +
-	"\bunproven\x18\b \x01(\bR\bunproven\x12&\n" +
+	"\bunproven\x18\b \x01(\bR\bunproven\x12 \n" +
+	"\vsigned_face\x18\xb8\x03 \x01(\bR\n" +
+	"signedFace\x12&\n" +
 	"\x0eimported_faces\x18\x90\x03 \x03(\tR\rimportedFaces\"\x88\x01\n" +
 	"\x04Past\x12\x1a\n" +
 	"\bapproved\x18\x01 \x01(\bR\bapproved\x12\x14\n" +
@@ -23823,7 +24023,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xcb=\n" +
+	"\bREPEATED\x10\x03*\xc6>\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -24013,6 +24213,8 @@ const file_command_proto_rawDesc = "" +
 	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x128\n" +
 	"\rSTORE_RECORDS\x10\xca\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fStoreRecords\xa2\xb5\x18\fstoreRecords\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase\x128\n" +
+	"\rCHANGE_WALLET\x10\xb8\x03\x1a$\x88\xb5\x18\b\x92\xb5\x18\fChangeWallet\xa2\xb5\x18\fchangeWallet\x12?\n" +
+	"\x11PUSH_STATUS_LISTS\x10\xb9\x03\x1a'\x88\xb5\x18\b\x92\xb5\x18\fProposeTrust\xa2\xb5\x18\x0fpushStatusLists\x128\n" +
 	"\rWITHDRAW_VOTE\x10\xcb\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fWithdrawVote\xa2\xb5\x18\fwithdrawVote\x12>\n" +
 	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
@@ -24035,7 +24237,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 277)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 279)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -24201,203 +24403,205 @@ var file_command_proto_goTypes = []any{
 	(*IssueLink)(nil),                     // 161: gatehouse.command.IssueLink
 	(*RedeemLink)(nil),                    // 162: gatehouse.command.RedeemLink
 	(*ChangeTicket)(nil),                  // 163: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 164: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 165: gatehouse.command.Session
-	(*Evidence)(nil),                      // 166: gatehouse.command.Evidence
-	(*Result)(nil),                        // 167: gatehouse.command.Result
-	(*Template)(nil),                      // 168: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 169: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 170: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 171: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 172: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 173: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 174: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 175: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 176: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 177: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 178: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 179: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 180: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 181: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 182: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 183: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 184: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 185: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 186: gatehouse.command.Replay
-	(*Head)(nil),                          // 187: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 188: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 189: gatehouse.command.Authority
-	(*Ring)(nil),                          // 190: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 191: gatehouse.command.Invitation
-	(*Member)(nil),                        // 192: gatehouse.command.Member
-	(*Location)(nil),                      // 193: gatehouse.command.Location
-	(*Webhook)(nil),                       // 194: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 195: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 196: gatehouse.command.Secret
-	(*Notice)(nil),                        // 197: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 198: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 199: gatehouse.command.Triage
-	(*Case)(nil),                          // 200: gatehouse.command.Case
-	(*Step)(nil),                          // 201: gatehouse.command.Step
-	(*Desk)(nil),                          // 202: gatehouse.command.Desk
-	(*User)(nil),                          // 203: gatehouse.command.User
-	(*Login)(nil),                         // 204: gatehouse.command.Login
-	(*Provider)(nil),                      // 205: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 206: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 207: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 208: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 209: gatehouse.command.Group
-	(*SetTier)(nil),                       // 210: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 211: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 212: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 213: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 214: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 215: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 216: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 217: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 218: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 219: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 220: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 221: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 222: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 223: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 224: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 225: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 226: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 227: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 228: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 229: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 230: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 231: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 232: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 233: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 234: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 235: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 236: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 237: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 238: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 239: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 240: gatehouse.command.Policy
-	(*Connector)(nil),                     // 241: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 242: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 243: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 244: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 245: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 246: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 247: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 248: gatehouse.command.Quota
-	(*Usage)(nil),                         // 249: gatehouse.command.Usage
-	(*List)(nil),                          // 250: gatehouse.command.List
-	(*ListContent)(nil),                   // 251: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 252: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 253: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 254: gatehouse.command.Raised
-	(*Identity)(nil),                      // 255: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 256: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 257: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 258: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 259: gatehouse.command.Marks
-	(*Past)(nil),                          // 260: gatehouse.command.Past
-	(*Finding)(nil),                       // 261: gatehouse.command.Finding
-	(*Basis)(nil),                         // 262: gatehouse.command.Basis
-	(*Filing)(nil),                        // 263: gatehouse.command.Filing
-	(*Person)(nil),                        // 264: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 265: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 266: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 267: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 268: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 269: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 270: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 271: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 272: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 273: gatehouse.command.Impostor
-	nil,                                   // 274: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 275: gatehouse.command.Event.FactsEntry
-	nil,                                   // 276: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 277: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 278: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 279: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 280: google.protobuf.FieldOptions
+	(*ChangeWallet)(nil),                  // 164: gatehouse.command.ChangeWallet
+	(*Wallet)(nil),                        // 165: gatehouse.command.Wallet
+	(*ExtendTicket)(nil),                  // 166: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 167: gatehouse.command.Session
+	(*Evidence)(nil),                      // 168: gatehouse.command.Evidence
+	(*Result)(nil),                        // 169: gatehouse.command.Result
+	(*Template)(nil),                      // 170: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 171: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 172: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 173: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 174: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 175: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 176: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 177: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 178: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 179: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 180: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 181: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 182: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 183: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 184: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 185: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 186: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 187: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 188: gatehouse.command.Replay
+	(*Head)(nil),                          // 189: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 190: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 191: gatehouse.command.Authority
+	(*Ring)(nil),                          // 192: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 193: gatehouse.command.Invitation
+	(*Member)(nil),                        // 194: gatehouse.command.Member
+	(*Location)(nil),                      // 195: gatehouse.command.Location
+	(*Webhook)(nil),                       // 196: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 197: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 198: gatehouse.command.Secret
+	(*Notice)(nil),                        // 199: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 200: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 201: gatehouse.command.Triage
+	(*Case)(nil),                          // 202: gatehouse.command.Case
+	(*Step)(nil),                          // 203: gatehouse.command.Step
+	(*Desk)(nil),                          // 204: gatehouse.command.Desk
+	(*User)(nil),                          // 205: gatehouse.command.User
+	(*Login)(nil),                         // 206: gatehouse.command.Login
+	(*Provider)(nil),                      // 207: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 208: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 209: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 210: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 211: gatehouse.command.Group
+	(*SetTier)(nil),                       // 212: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 213: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 214: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 215: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 216: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 217: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 218: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 219: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 220: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 221: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 222: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 223: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 224: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 225: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 226: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 227: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 228: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 229: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 230: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 231: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 232: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 233: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 234: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 235: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 236: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 237: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 238: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 239: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 240: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 241: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 242: gatehouse.command.Policy
+	(*Connector)(nil),                     // 243: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 244: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 245: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 246: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 247: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 248: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 249: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 250: gatehouse.command.Quota
+	(*Usage)(nil),                         // 251: gatehouse.command.Usage
+	(*List)(nil),                          // 252: gatehouse.command.List
+	(*ListContent)(nil),                   // 253: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 254: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 255: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 256: gatehouse.command.Raised
+	(*Identity)(nil),                      // 257: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 258: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 259: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 260: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 261: gatehouse.command.Marks
+	(*Past)(nil),                          // 262: gatehouse.command.Past
+	(*Finding)(nil),                       // 263: gatehouse.command.Finding
+	(*Basis)(nil),                         // 264: gatehouse.command.Basis
+	(*Filing)(nil),                        // 265: gatehouse.command.Filing
+	(*Person)(nil),                        // 266: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 267: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 268: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 269: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 270: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 271: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 272: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 273: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 274: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 275: gatehouse.command.Impostor
+	nil,                                   // 276: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 277: gatehouse.command.Event.FactsEntry
+	nil,                                   // 278: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 279: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 280: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 281: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 282: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	274, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	275, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	175, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	189, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	276, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	277, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	177, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	191, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	151, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	152, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
 	151, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
 	152, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	175, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	177, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
 	151, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	175, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	177, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
 	152, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	165, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	167, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
 	154, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	166, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	168, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	166, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	168, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
 	130, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	119, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	262, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	168, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	166, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	247, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	264, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	170, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	168, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	249, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	154, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	276, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	167, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	168, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	199, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	278, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	169, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	170, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	201, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	41,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	39,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	119, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	121, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	262, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	259, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	261, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	266, // 42: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	277, // 43: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	264, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	261, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	263, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	268, // 42: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	279, // 43: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	41,  // 44: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	193, // 45: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	195, // 45: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	121, // 46: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	262, // 47: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	266, // 48: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	264, // 47: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	268, // 48: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
 	41,  // 49: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	199, // 50: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	201, // 50: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	119, // 51: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	278, // 52: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	280, // 52: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	60,  // 53: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	54,  // 54: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	54,  // 55: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	247, // 56: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	249, // 56: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	55,  // 57: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	58,  // 58: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	185, // 59: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	187, // 59: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	154, // 60: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	168, // 61: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	188, // 62: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	189, // 63: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	189, // 64: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	170, // 61: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	190, // 62: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	191, // 63: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	191, // 64: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
 	75,  // 65: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	190, // 66: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	191, // 67: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	192, // 68: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	193, // 69: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	194, // 70: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	192, // 66: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	193, // 67: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	194, // 68: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	195, // 69: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	196, // 70: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	87,  // 71: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	203, // 72: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	204, // 73: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	205, // 72: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	206, // 73: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	92,  // 74: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	205, // 75: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	240, // 76: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	248, // 77: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	207, // 75: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	242, // 76: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	250, // 77: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	100, // 78: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	154, // 79: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	3,   // 80: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -24412,189 +24616,192 @@ var file_command_proto_depIdxs = []int32{
 	111, // 89: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	3,   // 90: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	3,   // 91: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	256, // 92: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	258, // 92: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	154, // 93: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	252, // 94: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	254, // 94: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 95: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	119, // 96: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	258, // 97: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	254, // 98: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	254, // 99: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	199, // 100: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	260, // 97: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	256, // 98: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	256, // 99: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	201, // 100: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	125, // 101: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	126, // 102: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	125, // 103: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	254, // 104: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	256, // 104: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	41,  // 105: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	199, // 106: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	201, // 106: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	130, // 107: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	41,  // 108: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	199, // 109: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	201, // 109: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	154, // 110: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	254, // 111: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	247, // 112: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	256, // 111: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	249, // 112: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
 	3,   // 113: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	247, // 114: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	249, // 114: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
 	3,   // 115: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
 	131, // 116: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
 	129, // 117: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
 	135, // 118: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	166, // 119: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	168, // 120: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	262, // 121: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	272, // 122: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	259, // 123: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	168, // 119: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	170, // 120: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	264, // 121: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	274, // 122: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	261, // 123: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
 	135, // 124: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
 	156, // 125: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	139, // 126: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	145, // 127: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
 	149, // 128: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	186, // 129: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	188, // 129: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	15,  // 130: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	101, // 131: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	242, // 132: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	244, // 132: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	114, // 133: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	109, // 134: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	112, // 135: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
 	113, // 136: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	208, // 137: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	210, // 137: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
 	153, // 138: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
 	100, // 139: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
 	100, // 140: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	35,  // 141: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 142: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 143: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	153, // 144: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	153, // 145: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	155, // 146: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 147: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	157, // 148: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	158, // 149: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	159, // 150: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	159, // 151: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	166, // 152: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	160, // 153: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 154: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	259, // 155: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	260, // 156: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	134, // 157: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 158: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	174, // 159: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	170, // 160: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	174, // 161: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	173, // 162: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	173, // 163: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	175, // 164: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	175, // 165: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 166: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	175, // 167: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	175, // 168: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	178, // 169: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	179, // 170: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	182, // 171: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	182, // 172: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	182, // 173: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	166, // 174: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 175: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	193, // 176: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	196, // 177: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	194, // 178: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	199, // 179: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 180: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	201, // 181: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	166, // 182: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	201, // 183: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 184: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	193, // 185: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	153, // 186: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	209, // 187: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	208, // 188: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	152, // 189: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	209, // 190: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	213, // 191: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	213, // 192: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	212, // 193: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	218, // 194: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	228, // 195: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	151, // 196: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	152, // 197: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	203, // 198: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	94,  // 199: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	231, // 200: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	238, // 201: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	239, // 202: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	228, // 203: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	227, // 204: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 205: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 206: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	229, // 207: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	231, // 208: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	231, // 209: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	231, // 210: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 211: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 212: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	235, // 213: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	233, // 214: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	231, // 215: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 216: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 217: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	238, // 218: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 219: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 220: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	195, // 221: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	241, // 222: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	196, // 223: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 224: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 225: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	247, // 226: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	246, // 227: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	245, // 228: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 229: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	256, // 230: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	256, // 231: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	256, // 232: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	253, // 233: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	252, // 234: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	247, // 235: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	251, // 236: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	253, // 237: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	199, // 238: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	257, // 239: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 240: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 241: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	252, // 242: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 243: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	247, // 244: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	201, // 245: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	259, // 246: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	260, // 247: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	261, // 248: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	119, // 249: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	254, // 250: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	265, // 251: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	265, // 252: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	268, // 253: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	262, // 254: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	265, // 255: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	263, // 256: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	168, // 257: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	199, // 258: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	262, // 259: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	273, // 260: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	130, // 261: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	168, // 262: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	166, // 263: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	279, // 264: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	279, // 265: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	279, // 266: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	279, // 267: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	280, // 268: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 269: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	270, // [270:270] is the sub-list for method output_type
-	270, // [270:270] is the sub-list for method input_type
-	269, // [269:270] is the sub-list for extension type_name
-	264, // [264:269] is the sub-list for extension extendee
-	0,   // [0:264] is the sub-list for field type_name
+	100, // 141: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	35,  // 142: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 143: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 144: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	153, // 145: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	153, // 146: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	155, // 147: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 148: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	157, // 149: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	158, // 150: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	159, // 151: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	168, // 152: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	159, // 153: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	168, // 154: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	160, // 155: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 156: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	261, // 157: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	262, // 158: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	165, // 159: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	134, // 160: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 161: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	176, // 162: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	172, // 163: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	176, // 164: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	175, // 165: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	175, // 166: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	177, // 167: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	177, // 168: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 169: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	177, // 170: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	177, // 171: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	180, // 172: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	181, // 173: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	184, // 174: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	184, // 175: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	184, // 176: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	168, // 177: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 178: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	195, // 179: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	198, // 180: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	196, // 181: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	201, // 182: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 183: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	203, // 184: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	168, // 185: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	203, // 186: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 187: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	195, // 188: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	153, // 189: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	211, // 190: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	210, // 191: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	152, // 192: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	211, // 193: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	215, // 194: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	215, // 195: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	214, // 196: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	220, // 197: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	230, // 198: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	151, // 199: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	152, // 200: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	205, // 201: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	94,  // 202: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	233, // 203: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	240, // 204: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	241, // 205: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	230, // 206: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	229, // 207: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 208: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 209: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	231, // 210: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	233, // 211: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	233, // 212: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	233, // 213: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 214: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 215: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	237, // 216: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	235, // 217: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	233, // 218: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 219: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 220: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	240, // 221: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 222: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 223: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	197, // 224: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	243, // 225: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	198, // 226: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 227: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 228: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	249, // 229: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	248, // 230: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	247, // 231: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 232: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	258, // 233: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	258, // 234: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	258, // 235: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	255, // 236: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	254, // 237: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	249, // 238: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	253, // 239: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	255, // 240: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	201, // 241: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	259, // 242: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 243: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 244: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	254, // 245: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 246: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	249, // 247: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	203, // 248: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	261, // 249: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	262, // 250: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	263, // 251: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	119, // 252: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	256, // 253: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	267, // 254: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	267, // 255: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	270, // 256: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	264, // 257: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	267, // 258: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	265, // 259: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	170, // 260: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	201, // 261: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	264, // 262: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	275, // 263: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	130, // 264: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	170, // 265: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	168, // 266: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	281, // 267: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	281, // 268: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	281, // 269: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	281, // 270: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	282, // 271: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 272: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	273, // [273:273] is the sub-list for method output_type
+	273, // [273:273] is the sub-list for method input_type
+	272, // [272:273] is the sub-list for extension type_name
+	267, // [267:272] is the sub-list for extension extendee
+	0,   // [0:267] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -24611,7 +24818,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   277,
+			NumMessages:   279,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

@@ -293,6 +293,10 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"AdvanceChallenge.is_attack":        8,
 
 	"ChangePolicy.changes_proof_layouts": 8,
+
+	"Session.wallet":      8,
+	"Marks.signed_face":   8,
+	"Tenant.status_lists": 8,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

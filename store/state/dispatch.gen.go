@@ -291,6 +291,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.dismissFinding(payload.(*command.DismissFinding))
 	case command.Type_EXPIRE_SESSION:
 		return a.expireSession(payload.(*command.ExpireSession))
+	case command.Type_CHANGE_WALLET:
+		return a.changeWallet(payload.(*command.ChangeWallet))
+	case command.Type_PUSH_STATUS_LISTS:
+		return a.pushStatusLists(payload.(*command.ProposeTrust))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -136,3 +136,38 @@ func matchesOfOthers(r scanner, tenant string, person []string, entries map[entr
 	slices.SortFunc(found, func(a, b EarlierMatch) int { return bytes.Compare(a.key(tenant), b.key(tenant)) })
 	return found, nil
 }
+
+// Accused is a session that a confirmed finding or a blocklist entry is about.
+type Accused struct {
+	Subject string // that has the finding or the entry
+	Source  string // the session of a finding, or the entry
+	Session string
+	SinceNs int64
+}
+
+// AllAccused returns those of a tenant.
+func (v *View) AllAccused(tenant string) (all []Accused, err error) {
+	v.scan(findings, append(key(tenant), 0), nil, func(k, row []byte) bool {
+		if !bytes.Contains(row, []byte(FindingConfirmed)) { // most are not, and need not be decoded
+			return true
+		}
+		f := &command.Finding{}
+		if err = proto.Unmarshal(row, f); err != nil {
+			err = corruptRowError(findings, k, err)
+		} else if f.State == FindingConfirmed {
+			all = append(all, Accused{splitKey(k, 3)[1], f.Session, f.Session, f.SinceNs})
+		}
+		return err == nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	entries, err := v.Blocklist(tenant, "", math.MaxInt)
+	for _, b := range entries {
+		if b.Session != "" {
+			all = append(all, Accused{b.Subject, b.Id, b.Session, b.CreatedNs})
+		}
+	}
+	return all, err
+}

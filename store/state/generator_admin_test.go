@@ -56,6 +56,11 @@ func (g *generator) trustMove() {
 	v := &command.TrustVersion{Id: g.name("lst"), Blob: g.name("blob")}
 	u := &command.Subject{Id: g.name("sub"), Tenant: "ten_a"}
 	u.Key = g.subjectKey(u.Id)
+	if g.knows(8) && g.oneIn(3) {
+		against := oneOf(g, t.GetStatusLists().GetId(), t.GetStatusLists().GetId(), "other")
+		g.step(g.command(command.Type_PUSH_STATUS_LISTS, "ten_a", &command.ProposeTrust{Version: v, Subject: u, Against: against}))
+		return
+	}
 	g.step(g.asStaff(g.command(command.Type_PROPOSE_TRUST, "ten_a", &command.ProposeTrust{Version: v, Subject: u, Against: state.NewestTrust(t).GetId()})))
 	for _, who := range staff()[:g.r.IntN(3)] {
 		g.step(by(who, g.command(command.Type_SETTLE_TRUST, "ten_a", &command.SettleTrust{Version: v.Id, Approve: !g.oneIn(4)})))

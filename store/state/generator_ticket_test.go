@@ -30,6 +30,11 @@ func (g *generator) ticketMove() {
 	if !s.Retakes || g.find(s.Id).GetTicket() == nil { // before version 5, no customer proposes anything
 		return
 	}
+	for g.knows(8) && g.oneIn(2) {
+		for _, p := range g.walletChanges(g.find(s.Id)) {
+			asCustomer(command.Type_CHANGE_WALLET, p)
+		}
+	}
 	for _, slot := range []string{state.SlotFront, oneOf(g, state.SlotBack, state.SlotSelfie), state.SlotFront} {
 		p := &command.AddEvidence{}
 		must(g.t, proto.Unmarshal(g.evidence(s.Id, slot, len(g.log)).Payload, p))
@@ -42,4 +47,19 @@ func (g *generator) ticketMove() {
 	submit := g.submit(s.Id)
 	submit.Actor = &command.Actor{Type: state.ActorCustomer, Id: link, Authn: "ticket"}
 	g.step(submit)
+}
+
+// walletChanges returns a customer's refusal of a wallet, or its response, after which a browser may return.
+func (g *generator) walletChanges(s *command.Session) []*command.ChangeWallet {
+	first := &command.ChangeWallet{Session: s.GetId(), Request: s.GetWallet().GetRequests()}
+	if g.oneIn(4) {
+		first.Outcome = "declined"
+		return []*command.ChangeWallet{first}
+	}
+
+	p := &command.AddEvidence{}
+	must(g.t, proto.Unmarshal(g.evidence(s.GetId(), state.SlotWallet, len(g.log)).Payload, p))
+	first.Evidence, first.Code = p.Evidence, hash(p.Evidence.Id)
+	back := &command.ChangeWallet{Session: s.GetId(), Code: first.Code, Outcome: oneOf(g, state.WalletPresented, "expired"), NoSelfie: g.oneIn(2)}
+	return []*command.ChangeWallet{first, back, first}[:1+g.r.IntN(3)]
 }

@@ -30,14 +30,14 @@ func (a *applier) changeRecord(s *command.Session, change func(*Record)) error {
 // newEntry returns an entry with the fields that a proposer sets.
 func (a *applier) newEntry(s *command.Session, change *command.PersonChange, people uint32) (*command.PersonEntry, error) {
 	from := change.Entry
-	isFace := from.GetFace() == "" || from.Face == FacePortrait || (from.Face == FaceSelfie && VerifiesPerson(s))
+	isFace := from.GetFace() == "" || from.Face == FacePortrait || (from.Face == FaceSelfie && GivesFace(s))
 	isDisplacing := change.ReplacesFace || len(change.EarlierHolders) > 0
 	switch {
 	case len(from.GetSealed()) == 0 || from.Session != s.Id || !isFace || !areIndexes(from.Documents):
 		return nil, refuse(Malformed)
 	case IsMonitoring(s) || IsReauthentication(s), len(change.EarlierHolders) > MaxHeld:
 		return nil, refuse(Malformed)
-	case isDisplacing && people < twoPeople:
+	case isDisplacing && (people < twoPeople || HasWallet(s)):
 		return nil, refuse(Malformed)
 	}
 

@@ -123,6 +123,7 @@ func (r *Record) addDerived(s *command.Session, steps []*command.Step, weighed [
 		if HasImportedFace(s) {
 			e.Face = FaceImported
 		}
+	case LacksSignedFace(s):
 	case VerifiesPerson(s):
 		e.Face = FaceSelfie
 	default:

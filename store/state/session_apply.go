@@ -177,7 +177,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if i >= 0 && s.Evidence[i].Challenged {
 		return refuse(TriesUsedUp)
 	}
-	if !isValidName(e.Id) || !isValidName(e.Blob) || !AcceptsSlot(s.Kind, e.Slot) {
+	if !isValidName(e.Id) || !isValidName(e.Blob) || !TakesSlot(s, e.Slot) {
 		return refuse(Malformed)
 	}
 	t, err := a.loadTenant()
@@ -198,6 +198,12 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	e.OnArrival = e.Refused != ""
 	if err := a.chargeAdvice(s, e, p.MaxReauthentications); err != nil {
 		return err
+	}
+	if isOfDocument(e) {
+		if err := a.dropWalletResponse(s); err != nil {
+			return err
+		}
+		i = slices.IndexFunc(s.Evidence, func(o *command.Evidence) bool { return o.Slot == e.Slot })
 	}
 	if resolvesMissingBack(s, e.Slot) {
 		s.BackMissing = ""
@@ -260,7 +266,7 @@ func (a *applier) submitSession(p *command.Submit) error {
 		return refuse(SessionClosed)
 	}
 	isCharged := IsAdvised(EvidenceIn(s, SlotSelfie))
-	if err := a.closeEvidence(s); err != nil {
+	if err := cmp.Or(a.closeEvidence(s), a.dropWalletResponse(s)); err != nil {
 		return err
 	}
 	if err := a.beginAttempt(s, p.MaxReauthentications, isCharged); err != nil {

@@ -52,7 +52,7 @@ func (a *applier) advanceChallenge(p *command.AdvanceChallenge) error {
 		return refuse(StaleAttempt)
 	case IsChallengeOver(s), next.Draws > MaxChallengeDraws:
 		return refuse(TriesUsedUp)
-	case !NeedsSelfie(s.Kind), next.Draws < old.GetDraws(), next.Failures < old.GetFailures(), next.Passed && len(next.Running) > 0:
+	case !TakesSelfie(s), next.Draws < old.GetDraws(), next.Failures < old.GetFailures(), next.Passed && len(next.Running) > 0:
 		return refuse(Malformed)
 	}
 	for _, frame := range p.Frames {

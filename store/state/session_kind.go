@@ -41,5 +41,5 @@ func VerifiesPerson(s *command.Session) bool {
 
 // GivesFace reports whether a session on file says what the customer looks like.
 func GivesFace(s *command.Session) bool {
-	return VerifiesPerson(s) || HasImportedFace(s) && !s.Past.GetRevoked()
+	return (VerifiesPerson(s) && !LacksSignedFace(s)) || (HasImportedFace(s) && !s.Past.GetRevoked())
 }

@@ -129,7 +129,7 @@ const sinceFreeOutages = 6
 func (a *applier) settleAttempts(s *command.Session) error {
 	isOutage := s.State == InReview && a.isVersionActive(sinceFreeOutages) &&
 		slices.Equal(slices.Compact(slices.Clone(s.Reasons)), []string{ReasonNoConnector})
-	approved, failed := s.State == Approved && NeedsSelfie(s.Kind), (s.State == Failed || isOutage) && IsReauthentication(s)
+	approved, failed := s.State == Approved && NeedsSelfie(s.Kind) && !LacksSignedFace(s), (s.State == Failed || isOutage) && IsReauthentication(s)
 	if !approved && !failed || !a.isVersionActive(sinceKinds) {
 		return nil
 	}

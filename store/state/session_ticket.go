@@ -120,6 +120,9 @@ func (a *applier) issueLink(p *command.IssueLink) error {
 	if t.Holder != "" {
 		revokeChallenge(s)
 	}
+	if err := a.dropWalletResponse(s); err != nil {
+		return err
+	}
 	if len(p.Journey) > 0 {
 		t.Journey = p.Journey
 	}
@@ -143,6 +146,9 @@ func (a *applier) redeemLink(p *command.RedeemLink) error {
 		t.RedeemedNs = a.ProposedAtNs
 	} else if a.isVersionActive(sinceJourneys) {
 		t.Follower = cmp.Or(t.Follower, t.Holder)
+	}
+	if err := a.dropWalletResponse(s); err != nil { // it was for another browser
+		return err
 	}
 	t.Holder, t.Claim, t.StaffAskedNs = p.Link, p.Claim, 0
 	t.HolderUntilNs = min(a.ProposedAtNs+int64(TicketIdle), t.RedeemedNs+int64(TicketLife))

@@ -21,7 +21,7 @@ func (v *View) SupportsUnfinished() bool { return v.Version() >= sinceRecords }
 // HasUndecidedDocument reports whether an open session has got a side of a real document since its last decision, if any.
 func HasUndecidedDocument(s *command.Session) bool {
 	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool {
-		return e.Tries > 0 && (MayShowName(e) || isSetAsideSide(e)) // a reviewer's request resets the tries
+		return e.Tries > 0 && (MayShowName(e) || isSetAsideSide(e) || e.Slot == SlotWallet) // a reviewer's request resets the tries
 	})
 }
 
@@ -31,12 +31,9 @@ func MayHoldFinding(s *command.Session) bool { return HasUndecidedDocument(s) ||
 // IsIncomplete reports whether a session has a side of a document or an attack, but has never got all the pictures that its kind needs.
 func IsIncomplete(s *command.Session) bool {
 	hasBegun := slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool {
-		return MayShowName(e) || isSetAsideSide(e) || e.Judged == JudgedAttack
+		return MayShowName(e) || isSetAsideSide(e) || e.Slot == SlotWallet || e.Judged == JudgedAttack
 	})
-	return hasBegun && !IsMonitoring(s) && slices.ContainsFunc(RequiredSlots(s.Kind), func(slot string) bool {
-		isDiscarded := slot == SlotSelfie && s.DiscardSelfie
-		return EvidenceIn(s, slot) == nil && !isDiscarded
-	})
+	return hasBegun && !IsMonitoring(s) && slices.ContainsFunc(MissingSlots(s), func(slot string) bool { return slot != SlotSelfie || !s.DiscardSelfie })
 }
 
 // closeEvidence refuses the submission of a session that waits for a picture. Only a node may submit it as it is, which it does
@@ -51,10 +48,9 @@ func (a *applier) closeEvidence(s *command.Session) error {
 		waiveRetakes(s)
 	}
 	a.leaveToVerification(s)
-	for _, slot := range RequiredSlots(s.Kind) {
-		if e := EvidenceIn(s, slot); e == nil || e.Refused != "" {
-			return refuse(EvidenceMissing)
-		}
+	isRefused := func(slot string) bool { return EvidenceIn(s, slot).GetRefused() != "" }
+	if len(MissingSlots(s)) > 0 || slices.ContainsFunc(RequiredSlots(s.Kind), isRefused) {
+		return refuse(EvidenceMissing)
 	}
 	if s.Retakes && firstSlotToRetake(s) != "" {
 		return refuse(EvidenceMissing)

@@ -12,6 +12,7 @@ const (
 	SlotBack   = "document_back" // the only slot that a session can ask for although it has no picture yet
 	SlotSelfie = "selfie"
 	SlotChip   = "chip"
+	SlotWallet = "wallet"
 	// FramePrefix starts the slot of a liveness frame; its number follows.
 	FramePrefix = "liveness_frame_"
 )
@@ -24,6 +25,7 @@ const (
 	PictureSlot SlotKind = iota + 1 // a photo or scan, which can be asked for again
 	FrameSlot                       // a picture from a video of the customer
 	ChipSlot                        // all files of one reading of a document's chip
+	WalletSlot                      // a wallet's presentation, in place of the document's pictures
 )
 
 // Size limits of evidence.
@@ -31,6 +33,7 @@ const (
 	maxPictureBytes = 100 << 20 // as much as the engine decodes
 	maxFrameBytes   = 20 << 20  // more than any video frame needs
 	maxChipBytes    = 4 << 20   // chips hold a few hundred KiB at most
+	maxWalletBytes  = 4 << 20   // twice the limit of a wallet's response
 )
 
 // sinceChip is the version from which a session has a nonce and accepts chip data.
@@ -58,6 +61,7 @@ func Slots() []Slot {
 		{FramePrefix + "4", FrameSlot, 2, maxFrameBytes, false, 1},
 		{FramePrefix + "5", FrameSlot, 2, maxFrameBytes, false, 1},
 		{SlotChip, ChipSlot, 3, maxChipBytes, false, sinceChip},
+		{SlotWallet, WalletSlot, 0, maxWalletBytes, false, sinceWallets}, // no upload can fill it
 	}
 }
 
@@ -88,6 +92,11 @@ func SlotsOfKind(kind SlotKind) []string {
 // RequiredSlots returns the slots that a session of a kind must fill before it is submitted.
 func RequiredSlots(kind string) []string {
 	return slotNames(func(s Slot) bool { return s.Required && AcceptsSlot(kind, s.Name) })
+}
+
+// MissingSlots returns the slots that a session must still fill before it is submitted.
+func MissingSlots(s *command.Session) []string {
+	return slices.DeleteFunc(RequiredSlots(s.Kind), func(slot string) bool { return !TakesSlot(s, slot) || EvidenceIn(s, slot) != nil })
 }
 
 func slotNames(keep func(Slot) bool) (names []string) {

@@ -193,6 +193,7 @@ func (a *applier) emptySession(s *command.Session) error {
 		return err
 	}
 	s.Metadata, s.Pairs, s.Expected, s.ChipNonce, s.Imported = nil, nil, nil, nil, nil
+	s.Wallet = nil
 	if s.Challenge = nil; s.Ticket != nil {
 		s.Ticket.Journey = nil
 	}

@@ -24,6 +24,32 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkTrustVersion(p); err != nil {
+		return err
+	}
+	isOfOther := t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != a.Actor.GetId()
+	if isOfOther || NewestTrust(t).GetId() != p.Against {
+		return refuse(PolicyChanged)
+	}
+	return a.replaceTrustVersion(t, &t.TrustWaiting, p)
+}
+
+// pushStatusLists replaces the tenant's status lists. Its proposer has compared them with those that it names.
+func (a *applier) pushStatusLists(p *command.ProposeTrust) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	if err := a.checkTrustVersion(p); err != nil {
+		return err
+	}
+	if t.StatusLists.GetId() != p.Against {
+		return refuse(SearchAgain)
+	}
+	return a.replaceTrustVersion(t, &t.StatusLists, p)
+}
+
+func (a *applier) checkTrustVersion(p *command.ProposeTrust) error {
 	v, u := p.Version, p.Subject
 	switch {
 	case !isValidName(v.GetId()) || !isValidName(v.Blob) || len(v.StaleItem) > maxName || !isValidName(u.GetId()),
@@ -33,12 +59,16 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 		return refuse(Exists)
 	case !a.hasCurrentKeyEpoch(u):
 		return refuse(KeyEnded)
-	case t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != a.Actor.GetId(), NewestTrust(t).GetId() != p.Against:
-		return refuse(PolicyChanged)
 	}
-	a.deleteTrustVersion(t.TrustWaiting)
+	return nil
+}
+
+// replaceTrustVersion puts a new version into one of the tenant's places for them.
+func (a *applier) replaceTrustVersion(t *command.Tenant, place **command.TrustVersion, p *command.ProposeTrust) error {
+	v, u := p.Version, p.Subject
+	a.deleteTrustVersion(*place)
 	v.Subject, v.By, v.AtNs, v.ApprovedBy, v.ApprovedNs = u.Id, a.Actor, a.ProposedAtNs, nil, 0
-	t.TrustWaiting, u.List = v, trustOwner
+	*place, u.List = v, trustOwner
 	a.put(blobs, key(v.Blob), key(a.Tenant, trustOwner))
 	a.answer.Id, a.answer.Named = v.Id, append(a.answer.Named, v.Blob)
 	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(tenants, key(a.Tenant), t))
@@ -88,8 +118,10 @@ func NewestTrust(t *command.Tenant) *command.TrustVersion {
 	return t.Trust
 }
 
-func trustVersions(t *command.Tenant) []*command.TrustVersion {
-	return slices.DeleteFunc([]*command.TrustVersion{t.GetTrust(), t.GetTrustWaiting()}, func(v *command.TrustVersion) bool { return v == nil })
+// TrustVersions returns those that a tenant has, with that of its status lists.
+func TrustVersions(t *command.Tenant) []*command.TrustVersion {
+	all := []*command.TrustVersion{t.GetTrust(), t.GetTrustWaiting(), t.GetStatusLists()}
+	return slices.DeleteFunc(all, func(v *command.TrustVersion) bool { return v == nil })
 }
 
 // DescribeStaleTrust names the tenants whose trust store has a stale item at time ns, each with the item that has
@@ -110,17 +142,17 @@ func (v *View) DescribeStaleTrust(ns int64) (string, error) {
 func (m *restoreMerger) mergeTrust() error {
 	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
 		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
-		if err != nil || len(trustVersions(then))+len(trustVersions(now)) == 0 {
+		if err != nil || len(TrustVersions(then))+len(TrustVersions(now)) == 0 {
 			return err
 		}
 		if !proto.Equal(then.GetTrust(), now.Trust) || !proto.Equal(then.GetTrustWaiting(), now.TrustWaiting) {
 			m.report.add(trustKept, now.Id, "", "The trust store is the newest one.")
 		}
 		a := m.newApplier(now.Id)
-		for _, v := range trustVersions(then) {
+		for _, v := range TrustVersions(then) {
 			a.deleteTrustVersion(v)
 		}
-		for _, v := range trustVersions(now) {
+		for _, v := range TrustVersions(now) {
 			a.put(subjects, key(now.Id, v.Subject), m.newestRows.get(subjects, key(now.Id, v.Subject)))
 			a.put(blobs, key(v.Blob), key(now.Id, trustOwner))
 			if old := m.rows.get(subjects, key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.get(subjects, key(now.Id, v.Subject))) {
@@ -150,7 +182,7 @@ func (m *restoreMerger) dropTrustProposals() error {
 // checkTrust checks that each version of the trust store has its key and its blob.
 func (c *checker) checkTrust(tenant string) error {
 	at := describeRow(tenants, key(tenant))
-	for _, v := range trustVersions(loadOrNil[command.Tenant](c, tenants, tenant)) {
+	for _, v := range TrustVersions(loadOrNil[command.Tenant](c, tenants, tenant)) {
 		u := loadOrNil[command.Subject](c, subjects, tenant, v.Subject)
 		err := c.expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.get(blobs, key(v.Blob))) == string(key(tenant, trustOwner)),
 			"trust store", at, "the subject or the file of version %s is missing or belongs to another owner", v.Id)
@@ -167,6 +199,6 @@ func (c *checker) checkTrust(tenant string) error {
 
 // isTrustPart reports whether name is the blob or the subject of a version of the tenant's trust store.
 func (c *checker) isTrustPart(tenant, name string) bool {
-	return slices.ContainsFunc(trustVersions(loadOrNil[command.Tenant](c, tenants, tenant)),
+	return slices.ContainsFunc(TrustVersions(loadOrNil[command.Tenant](c, tenants, tenant)),
 		func(v *command.TrustVersion) bool { return v.Blob == name || v.Subject == name })
 }

@@ -65,7 +65,7 @@ func (d *data) Direction() string {
 
 // IsStep reports whether the customer is in the middle of the flow, where help is on offer.
 func (d *data) IsStep() bool {
-	return slices.Contains([]State{Consent, Front, Back, Selfie, Challenge, Ready}, d.State)
+	return slices.Contains([]State{Consent, Wallet, Front, Back, Selfie, Challenge, Ready}, d.State)
 }
 
 // RunsChallenge reports whether the script runs the challenge. In the state Selfie, it takes that picture first.
@@ -113,7 +113,7 @@ func (d *data) Progress() *progress {
 	p, isPast := &progress{}, false
 	for _, part := range []struct{ exists, isCurrent bool }{
 		{true, d.State == Consent},
-		{d.HasDocument, d.State == Front || d.State == Back},
+		{d.HasDocument, d.State == Wallet || d.State == Front || d.State == Back},
 		{d.HasSelfie, d.State == Selfie || d.State == Challenge},
 	} {
 		if !part.exists && !part.isCurrent {
@@ -151,6 +151,9 @@ func (d *data) TermsPassages() (all []passage) {
 func (d *data) QR() template.URL {
 	return template.URL("data:image/png;base64," + base64.StdEncoding.EncodeToString(d.Move.QR))
 }
+
+// WalletLink returns Links.Wallet, whose scheme a template would refuse.
+func (d *data) WalletLink() template.URL { return template.URL(d.Links.Wallet) }
 
 // Minutes returns a duration in whole minutes, at least one.
 func (d *data) Minutes(t time.Duration) int { return max(1, int(t.Round(time.Minute).Minutes())) }

@@ -9,6 +9,7 @@ type State string
 const (
 	Start     State = "start" // the link was opened but not redeemed; it offers the languages
 	Consent   State = "consent"
+	Wallet    State = "wallet" // offers that in place of the document's pictures
 	Front     State = "document_front"
 	Back      State = "document_back"
 	Selfie    State = "selfie"
@@ -37,12 +38,14 @@ const (
 	Unavailable State = "unavailable" // worth another try
 	NoCookie    State = "no_cookie"   // the browser did not keep the token
 	Tab         State = "tab"         // a frame cannot keep the token, so it offers a new tab, and follows that
+	// OtherBrowser is where a wallet has sent the customer, if that is not the browser in which they began.
+	OtherBrowser State = "other_browser"
 )
 
 // States returns every state.
 func States() []State {
-	return []State{Start, Consent, Front, Back, Selfie, Challenge, Ready, Checking, Done, Help, Device, Staff, StaffAsked, Declined, Leave,
-		Expired, Used, Moved, Cancelled, Unavailable, NoCookie, Tab}
+	return []State{Start, Consent, Wallet, Front, Back, Selfie, Challenge, Ready, Checking, Done, Help, Device, Staff, StaffAsked, Declined, Leave,
+		Expired, Used, Moved, Cancelled, Unavailable, NoCookie, Tab, OtherBrowser}
 }
 
 // Problem names a request that the customer can correct. The page says it in the customer's language.
@@ -56,6 +59,8 @@ const (
 	NotPicture Problem = "not_picture" // the file cannot be read
 	Busy       Problem = "busy"        // a rate limit or an overload; the same request will work later
 	Stale      Problem = "stale"       // the session has moved on, as in a second tab
+	// WalletFailed says why a customer who has tried a wallet is asked for pictures.
+	WalletFailed Problem = "wallet"
 )
 
 // View is the data of one page. Only State and Root are always needed.
@@ -70,6 +75,9 @@ type View struct {
 
 	// The steps that this kind of session has.
 	HasDocument, HasSelfie, HasChallenge bool
+
+	// HasWallet means that a wallet's credential stands for the document.
+	HasWallet bool
 
 	// The pictures that cannot be replaced any more.
 	IsDocumentFinal, IsSelfieFinal bool
@@ -115,6 +123,8 @@ type Links struct {
 	Previous string
 	// Return leads to the tenant's own site.
 	Return string
+	// Wallet opens the wallet on this device.
+	Wallet string
 
 	// The remaining URLs take a POST of a form, and redirect.
 	Start   string // with "lang"
@@ -126,6 +136,8 @@ type Links struct {
 	Staff   string
 	Resume  string // continues alone after the staff was asked
 	Extend  string // gives more time
+	// TestWallet presents the specimen's credential.
+	TestWallet string
 
 	// Only the script uses these.
 	Tab       string // shows the state Tab

@@ -45,7 +45,7 @@ func (s *Service) Put(ctx context.Context, c Caller, up session.Upload) error {
 		return err
 	}
 	switch kind := state.LookupSlot(up.Slot).Kind; {
-	case kind != state.PictureSlot && kind != state.ChipSlot, !state.AcceptsSlot(row.Kind, up.Slot):
+	case kind != state.PictureSlot && kind != state.ChipSlot, !state.TakesSlot(row, up.Slot):
 		return problem.New(problem.BadValue, "this verification takes no such picture").WithField("slot")
 	case !isOpen(row):
 		return s.explain(c, proposal.Refusal(state.SessionClosed))
@@ -124,7 +124,7 @@ func (s *Service) Submit(ctx context.Context, c Caller) error {
 // checkChallenge refuses a session that skips a challenge which its tenant requires.
 func (s *Service) checkChallenge(row *command.Session) error {
 	settings, err := s.policies.Settings(row.Tenant)
-	if err != nil || !settings.Capture.RequireChallenge || !state.NeedsSelfie(row.Kind) || state.IsChallengeOver(row) {
+	if err != nil || !settings.Capture.RequireChallenge || !state.TakesSelfie(row) || state.IsChallengeOver(row) {
 		return err
 	}
 	return problem.New(problem.EvidenceMissing, "the challenge is required").WithAdvice("take it, or ask for staff")

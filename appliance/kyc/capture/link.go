@@ -195,13 +195,18 @@ func QRCode(url string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("making a QR code: %w", err)
 	}
-	side := (code.Bounds().Dx() + 2*quietZone) * modulePixels
+	modules, black := code.Bounds().Dx(), bytes.Repeat([]byte{1}, modulePixels)
+	side := (modules + 2*quietZone) * modulePixels
 	out := image.NewPaletted(image.Rect(0, 0, side, side), color.Palette{color.White, color.Black})
-	for y := range side {
-		for x := range side {
-			if at := image.Pt(x/modulePixels-quietZone, y/modulePixels-quietZone); at.In(code.Bounds()) && code.At(at.X, at.Y) == color.Black {
-				out.SetColorIndex(x, y, 1)
+	for y := range modules {
+		row := out.Pix[(y+quietZone)*modulePixels*side:]
+		for x := range modules {
+			if code.At(x, y) == color.Black {
+				copy(row[(x+quietZone)*modulePixels:], black)
 			}
+		}
+		for line := 1; line < modulePixels; line++ {
+			copy(row[line*side:], row[:side])
 		}
 	}
 	var b bytes.Buffer

@@ -10,8 +10,10 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"
 )
@@ -21,6 +23,8 @@ type Config struct {
 	Store    *records.Store
 	Sessions *session.Service
 	Policies *policy.Manager
+	Verifier *measurement.Verifier
+	Trust    *trust.Service
 	// BaseURL is the address at which customers reach the cluster, without /capture. It may be empty.
 	BaseURL string
 }
@@ -30,14 +34,27 @@ type Service struct {
 	store    *records.Store
 	sessions *session.Service
 	policies *policy.Manager
+	verifier *measurement.Verifier
+	trust    *trust.Service
 	baseURL  string
 	texts    func() (*ruleset.CustomerTexts, error)
 }
 
 // New returns a service.
 func New(c Config) *Service {
-	return &Service{store: c.Store, sessions: c.Sessions, policies: c.Policies, baseURL: c.BaseURL, texts: sync.OnceValues(ruleset.ReadCustomerTexts)}
+	return &Service{
+		store:    c.Store,
+		sessions: c.Sessions,
+		policies: c.Policies,
+		verifier: c.Verifier,
+		trust:    c.Trust,
+		baseURL:  c.BaseURL,
+		texts:    sync.OnceValues(ruleset.ReadCustomerTexts),
+	}
 }
+
+// HasBaseURL reports whether the address at which customers reach the cluster is configured.
+func (s *Service) HasBaseURL() bool { return s.baseURL != "" }
 
 // Caller is a customer who holds the ticket of one session. It has no role. The state refuses its commands once
 // another device has taken over.
@@ -59,6 +76,8 @@ const (
 	Moved    Reason = "moved"    // another device has taken over
 	Finished Reason = "finished" // the pictures were sent already
 	Ended    Reason = "ended"    // the session has expired or was cancelled
+	// OtherBrowser means that a wallet has returned to a browser which has not asked it.
+	OtherBrowser Reason = "other_browser"
 )
 
 // Denial is the error for a link or a token that does not work. It wraps a problem of the kind TicketInvalid.
@@ -80,6 +99,8 @@ func (d *Denial) Unwrap() error {
 		Moved:    "the verification continues on another device",
 		Finished: "the pictures were already sent",
 		Ended:    "the verification has ended",
+
+		OtherBrowser: "the wallet has opened another browser than the one that asked it",
 	}[d.Reason])
 }
 

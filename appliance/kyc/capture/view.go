@@ -45,6 +45,9 @@ type View struct {
 	// SelfieStartsChallenge means that the page may take the selfie by itself, as the challenge begins. That holds only for the
 	// first try, so that the customer hears why it was refused, and decides on the others.
 	SelfieStartsChallenge bool
+	// HasWallet means that a wallet's credential stands for the document. Otherwise, HasLeftWallet means that the customer goes on
+	// with pictures, and WalletFailed that they had wanted to use a wallet.
+	HasWallet, HasLeftWallet, WalletFailed bool
 	// Test means that the tenant accepts only specimens.
 	Test      bool
 	ChipNonce []byte
@@ -74,8 +77,15 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 	if why := s.refuseToken(row, c.Client); why != "" {
 		return nil, &Denial{why, c.Visitor}
 	}
-	v := &View{Session: row.Id, Kind: row.Kind, Step: StepOf(row), Pictures: Pictures(row), Test: c.Test == state.SpecimenTenant,
-		Challenge: state.NeedsSelfie(row.Kind), Expires: time.Unix(0, row.Ticket.HolderUntilNs).UTC()}
+	v := &View{
+		Session:   row.Id,
+		Kind:      row.Kind,
+		Step:      StepOf(row),
+		Pictures:  Pictures(row),
+		Test:      c.Test == state.SpecimenTenant,
+		Challenge: state.TakesSelfie(row),
+		Expires:   time.Unix(0, row.Ticket.HolderUntilNs).UTC(),
+	}
 	if v.Branding, err = s.Branding(c.Tenant, language); err != nil {
 		return nil, err
 	}
@@ -84,6 +94,9 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 			v.Retake = v.Branding.retakeText(r.Code)
 		}
 	}
+	v.HasWallet = state.HasWallet(row)
+	v.HasLeftWallet = !v.HasWallet && row.Wallet.GetOutcome() != ""
+	v.WalletFailed = v.HasLeftWallet && row.Wallet.Outcome != walletDeclined
 	v.CanChallenge = v.Challenge && hasSentAll(row)
 	isFirstSelfie := v.Step == StepSelfie && state.EvidenceIn(row, state.SlotSelfie) == nil
 	v.SelfieStartsChallenge = isFirstSelfie && !state.IsChallengeOver(row) && !v.Test // a specimen comes as a file
@@ -150,5 +163,5 @@ func Pictures(row *command.Session) (all []Picture) {
 }
 
 func pictureSlots(row *command.Session) []string {
-	return slices.DeleteFunc(state.SlotsOfKind(state.PictureSlot), func(slot string) bool { return !state.AcceptsSlot(row.Kind, slot) })
+	return slices.DeleteFunc(state.SlotsOfKind(state.PictureSlot), func(slot string) bool { return !state.TakesSlot(row, slot) })
 }

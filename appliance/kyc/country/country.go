@@ -2,6 +2,7 @@
 package country
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 
@@ -38,6 +39,19 @@ func Parse(text string) Code {
 		return "RKS"
 	}
 	return Code(region.ISO3())
+}
+
+// FromWallet returns the country for the two letters in a wallet's credential or its issuer's certificate, or "" if there is none.
+func FromWallet(letters string) Code {
+	own := map[string]Code{
+		"EL": "GRC", // as the EU writes it
+		"QS": "XXA", // stateless
+		"UT": "UTO", // the state of specimens
+	}
+	if len(letters) != 2 {
+		return ""
+	}
+	return cmp.Or(own[strings.ToUpper(letters)], Parse(letters))
 }
 
 // FromDocument returns the code that a document has, even if it is unknown. Only Germany does not write three letters.

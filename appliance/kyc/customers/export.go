@@ -60,6 +60,7 @@ type sessionExport struct {
 	Pictures    []string                     `json:"pictures,omitempty"`          // paths in the archive
 	Replaced    []string                     `json:"replaced_pictures,omitempty"` // likewise
 	Chip        string                       `json:"chip,omitempty"`              // path in the archive
+	Wallet      string                       `json:"wallet,omitempty"`            // likewise
 	Attachments []string                     `json:"attachments,omitempty"`       // paths in the archive
 	// SelfieDiscarded means that the selfie was deleted after the decision.
 	SelfieDiscarded bool `json:"selfie_discarded,omitempty"`
@@ -220,7 +221,7 @@ func (s *Service) exportSession(v *visit) (r *sessionExport, err error) {
 	return r, err
 }
 
-// listFiles names the pictures, the chip and the attachments of a session.
+// listFiles names the pictures, the chip, the presentation and the attachments of a session.
 func (s *Service) listFiles(r *sessionExport, v *visit) error {
 	add := func(e *command.Evidence, name string) string {
 		_, kind, _ := strings.Cut(e.Class, "/")
@@ -235,6 +236,8 @@ func (s *Service) listFiles(r *sessionExport, v *visit) error {
 			r.Pictures = append(r.Pictures, add(e, records.FromPhotograph))
 		case state.LookupSlot(e.Slot).IsPicture():
 			r.Pictures = append(r.Pictures, add(e, e.Slot))
+		case e.Slot == state.SlotWallet:
+			r.Wallet = add(e, e.Slot)
 		default:
 			r.Chip = add(e, e.Slot)
 		}

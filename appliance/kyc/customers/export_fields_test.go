@@ -13,7 +13,7 @@ func TestDataCopyHasOnlyListedFields(t *testing.T) {
 	listed := map[string]string{
 		"personExport": "subject subject_ref created_at relationship relationship_since consent_withdrawn_at sessions withheld_sessions",
 		"sessionExport": "session created_at kind state branch reasons checks consent metadata expected document entered_identities " +
-			"monitored_customer imports pictures replaced_pictures chip attachments selfie_discarded",
+			"monitored_customer imports pictures replaced_pictures chip wallet attachments selfie_discarded",
 		"check":            "name status value",
 		"consent":          "text_version given_at channel",
 		"importExport":     "at legal_basis onboarded document_expiry",

@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
+	"gatehouse/engine/document"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -48,6 +49,8 @@ type Record struct {
 	Held   bool      // the person or one of their sessions is on legal hold
 	Number string    // of the newest approved document
 	Expiry time.Time // of that document; zero if it is unknown, or never
+	// Signed is the newest entry whose wallet has given a place of birth, an address or nationalities. It may be nil.
+	Signed *person.Entry
 	Rating Rating
 	// NextReview is zero for somebody who is not the bank's customer.
 	NextReview time.Time
@@ -258,6 +261,9 @@ func (r *Record) readDocument(record person.Record, named *person.Entry) {
 	newest := cmp.Or(record.Newest(stands), named)
 	d := newest.Document
 
+	r.Signed = record.Newest(func(e *person.Entry) bool {
+		return stands(e) && e.Document.Type == document.PID && (e.BirthPlace+e.Address != "" || len(e.Nationalities) > 0)
+	})
 	r.Number = cmp.Or(d.Number, r.Number)
 	r.Document = d.Type
 	r.facts.Issuer, r.facts.DocumentType = d.Issuer, d.Type

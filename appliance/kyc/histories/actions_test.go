@@ -23,6 +23,7 @@ var actions = []action{
 	{60, "NEW shows PASSPORT and the face SELFIE under REFERENCE", (*world).apply, "createSession putEvidence submitSession"},
 	{8, "NEW shows PASSPORT and the face SELFIE under REFERENCE without retakes", (*world).applyOnce, ""},
 	{10, "NEW sends PASSPORT and the face SELFIE under REFERENCE by link", (*world).followLink, ""},
+	{14, "NEW proves PROVEN and the face SELFIE under REFERENCE", (*world).prove, ""},
 	{8, "NEW shows PASSPORT under REFERENCE and the teller attaches the selfie of VERIFIED", (*world).attachPreviousSelfie, ""},
 	{8, "NEW shows the passport of LISTED and an unusable selfie under REFERENCE", (*world).sendUnusableSelfie, ""},
 	{8, "NEW uploads the passport of LISTED under REFERENCE and is cancelled", (*world).cancelAfterDocument, ""},
@@ -205,6 +206,12 @@ func (a *author) word(w *world, who, placeholder string) string {
 		return fmt.Sprint("s", len(w.story))
 	case "PASSPORT":
 		return a.pick(habit.passports)
+	case "PROVEN":
+		name, _, _ := strings.Cut(a.pick(habit.passports), "/")
+		for _, word := range []string{name + "/chipped", name + "-aadhaar/signed", name + "-ktp/registered"} {
+			document, _, _ := strings.Cut(word, "/")
+			add(word, w.hasProofs && passports[document].Number != "")
+		}
 	case "SELFIE":
 		return a.pick(habit.selfies)
 	case "REFERENCE":

@@ -14,6 +14,8 @@ var passports = map[string]banktest.Person{
 	"emeka":            banktest.Emeka,
 	"emeka-renewed":    passport("emeka", "EMEKA ZOLTOWSKA", "1974-08-12", "KH77Q2B10"),
 	"emeka-respelled":  passport("emeka", "EMEKA SOLTOVSKAYA", "1974-08-12", "KJ20R5C33"),
+	"emeka-aadhaar":    passport("emeka", "EMEKA ZOLTOWSKA", "1974-08-12", "AA4410297"),
+	"emeka-ktp":        passport("emeka", "EMEKA ZOLTOWSKA", "1974-08-12", "KT7703158"),
 	"ingrid":           banktest.Ingrid,
 	"ingrid-renewed":   passport("ingrid", "INGRID HALVORSEN", "1988-03-27", "PY1194586"),
 	"twin":             passport("emeka", "NKECHI ABERNATHY", "1979-02-14", "NB3318842"),
@@ -24,6 +26,8 @@ var passports = map[string]banktest.Person{
 	"forger-second":    passport("forger", "LUDOVIC PRZYBYLSKI", "1969-04-22", "LP8857130"),
 	"forger-as-emeka":  passport("forger", "EMEKA ZOLTOWSKA", "1974-08-12", banktest.Emeka.Number),
 	"listed":           passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VD4471209"),
+	"listed-aadhaar":   passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "AA9186524"),
+	"listed-ktp":       passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "KT2059846"),
 	"listed-renewed":   passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VE9035518"),
 	"listed-redated":   passport("listed", "VIKTOR DRAGOMIROV", "1971-07-17", "VF6120873"), // halfway to the alias
 	"listed-alias":     passport("listed", "HORATIO FENWICK", "1971-07-17", "HF2768054"),
@@ -47,6 +51,9 @@ var faults = map[string]string{
 	"smeared":    "selfie.blurred",
 	"dim":        "liveness.doubtful",
 	"replayed":   measurement.Replayed,
+	"chipped":    measurement.Chipped,
+	"signed":     measurement.SignedCard,
+	"registered": measurement.PlainCard,
 }
 
 func passportPicture(word string) banktest.Picture {
@@ -140,6 +147,15 @@ var staff = map[string][]access.Caller{
 
 // settings lets a teller vouch for a customer with a capture link, because a challenge cannot be simulated.
 const settings = "minimum_presence: {capture_link: attended}\n"
+
+// proofSettings enables every proof that needs pictures. Wallets have histories of their own.
+const proofSettings = `proofs:
+  - {by: chip, type: passport}
+  - {by: signed_code, type: identity_card, issuers: [IND]}
+  - {by: registry, connector: civil, type: identity_card, issuers: [IDN]}
+connectors:
+  - {name: civil, url: "` + banktest.RegistryURL + `", send: [issuer, document_number, surname, given_names, birth_date, selfie]}
+`
 
 // ruleSets holds changes to the default rules. The lax set drops what it may, and the harsh one rejects under names of its own.
 var ruleSets = map[string]string{

@@ -18,6 +18,8 @@
 // against a session must hold it, and whatever holds a session must have a cause. For I, it keeps one owner for each
 // reference. For K, each history gets an ending in which the officers close all cases, and the honest customers come again.
 //
+// A wallet's customer may have no face, and never replaces one. TestRandomWalletHistories therefore has a smaller model.
+//
 // A history is a story with one sentence for each step. A failing one is shrunk and printed, with a plus before
 // the steps of its ending. Add it to testdata/stories.txt, and it is played from then on. SEED=N plays one history, and
 // HISTORIES=N that many from there. INVARIANT=B checks only that one.

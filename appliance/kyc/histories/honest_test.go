@@ -13,10 +13,11 @@ import (
 // This file checks invariant J: honest customers are served, and staff can do their work.
 
 // genuine holds the passports that say who their carriers are.
-var genuine = strings.Fields("emeka emeka-renewed emeka-respelled ingrid ingrid-renewed twin lookalike impostor listed listed-renewed")
+var genuine = strings.Fields(`emeka emeka-renewed emeka-respelled emeka-aadhaar emeka-ktp ingrid ingrid-renewed twin lookalike impostor
+	listed listed-renewed listed-aadhaar listed-ktp`)
 
 // innocentFaults holds what can be wrong with an honest customer's pictures.
-var innocentFaults = []string{"", "blurred", "expired", "doubtful", "dim"}
+var innocentFaults = []string{"", "blurred", "expired", "doubtful", "dim", "chipped", "signed", "registered"}
 
 // carrierOf returns who has sent their own passport, their own selfie or both, or "" if the pictures are anything else.
 func carrierOf(passport, selfie string) string {

@@ -29,11 +29,13 @@ type model struct {
 	files               []*importFile
 	allowsImportedFaces bool
 	isNewTenant         bool // it was created on the newest version
+	hasProofs           bool // its settings enable them, which the old version cannot
 }
 
 func newModel(version uint32) model {
 	return model{
 		isNewTenant: version > recentVersion,
+		hasProofs:   version >= recentVersion,
 		listed:      map[string]bool{},
 		entryIDs:    map[string]int{},
 		published:   map[string]int{},

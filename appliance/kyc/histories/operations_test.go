@@ -22,7 +22,7 @@ var notPlayed = map[string]string{
 		revokeClient setClientLimits setBranch inviteUser setUserBranch changeUser disableUser deleteUser resetUser signOutUser checkProvider
 		setProvider removeProvider`,
 	"they need real models or chips": `importModels shadowModels canaryModels promoteModels withdrawModels rollBackModels retireModels putChip
-		changeTrust approveTrust`,
+		changeTrust approveTrust pushStatusLists`,
 	"they configure calls to other systems": `addWebhook changeWebhook removeWebhook addWebhookSecret dropWebhookSecret testWebhook resendWebhook
 		addConnectorSecret testConnector dropConnectorSecret`,
 	"they change only the audit log": `tryRules trySettings compareFaces readDocument searchFaces verifyGallery searchSubjects searchAudit exportAudit

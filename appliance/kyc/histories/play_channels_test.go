@@ -23,6 +23,15 @@ func (w *world) applyOnce(s step) error {
 	return w.submit(v, s.words["PASSPORT"], s.words["SELFIE"])
 }
 
+// prove is apply with a document that only its chip, its signed code or a registry proves.
+func (w *world) prove(s step) error {
+	if !w.hasProofs {
+		return errImpossible
+	}
+	s.words["PASSPORT"] = s.words["PROVEN"]
+	return w.apply(s)
+}
+
 // attachPreviousSelfie sends an applicant's passport with the very file that has verified another customer.
 func (w *world) attachPreviousSelfie(s step) error {
 	previous := s.visit

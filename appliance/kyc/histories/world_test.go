@@ -109,7 +109,12 @@ func (s *stage) newBank(version uint32, rules string) *emptyBank {
 	b := banktest.NewAt(s, version)
 	b.Cluster.Store.Log = slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelError}))
 	b.Restart()
-	b.AgreeSettings(settings)
+	if version < recentVersion {
+		b.AgreeSettings(settings)
+	} else {
+		require.NoError(s, errorOf(b.Connectors.AddSecret(s.Context(), b.Officer, "civil", nil)), "adding the registry's secret")
+		b.AgreeSettings(settings + proofSettings)
+	}
 	if rules != "default" {
 		b.SetRules(1, ruleSets[rules])
 	}

@@ -13,6 +13,8 @@ type Assurance struct {
 	Document string `json:"document"`
 	// Proof names what proves the holder's data and face, such as ruleset.ByRegistry. It is empty if nothing does.
 	Proof string `json:"proof,omitempty"`
+	// Statement is what that proof says. It is nil without one, and in decisions of earlier releases.
+	Statement *ruleset.Statement `json:"statement,omitempty"`
 	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
@@ -25,6 +27,7 @@ type Assurance struct {
 const (
 	VisualCheck   = "visual" // pictures of the document were checked
 	ChipCheck     = "chip"   // the issuer's signature proves the document's data and portrait
+	WalletCheck   = "wallet" // a wallet's presentation was checked
 	NotChecked    = "none"   // the kind of session has no document, or no selfie
 	SpecimenCheck = "specimen"
 	TestCSCA      = "test_csca" // the chip was signed under the test CSCA, whose key is public
@@ -44,6 +47,8 @@ func (a Assurance) String() string {
 	switch {
 	case document == VisualCheck:
 		document = "visually"
+	case document == WalletCheck:
+		document = "as a wallet's credential"
 	case document == ChipCheck && a.IsCloningExcluded():
 		document = "by its chip (cloning excluded)"
 	case document == ChipCheck:
@@ -60,6 +65,8 @@ func (a Assurance) String() string {
 	text := "document checked " + document + ", presence from " + presence
 	if a.Document == NotChecked {
 		text = "no document, compared with the face on file, presence from " + presence
+	} else if a.Presence == NotChecked && a.Document == WalletCheck {
+		text = "document checked " + document + ", without a selfie"
 	} else if a.Presence == NotChecked {
 		text = "document checked " + document + ", nothing shows who presented it"
 	}

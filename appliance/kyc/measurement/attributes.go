@@ -1,6 +1,7 @@
 package measurement
 
 import (
+	"strings"
 	"time"
 
 	"gatehouse/appliance/kyc/country"
@@ -12,7 +13,10 @@ import (
 // if the check digits fail, so that no rule decides on a misreading.
 func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 	f := d.UsableIdentity()
-	if f == nil {
+	switch {
+	case f == nil && d.IsPID():
+		return ruleset.Attributes{DocumentType: d.Type}
+	case f == nil:
 		return ruleset.Attributes{}
 	}
 	a := ruleset.Attributes{
@@ -23,7 +27,22 @@ func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 	if d.Type != document.Unknown || d.MRZ != nil { // A document that can be approved must pass the tenant's list of types.
 		a.DocumentType = d.Type
 	}
+	if d.Barcode.IsSigned() && !d.Barcode.Created.IsZero() {
+		a.CodeAge = new(max(0, int(day.Sub(d.Barcode.Created).Hours()/24)))
+	}
 	return a
+}
+
+// Nationalities returns all that a document names, in three letters. d may be nil.
+func Nationalities(d *document.Document) []string {
+	f := d.UsableIdentity()
+	switch {
+	case f == nil || f.Nationality == "":
+		return nil
+	case d.IsPID():
+		return strings.Fields(d.Fields[document.FieldNationalities].Value)
+	}
+	return []string{string(country.FromDocument(f.Nationality))}
 }
 
 // Age returns the full years between a date of birth and a day, or nil if the year is unknown.

@@ -12,7 +12,6 @@ import (
 	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
-	"gatehouse/engine/picture"
 )
 
 // ChipReport describes the chip that came with a document. It is for staff only, because it tells a forger what
@@ -81,26 +80,14 @@ func (v *verification) signedMRZ() []string {
 	return v.chip.MRZ
 }
 
-// measureChipPortrait finds the face in an authentic chip's DG2, and compares it with the printed portrait. A picture
-// that cannot be decoded is the issuer's fault, and leaves the visual check.
+// measureChipPortrait finds the face in an authentic chip's DG2, and compares it with the printed portrait.
 func (v *verification) measureChipPortrait(ctx context.Context) error {
 	c := v.chip
-	if c == nil || c.Portrait == nil {
+	if c == nil {
 		return nil
 	}
-	defer v.clock.startStage("portrait")()
-	p, err := v.v.engine.Decode(ctx, c.Portrait)
-	if picture.IsRefusal(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	found, err := v.v.engine.Faces.Detect(ctx, p)
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	if c.portrait, err = v.embed(ctx, p, found[0]); err != nil || c.portrait == nil || v.portrait == nil {
+	var err error
+	if c.portrait, err = v.findSignedFace(ctx, c.Portrait); err != nil || c.portrait == nil || v.portrait == nil {
 		return err
 	}
 	printed, err := v.v.engine.Faces.Compare(c.portrait.template, v.portrait.template)
@@ -221,8 +208,9 @@ func (v *verification) addChip(r *Result) {
 // Trust holds the certificates against which signed evidence is checked. The zero value trusts nothing. Verifications
 // share it, so its slices must be copied before anything is appended.
 type Trust struct {
-	CSCAs chip.Anchors
-	UIDAI []*x509.Certificate // their keys sign Aadhaar's QR codes
+	CSCAs   chip.Anchors
+	UIDAI   []*x509.Certificate // their keys sign Aadhaar's QR codes
+	Wallets WalletTrust
 }
 
 // WithTrust returns a copy of v that trusts a tenant's certificates.

@@ -88,7 +88,7 @@ func (v *verification) addCodePortraitSignals(l *signalList) {
 	} else { // The policy judges it by the tenant's rate.
 		l.add(engine.Signal{Name: ruleset.CodeFace, Value: &holder.Similarity, Unit: "cosine", Model: holder.Model, Status: engine.Unavailable})
 	}
-	// Both portraits come from one photograph. A failure is a finding, so the threshold is the lowest.
+	// Both portraits come from one photograph. A failure rules out every proof, so the threshold is the lowest.
 	threshold, isMeasured := pack.ThumbnailThreshold(v.v.engine.Pack().Calibration.Match.EmbeddingID, pack.HighestThumbnailFMR)
 	switch {
 	case !isMeasured:

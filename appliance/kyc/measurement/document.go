@@ -14,6 +14,9 @@ import (
 )
 
 func (v *verification) measureDocument(ctx context.Context, in Evidence) error {
+	if in.Wallet != nil {
+		return v.measureWallet(ctx, in)
+	}
 	open := v.decodePages
 	if in.Filed {
 		open = v.findFiledPages

@@ -55,6 +55,11 @@ func HolderQuery(d *document.Document) match.Query {
 	if code := country.FromDocument(f.Nationality).Alpha2(); code != "" {
 		q.Nationalities = []string{code}
 	}
+	for _, other := range Nationalities(d) {
+		if code := country.Code(other).Alpha2(); code != "" {
+			q.Nationalities = appendMissing(q.Nationalities, []string{code})
+		}
+	}
 	if f.Number != "" && !aadhaar.IsMasked(f.Number) {
 		q.Documents = slices.Compact([]string{d.Identity().Number, f.Number})
 	}

@@ -69,7 +69,8 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 		return nil, err
 	}
 	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage
-	r.Assurance.Proof = d.Proof
+	r.Assurance.Proof, r.Assurance.Statement = d.Proof, d.Statement
+	w.addWallet(&r)
 	w.v.scope.limit(&r.Assurance)
 	return &r, nil
 }
@@ -97,7 +98,9 @@ func (v *verification) models() []Model {
 // no name, number or date from the document.
 func (v *verification) signals(spent map[string]float64) []engine.Signal {
 	l := &signalList{}
-	if v.v.scope.hasDocument() {
+	if v.wallet != nil {
+		v.addWalletSignals(l, spent["wallet"])
+	} else if v.v.scope.hasDocument() {
 		v.addDocumentSignals(l, spent)
 		v.addPortraitSignals(l, spent)
 		v.addChipSignals(l, spent)
@@ -105,6 +108,8 @@ func (v *verification) signals(spent map[string]float64) []engine.Signal {
 	}
 	if v.v.scope.hasSelfie() {
 		v.addSelfieSignals(l, spent)
+	}
+	if v.v.scope.hasSelfie() && (v.wallet == nil || v.portrait != nil) {
 		v.addMatchSignals(l, spent)
 	}
 	l.addScreening(v.screened)

@@ -7,8 +7,10 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
+	"gatehouse/engine/wallet"
 )
 
 // Scene says what the pictures of a simulated verification show.
@@ -27,6 +29,8 @@ const (
 	OtherGhost = "document.ghost"    // the portrait was replaced, and the ghost portrait was not
 	SignedCard = "aadhaar"           // no fault: the document is an Aadhaar card, whose code has the portrait
 	OtherCode  = "code.other_person" // the code has another portrait
+	Chipped    = "chip"              // no fault: the print cannot be read, and the original chip has answered
+	PlainCard  = "card"              // no fault: the document is a card without an MRZ, which only a registry can prove
 )
 
 // WithScenes returns a copy of v whose Start and CheckSelfie run no model, and take the evidence to show what sceneOf
@@ -43,7 +47,7 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	if in.Partial && in.Selfie == nil {
 		scene.SelfieFault = "selfie.no_face"
 	}
-	if in.Partial && in.Document == nil {
+	if in.Partial && in.Document == nil && in.Wallet == nil {
 		scene.DocumentFault, scene.Portrait = "document.unread", scene.Selfie
 	}
 	faults := []Specimen{{Input: DocumentFront, Name: scene.DocumentFault}, {Input: Selfie, Name: scene.SelfieFault}}
@@ -60,11 +64,22 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	if scene.DocumentFault == OtherGhost {
 		r.overrides[ruleset.Ghost] = false
 	}
+	if scene.DocumentFault == Chipped {
+		r.addOriginalChip()
+	}
+	if scene.DocumentFault == PlainCard {
+		r.becomePlainCard()
+	}
 	isSigned := scene.DocumentFault == SignedCard || scene.DocumentFault == OtherCode
 	if isSigned {
 		r.becomeSignedCard()
 	}
 	r.dropPartOutOfScope()
+	if in.Wallet != nil {
+		if err := r.becomeWallet(in.Wallet); err != nil {
+			return nil, err
+		}
+	}
 	run := newRun(r.verification, func() {}, r.result)
 	r.holder <- []match.Query{HolderQuery(r.document)}
 	if r.selfie != nil {
@@ -89,6 +104,32 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	}
 	run.finish(err)
 	return run, nil
+}
+
+// becomeWallet puts a real presentation in the place of the passport. If it has a portrait, that is the scene's.
+func (r *simulation) becomeWallet(p *wallet.Presentation) error {
+	clear(r.overrides)
+	portrait, err := r.readWallet(p)
+	if portrait == nil {
+		r.portrait = nil
+	}
+	return err
+}
+
+func (r *simulation) addOriginalChip() {
+	r.overrides[ruleset.PrintConfirmed] = false
+	for _, name := range []string{ruleset.Chip, ruleset.ChipAuthentic, ruleset.ChipOriginal, ruleset.ChipData, ruleset.ChipPortrait} {
+		r.overrides[name] = true
+	}
+}
+
+// becomePlainCard turns the passport into an Indonesian card.
+func (r *simulation) becomePlainCard() {
+	d, values := r.document, r.document.Values()
+	r.removeMRZ()
+	d.OneSided, d.Outcome = true, layout.Found
+	d.Type, values[document.FieldIssuer] = document.IdentityCard, "IDN"
+	d.Merge(document.Reading{Source: document.FromPrint, Values: values})
 }
 
 // becomeSignedCard turns the passport into an Aadhaar card. All have the same last four digits.

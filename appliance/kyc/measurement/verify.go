@@ -27,6 +27,7 @@ import (
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/recapture"
+	"gatehouse/engine/wallet"
 )
 
 // Input names one of the pictures of a verification.
@@ -60,6 +61,8 @@ type Evidence struct {
 	CloneSuspected                 bool        // an earlier reading of the chip gave a wrong response
 	ReplacedSelfies                [][]byte    // those that may show an attack
 	ChallengeFace                  []byte      // a frame of a passed challenge, to compare with the selfie; may be nil
+	// Wallet is nil unless a wallet's presentation stands for the document.
+	Wallet *wallet.Presentation
 	// Partial means that Document or Selfie may be nil, and then counts as a blank picture.
 	Partial bool
 	// Filed means that the document comes from the bank's archive, and is searched among the pages of its file. A session must
@@ -98,6 +101,8 @@ type Result struct {
 	Print []PrintedField `json:"print,omitempty"`
 	// Chip describes the chip, or is nil if none was sent.
 	Chip *ChipReport `json:"chip,omitempty"`
+	// Wallet describes a wallet's presentation, or is nil if there was none.
+	Wallet *WalletReport `json:"wallet,omitempty"`
 	// Challenge lists the tries at the challenge.
 	Challenge []ChallengeTry `json:"challenge,omitempty"`
 	// HasAttack means that a selfie or a try at the challenge has clearly shown a print or a screen.
@@ -311,7 +316,8 @@ type verification struct {
 	onArrival bool
 	partial   bool // as Evidence.Partial
 
-	chip        *chipCheck // nil if none was sent
+	chip        *chipCheck   // nil if none was sent
+	wallet      *walletCheck // likewise
 	code        codeCheck
 	reading     *reading
 	document    *document.Document

@@ -27,6 +27,10 @@ type Proposal struct {
 	ComparedWith *Entry
 	// Holders holds the other people who are on file with its documents.
 	Holders []Holder
+
+	// ByWallet means that a wallet stands for the document. IsUnbound means that no signed portrait has matched its selfie, if
+	// it has one, so that the face is only known to be that of whoever holds the phone.
+	ByWallet, IsUnbound bool
 }
 
 // Holder is an entry of another person that has a proposal's document.
@@ -41,6 +45,8 @@ type Holder struct {
 type Change struct {
 	Kind    Kind
 	Against string // the session to compare with
+	// Keeps means that accepting it leaves every face and every document where it is.
+	Keeps bool `json:",omitempty"`
 }
 
 // Changes holds all differences of a proposal.
@@ -48,7 +54,28 @@ type Changes []Change
 
 // Compare returns what accepting a proposal would change. Every way onto a record asks it.
 func Compare(r Record, p *Proposal) Changes {
-	return slices.Concat(compareIdentity(r, p), compareFace(r, p), compareHolders(p))
+	all := slices.Concat(compareIdentity(r, p), compareFace(r, p), compareHolders(p), compareWallet(r, p))
+	for i, c := range all {
+		all[i].Keeps = p.ByWallet && (c.Kind.replacesFace() || c.Kind.takesDocument())
+	}
+	return all
+}
+
+// compareWallet has people judge a wallet that only a name ties to a record, because names are shared.
+func compareWallet(r Record, p *Proposal) (all Changes) {
+	if !p.IsUnbound {
+		return nil
+	}
+	isKnown := slices.ContainsFunc(r, func(e *Entry) bool { return slices.ContainsFunc(p.Documents, e.Holds) })
+	if len(r) > 0 && !isKnown {
+		all = append(all, Change{Kind: UnknownWallet, Against: r[len(r)-1].Session})
+	}
+	for _, h := range p.Holders {
+		if !h.ByNumber && h.Similarity == NotCompared { // no search for a face would find this duplicate
+			all = append(all, Change{Kind: SharedWallet, Against: h.Session})
+		}
+	}
+	return all
 }
 
 // Has reports whether a session is on the record with these pictures and this typed identity. It then proposes nothing, so that
@@ -65,7 +92,7 @@ func (r Record) Has(e *Entry) bool {
 // RestsOnLink reports whether a proposal's identity or face would take more people than its changes do, were its subject not linked.
 func RestsOnLink(r Record, p *Proposal, changes Changes) bool {
 	own := r.Where(func(e *Entry) bool { return e.Subject == p.Subject })
-	alone := slices.Concat(compareIdentity(own, p), compareFace(own, p))
+	alone := slices.Concat(compareIdentity(own, p), compareFace(own, p), compareWallet(own, p))
 	return len(own) < len(r) && alone.Approvers() > changes.Approvers()
 }
 
@@ -77,7 +104,7 @@ func compareIdentity(r Record, p *Proposal) Changes {
 
 	for _, anchor := range r.anchors() {
 		if max(p.differ(anchor.Spellings), p.differ(anchor.First)) == OtherIdentity {
-			return Changes{{WholeIdentity, anchor.Session}}
+			return Changes{{Kind: WholeIdentity, Against: anchor.Session}}
 		}
 	}
 
@@ -85,11 +112,11 @@ func compareIdentity(r Record, p *Proposal) Changes {
 	case current.IsLive() && r.hasDocument(p):
 		return nil
 	case difference == OtherIdentity:
-		return Changes{{WholeIdentity, current.Session}}
+		return Changes{{Kind: WholeIdentity, Against: current.Session}}
 	case difference == ChangedIdentity:
-		return Changes{{NameOrBirth, current.Session}}
+		return Changes{{Kind: NameOrBirth, Against: current.Session}}
 	case !current.IsLive():
-		return Changes{{RevokedIdentity, current.Session}}
+		return Changes{{Kind: RevokedIdentity, Against: current.Session}}
 	}
 	return nil
 }
@@ -117,12 +144,12 @@ func compareFace(r Record, p *Proposal) Changes {
 
 	switch {
 	case p.differsFromFace():
-		return Changes{{OtherFace, p.ComparedWith.Session}}
+		return Changes{{Kind: OtherFace, Against: p.ComparedWith.Session}}
 	case p.FromFile: // two people vouch for an import's pictures
 		return nil
 	case len(faces) == 0 && last != nil:
-		return Changes{{RetiredFace, last.Session}}
-	case p.Face != Selfie || len(r) == 0:
+		return Changes{{Kind: RetiredFace, Against: last.Session}}
+	case p.Face != Selfie || p.IsUnbound || len(r) == 0:
 		return nil
 	}
 
@@ -133,9 +160,9 @@ func compareFace(r Record, p *Proposal) Changes {
 	case p.Similarity == Same && p.ComparedWith.Face != Portrait:
 		return nil
 	case faces[0].Face == Portrait:
-		return Changes{{RetiredFace, had.Session}}
+		return Changes{{Kind: RetiredFace, Against: had.Session}}
 	}
-	return Changes{{ExpiredFace, faces[0].Session}}
+	return Changes{{Kind: ExpiredFace, Against: faces[0].Session}}
 }
 
 // differsFromFace reports whether the comparison speaks against the proposal. A portrait or an archive's picture may be ten years
@@ -158,7 +185,7 @@ func compareFirstFace(r Record, p *Proposal) Changes {
 		return !shareWord(p.Read, anchor.Spellings) || (len(anchor.First) > 0 && !shareWord(p.Read, anchor.First))
 	}
 	if len(p.Read) == 0 || Differ(p.Read, current.Spellings) != SameIdentity || slices.ContainsFunc(r.anchors(), isStranger) {
-		return Changes{{UnprovenFace, current.Session}}
+		return Changes{{Kind: UnprovenFace, Against: current.Session}}
 	}
 	return Changes{{Kind: FirstFace}}
 }
@@ -167,13 +194,13 @@ func compareHolders(p *Proposal) (all Changes) {
 	for _, h := range p.Holders {
 		switch {
 		case !h.ByNumber && h.Similarity != Same && h.Similarity != NotCompared:
-			all = append(all, Change{OtherHolder, h.Session})
+			all = append(all, Change{Kind: OtherHolder, Against: h.Session})
 		case !h.IsImported:
 		case h.ByNumber && h.Similarity != Same && p.differ(h.Spellings) == OtherIdentity: // countries issue the same numbers
 		case h.Similarity == Different:
-			all = append(all, Change{ImportedHolder, h.Session})
+			all = append(all, Change{Kind: ImportedHolder, Against: h.Session})
 		default:
-			all = append(all, Change{ImportedDocument, h.Session})
+			all = append(all, Change{Kind: ImportedDocument, Against: h.Session})
 		}
 	}
 	return all
@@ -194,7 +221,7 @@ func (all Changes) Has(kinds ...Kind) bool {
 
 // ReplacesFace reports whether accepting the changes retires the record's faces.
 func (all Changes) ReplacesFace() bool {
-	return slices.ContainsFunc(all, func(c Change) bool { return c.Kind.replacesFace() })
+	return slices.ContainsFunc(all, func(c Change) bool { return c.Kind.replacesFace() && !c.Keeps })
 }
 
 // ChangesIdentity reports whether accepting the changes gives the customer their name anew.
@@ -205,7 +232,7 @@ func (all Changes) ChangesIdentity() bool {
 // EarlierHolders returns the sessions of other people from whom accepting the changes takes a document.
 func (all Changes) EarlierHolders() (sessions []string) {
 	for _, c := range all {
-		if c.Kind.takesDocument() {
+		if c.Kind.takesDocument() && !c.Keeps {
 			sessions = append(sessions, c.Against)
 		}
 	}
@@ -226,6 +253,11 @@ func Accept(r Record, p *Proposal, changes Changes) *Entry {
 
 	// Later faces must not be compared with a portrait that nobody could match.
 	if e.Face == Portrait && len(r.Faces()) > 0 && p.Similarity != Same && !changes.ReplacesFace() {
+		e.Face = NoFace
+	}
+
+	// A wallet replaces no face, and only its signed portrait can put one on file.
+	if p.IsUnbound || slices.ContainsFunc(changes, func(c Change) bool { return c.Keeps }) {
 		e.Face = NoFace
 	}
 	return &e

@@ -27,6 +27,9 @@ type Facts struct {
 	Organisation  bool     `json:"organisation,omitempty"`
 	Nationalities []string `json:"nationalities,omitempty"`
 	Document      Document `json:"document,omitzero"`
+	// BirthPlace and Address are only taken from a wallet, whose issuer has signed them.
+	BirthPlace string `json:"birth_place,omitempty"`
+	Address    string `json:"address,omitempty"`
 	// Pictures holds the ids of the evidence that was accepted.
 	Pictures []string `json:"pictures,omitempty"`
 }

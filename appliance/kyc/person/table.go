@@ -19,6 +19,8 @@ const (
 	NameOrBirth      Kind = "name or birth"     // one of the two differs
 	RevokedIdentity  Kind = "revoked identity"  // the same name, but the approval that brought it was revoked
 	ImportedDocument Kind = "imported document" // another customer's file has its number
+	UnknownWallet    Kind = "unknown wallet"    // a wallet that no face binds, and that the customer's record does not have
+	SharedWallet     Kind = "shared wallet"     // likewise, and another customer's record has it
 	WholeIdentity    Kind = "whole identity"    // both differ, from the customer's or from the anchor's
 	OtherFace        Kind = "other face"        // it does not match the face on file
 	UnprovenFace     Kind = "unproven face"     // a first face, without a document that was read with the record's identity
@@ -33,7 +35,7 @@ func (k Kind) Approvers() Approvers {
 	switch k {
 	case FirstFace:
 		return Rules
-	case NameOrBirth, RevokedIdentity, ImportedDocument:
+	case NameOrBirth, RevokedIdentity, ImportedDocument, UnknownWallet, SharedWallet:
 		return OnePerson
 	}
 	return TwoPeople

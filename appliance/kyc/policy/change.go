@@ -176,6 +176,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 			{"reauthentication.imported_faces", 7, false},
 			{"reauthentication.stop_for_pep_alerts", 8, false}, {"a layout with marks", 8, bytes.Contains(members["layouts"], []byte(`"marks":`))},
+			{"wallet", 8, false},
 			{"proofs", 7, false}, {"a connector's personal_number", 7, bytes.Contains(members["connectors"], []byte(`"personal_number"`))},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {

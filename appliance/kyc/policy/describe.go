@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/engine/pack"
+	"gatehouse/engine/wallet"
 	"gatehouse/store/state"
 )
 
@@ -78,6 +79,7 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"documents":                     "each with `type` (" + listValues(ruleset.DocumentTypes()) + ") and `issuers` (default: all)",
 		"require_chip":                  "written like `documents`",
 		"proofs":                        "written like `documents`, with `by` (" + listValues(ruleset.OptionalProofs()) + ") and a registry's `connector`",
+		"wallet/attributes":             listValues(wallet.Attributes()),
 		"layouts":                       fmt.Sprintf("at most %d", maxLayouts),
 		"minimum_age":                   between(0, maxMinimumAge) + "; an unknown year of birth counts as too young",
 		"reauthentication/max_attempts": between(1, maxReauthentications) + orZero,

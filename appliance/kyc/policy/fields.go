@@ -15,6 +15,7 @@ import (
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/pack"
+	"gatehouse/engine/wallet"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -110,6 +111,19 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Inputs: []Input{{Key: "by", Label: "Proof", Kind: Choice, Choices: ruleset.OptionalProofs()},
 				{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes},
 				{Key: "connector", Label: "Connector", Kind: Text}}},
+		{
+			Path:      "wallet/attributes",
+			Label:     "Attributes from a wallet",
+			Inputs:    []Input{{Kind: Several, Choices: wallet.Attributes()}},
+			Otherwise: "no wallet is accepted",
+			Help:      "The capture page asks EU wallets for these. It needs the first three, and issuers in the trust store. Every change needs approval.",
+		},
+		{
+			Path:   "wallet/without_selfie",
+			Label:  "No selfie beside a wallet",
+			Inputs: toggle,
+			Help:   "Whoever can unlock the wallet passes, and no face is searched. A minimum presence that you have set still requires one.",
+		},
 		{Path: "layouts", Label: "Own layouts", Layout: Listed, Otherwise: "only the built-in layouts",
 			Inputs: []Input{{Label: "Layout", Kind: YAML, Order: layout.Keys()}},
 			Help: "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout. " +

@@ -10,6 +10,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/pack"
+	"gatehouse/engine/wallet"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -37,6 +39,8 @@ type Config struct {
 	proposal.Backend
 	Models   packs.Source
 	Webhooks Webhooks
+	// OffersTestWallet is set in a demo, whose newcomer should find the wallet without a second approver.
+	OffersTestWallet bool
 }
 
 // Manager holds the policies of all tenants. It is safe for concurrent use.
@@ -56,17 +60,19 @@ func New(c Config) (*Manager, error) {
 
 // documents holds a tenant's parsed rules and settings, which do not depend on a model pack.
 type documents struct {
-	Settings     *Settings
-	Layouts      []*layout.Layout // those of Settings, parsed
-	baseRules    *ruleset.Rules   // the rules before the settings are applied
-	rules        *ruleset.Rules
-	settingsHash string // of the settings' file; empty for the built-in ones and for a draft
+	Settings *Settings
+	Layouts  []*layout.Layout // those of Settings, parsed
+	// WalletAttributes holds what wallets are asked for. It is empty if none is accepted.
+	WalletAttributes []string
+	baseRules        *ruleset.Rules // the rules before the settings are applied
+	rules            *ruleset.Rules
+	settingsHash     string // of the settings' file; empty for the built-in ones and for a draft
 	// Version numbers; 0 is the built-in default.
 	RulesVersion, SettingsVersion uint64
 }
 
 func newDocuments(rules *ruleset.Rules, s *Settings) *documents {
-	return &documents{Settings: s, Layouts: s.parsedLayouts(), baseRules: rules, rules: rules.WithUrgency(s.urgency())}
+	return &documents{Settings: s, Layouts: s.parsedLayouts(), WalletAttributes: s.Wallet.Attributes, baseRules: rules, rules: rules.WithUrgency(s.urgency())}
 }
 
 // Policy is a tenant's rules and settings at one point in time, with the thresholds of one model pack.
@@ -144,6 +150,9 @@ func (m *Manager) loadDocuments(tenant string) (*documents, error) {
 		return nil, err
 	}
 	p := newDocuments(rules, settings)
+	if m.OffersTestWallet && len(p.WalletAttributes) == 0 {
+		p.WalletAttributes = wallet.Attributes()
+	}
 	p.RulesVersion, p.SettingsVersion = numbers[0], numbers[1]
 	if p.settingsHash, err = m.hashSettings(tenant, numbers[1]); err != nil {
 		return nil, err
@@ -204,11 +213,12 @@ func (d *documents) policy(models *pack.Calibration) *Policy {
 		p.ConnectorScopes[c.Name] = c.Scope()
 	}
 	p.Admission = s.admission()
+	p.AcceptsWallet = len(d.WalletAttributes) > 0
 	p.Thresholds, p.Rates, p.Published, p.Model = ruleset.Thresholds{}, ruleset.Thresholds{}, ruleset.Thresholds{}, models.Match.EmbeddingID
 	p.Frozen = models.Match.Frozen != nil
 	var own ruleset.Thresholds
 	own, p.Warnings = s.thresholds(models)
-	p.Proofs, p.Warnings = s.Proofs, append(p.Warnings, s.proofWarnings(models)...)
+	p.Proofs, p.Warnings = s.Proofs, slices.Concat(p.Warnings, s.proofWarnings(models), s.walletWarnings())
 	for name, is := range map[string]*float64{ruleset.Match: s.Thresholds.Match, ruleset.PossibleFace: s.Thresholds.Other} {
 		p.Thresholds[name], p.Published[name] = own[name], models.Match.FalseMatchRate(own[name])
 		if is != nil {
@@ -362,6 +372,8 @@ format: 1
 # proofs:                       # what approves a document besides an MRZ with agreeing print; needs four eyes
 #   - {by: chip, type: passport}
 #   - {by: signed_code, type: identity_card, issuers: [IND]}
+# wallet:                       # the EU's identity credential in place of pictures; needs four eyes
+#   attributes: [family_name, given_name, birthdate, picture, personal_administrative_number]
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # reauthentication:
 #   max_attempts: 5             # failed attempts of one customer in a row

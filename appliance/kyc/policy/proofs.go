@@ -52,12 +52,15 @@ func (s *Settings) checkRegistry(d *strictyaml.Document, at string, p ruleset.Pr
 
 // proofsSum returns what the state compares to require four eyes, or nil if no proof is enabled.
 func (s *Settings) proofsSum() []byte {
-	if len(s.Proofs) == 0 && !s.Reauthentication.ImportedFaces {
+	if len(s.Proofs)+len(s.Wallet.Attributes) == 0 && !s.Reauthentication.ImportedFaces {
 		return nil
 	}
 	h := sha256.New()
 	if s.Reauthentication.ImportedFaces { // the bank's old files then prove a face
 		fmt.Fprintln(h, "imported_faces")
+	}
+	if len(s.Wallet.Attributes) > 0 {
+		fmt.Fprintln(h, "wallet", slices.Sorted(slices.Values(s.Wallet.Attributes)), s.Wallet.WithoutSelfie)
 	}
 	for _, p := range s.Proofs {
 		fmt.Fprintln(h, p.By, p.Type, p.Issuers, p.Connector)

@@ -45,6 +45,7 @@ type Settings struct {
 	RequireChip []AcceptedDocument `json:"require_chip"`
 	// Proofs lists what may prove a document besides an MRZ with agreeing print.
 	Proofs ruleset.Proofs `json:"proofs"`
+	Wallet Wallet         `json:"wallet"`
 	// Layouts holds the bank's own layouts of documents without an MRZ, each as layout.Parse reads it.
 	Layouts []map[string]any `json:"layouts"`
 	// Presence holds the levels of presence below which a session goes to review.
@@ -210,6 +211,7 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	checkDocuments(d, "documents", s.Documents)
 	checkDocuments(d, "require_chip", s.RequireChip)
 	s.checkProofs(d)
+	s.Wallet.check(d)
 	s.checkLayouts(d, around != nil)
 	if age := s.MinimumAge; age != nil && (*age < 0 || *age > maxMinimumAge) {
 		d.AddMistake("minimum_age", "minimum_age must be 0 to %d (0 means no minimum)", maxMinimumAge)

@@ -46,7 +46,7 @@ func (s *Store) ChallengeTries(row *command.Session) (tries []measurement.Challe
 
 // Origin returns what selects a session's minimum presence. A session without a selfie needs none.
 func Origin(row *command.Session) ruleset.Origin {
-	if !state.NeedsSelfie(row.Kind) {
+	if !state.TakesSelfie(row) {
 		return ruleset.Origin{}
 	}
 	return ruleset.Origin{Channel: row.Consent.GetChannel(), HasTicket: row.Ticket != nil}

@@ -54,7 +54,9 @@ func EvidenceEvent(c access.Caller, row *command.Session, e *command.Evidence) (
 
 // SortedEvidence returns the evidence that a decision rests on, sorted by slot.
 func SortedEvidence(all []*command.Evidence) []*command.Evidence {
-	all = slices.DeleteFunc(slices.Clone(all), func(e *command.Evidence) bool { return state.IsAttachment(e) || state.IsSetAside(e) })
+	all = slices.DeleteFunc(slices.Clone(all), func(e *command.Evidence) bool {
+		return state.IsAttachment(e) || state.IsSetAside(e) || state.IsWalletResponse(e)
+	})
 	return slices.SortedFunc(slices.Values(all), func(a, b *command.Evidence) int { return strings.Compare(a.Slot, b.Slot) })
 }
 
@@ -65,7 +67,7 @@ func HasOutcome(row *command.Session) bool {
 
 // IsSelfieDiscarded reports whether a session's selfie is gone because the tenant does not keep it after the decision.
 func IsSelfieDiscarded(row *command.Session) bool {
-	return row.DiscardSelfie && state.NeedsSelfie(row.Kind) && HasOutcome(row) && state.EvidenceIn(row, state.SlotSelfie) == nil
+	return row.DiscardSelfie && state.TakesSelfie(row) && HasOutcome(row) && state.EvidenceIn(row, state.SlotSelfie) == nil
 }
 
 // TriesLeft returns how often the picture in a slot may still be replaced, or 0 if the slot is empty.
@@ -93,6 +95,9 @@ func (s *Store) OpenEvidence(ctx context.Context, row *command.Session, e *comma
 
 // PortraitPlace returns the slot and the index of the page that has the portrait, given a result's 1-based portrait page.
 func PortraitPlace(row *command.Session, page int) (slot string, index int) {
+	if state.HasWallet(row) {
+		return state.SlotWallet, 0
+	}
 	if page == 2 && state.EvidenceIn(row, state.SlotBack) != nil {
 		return state.SlotBack, 0
 	}

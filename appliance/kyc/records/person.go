@@ -109,9 +109,13 @@ func SessionFacts(evidence []*command.Evidence, d *document.Document, typed *Ide
 	if d != nil {
 		facts.Document.Expiry = d.Values()["expiry"]
 	}
+	if d.IsPID() {
+		facts.BirthPlace = d.Fields[document.FieldBirthPlace].Value
+		facts.Address = d.Fields[document.FieldAddress].Value
+	}
 	facts.Nationalities = addNationalities(nil, holder)
-	if attributes.Nationality != "" { // a document's code is more exact than its two letters
-		facts.Nationalities = []string{attributes.Nationality}
+	if codes := measurement.Nationalities(d); len(codes) > 0 { // a document's code is more exact than its two letters
+		facts.Nationalities = codes
 	}
 	return facts
 }

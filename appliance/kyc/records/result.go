@@ -72,6 +72,8 @@ type Detail struct {
 	Print []measurement.PrintedField `json:"print,omitempty"`
 	// Chip describes the document's chip, if one was sent.
 	Chip *measurement.ChipReport `json:"chip,omitempty"`
+	// Wallet describes a wallet's presentation, if there was one.
+	Wallet *measurement.WalletReport `json:"wallet,omitempty"`
 	// Challenge lists the tries at the challenge.
 	Challenge []measurement.ChallengeTry `json:"challenge,omitempty"`
 	// EarlierSession is the session in which a returning customer had a different identity or face.

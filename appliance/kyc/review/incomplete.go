@@ -22,6 +22,10 @@ func (s *Service) checkComplete(tenant string, sessions []string) error {
 				WithAdvice("reject it as withdrawn, unless you confirm its finding; the customer can begin a new session")
 		}
 
+		if err := s.checkWallet(row); err != nil {
+			return err
+		}
+
 		hasUnchecked, err := s.hasUncheckedPictures(row)
 		if err != nil {
 			return err
@@ -61,4 +65,21 @@ func (s *Service) hasUncheckedPictures(row *command.Session) (bool, error) {
 		return false, err
 	}
 	return slices.ContainsFunc(records.PictureIDs(row.Evidence), func(id string) bool { return !slices.Contains(d.Evidence, id) }), nil
+}
+
+// checkWallet refuses to approve a forged or revoked credential. There is no picture from which a reviewer could know better.
+func (s *Service) checkWallet(row *command.Session) error {
+	if !state.HasWallet(row) {
+		return nil
+	}
+	u, err := s.store.SubjectKey(row.Tenant, row.Subject)
+	if err != nil {
+		return err
+	}
+	h, err := s.store.History(u, row.Tenant, row.Id)
+	if err != nil || h.Document.UsableIdentity() != nil {
+		return err
+	}
+	return problem.New(problem.EvidenceMissing, "no trusted issuer vouches for the wallet's credential, so session %s cannot be approved", row.Id).
+		WithAdvice("reject it; the customer can begin a new session, and use pictures")
 }

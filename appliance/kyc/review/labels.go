@@ -40,6 +40,20 @@ func ShortReason(code string) string {
 		return "Chip required"
 	case "code.other_person":
 		return "Code portrait differs"
+	case "wallet.forged":
+		return "Wallet data forged"
+	case "wallet.not_on_file":
+		return "Wallet not on file"
+	case "wallet.other_key":
+		return "Wallet credential copied"
+	case "wallet.replayed":
+		return "Wallet answer replayed"
+	case "wallet.revoked":
+		return "Wallet credential revoked"
+	case "wallet.status_unknown":
+		return "Wallet status unknown"
+	case "wallet.unknown_issuer":
+		return "Wallet issuer unknown"
 	case "registry.other_data":
 		return "Registry data differs"
 	case "registry.other_person":

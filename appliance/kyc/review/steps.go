@@ -261,6 +261,10 @@ func (s *Service) RequestRetake(ctx context.Context, c access.Caller, of string,
 			return nil, problem.New(problem.BadValue, "a session of the kind %s has no %s", session.Kind, slot).WithField("slot").
 				WithAdvice("ask for a picture that the session has")
 		}
+		if !state.TakesSlot(session, slot) {
+			return nil, problem.New(problem.BadValue, "the session rests on a wallet's credential, and has no %s", slot).WithField("slot").
+				WithAdvice("reject it as not established, and begin a new session for pictures")
+		}
 		if !FitsSlot(why, slot) {
 			return nil, problem.New(problem.BadValue, "%s is not a valid retake reason for %s", why, slot).WithField("reason")
 		}

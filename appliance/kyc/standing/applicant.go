@@ -33,6 +33,8 @@ type Applicant struct {
 	SetAside []records.SetAside
 	// SelfieDigest returns the SHA-256 of the selfie's file. It may be nil.
 	SelfieDigest func() []byte
+	// HasSignedFace means that the selfie matches the portrait in a wallet's credential.
+	HasSignedFace bool
 
 	facts     person.Facts
 	read      []person.Identity // from the document
@@ -102,8 +104,12 @@ func (a *Applicant) proposal() *person.Proposal {
 	if a.Face != nil && state.VerifiesPerson(a.Session) {
 		p.Face = person.Selfie
 	}
+	p.ByWallet, p.IsUnbound = state.HasWallet(a.Session), a.isUnbound()
 	return p
 }
+
+// isUnbound reports whether the applicant has come with a wallet that no face binds to them.
+func (a *Applicant) isUnbound() bool { return state.HasWallet(a.Session) && !a.HasSignedFace }
 
 // CertainIdentity returns a document's fields if its number tells it from all others. That is not so if an MRZ is hidden or not
 // trusted, nor for a masked number, which many people share. The number is the MRZ's even if a longer one is printed, so that
@@ -176,6 +182,7 @@ func (s *Service) applicantOf(ctx context.Context, x *command.Session) (_ *Appli
 		return nil, err
 	}
 	a.Documents, a.SetAside = x.Marks.GetDocuments(), h.SetAside
+	a.HasSignedFace = x.Marks.GetSignedFace()
 	a.typed = len(slices.CompactFunc(h.Entered, func(e, f records.EnteredIdentity) bool { return e.Identity == f.Identity }))
 	a.Face, err = s.Faces.SelfieOf(ctx, x)
 	return a, err

@@ -69,7 +69,8 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 		return nil, err
 	}
 	steps := []func(context.Context, *Assessment) error{
-		s.findChanges, s.checkClearance, s.checkFindings, s.checkChanges, s.checkReplay, s.checkSetAside, s.checkOpenAttacks, s.checkLegacy,
+		s.findChanges, s.checkClearance, s.checkFindings, s.checkNamesakes, s.checkChanges, s.checkReplay, s.checkSetAside,
+		s.checkOpenAttacks, s.checkLegacy,
 	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
@@ -321,6 +322,8 @@ func describe(f *Finding, ways []Way) string {
 		shared += string(way)
 	}
 	switch {
+	case f.Kind == Blocklist && slices.Contains(ways, ByName):
+		return "somebody with this " + shared + " is on the blocklist"
 	case f.Kind == Blocklist:
 		return "this face is on the blocklist"
 	case f.Kind == Alert && f.Confirmed:

@@ -22,6 +22,7 @@ const (
 	ReasonNotCompared      = "subject.not_compared"
 	ReasonOtherHolder      = "document.other_face"
 	ReasonImportedDocument = "document.on_file"
+	ReasonUnknownWallet    = "wallet.not_on_file"
 )
 
 // objectionTo returns the objection that a change to a record gives.
@@ -48,6 +49,11 @@ func objectionTo(c person.Change) Objection {
 		o.Reason, o.Text = ReasonImportedDocument, "an imported customer has this document's number, and another face"
 	case person.ImportedDocument:
 		o.Reason, o.Text = ReasonImportedDocument, "an imported customer has this document's number"
+	case person.UnknownWallet:
+		o.Reason = ReasonUnknownWallet
+		o.Text = "this customer is not on file with the wallet's personal identifier, and no signed portrait shows that it is theirs"
+	case person.SharedWallet:
+		o.Reason, o.Text = ReasonImportedDocument, "another customer is on file with the wallet's personal identifier"
 	}
 	return o
 }

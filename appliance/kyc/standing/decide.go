@@ -44,6 +44,7 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 		return nil
 	}
 	cmd.Marks = c.marks(a.Documents)
+	cmd.Marks.SignedFace = a.HasSignedFace
 	if cmd.Suspicion, err = c.suspicion(u); cmd.Suspicion != nil {
 		cmd.Marks.ImportedFaces = r.importedFaces()
 	}
@@ -62,7 +63,7 @@ func (r *Assessment) isSeenByRules(o Objection, cmd *command.Complete) bool {
 	case screening.HitReason:
 		return r.Basis == nil || slices.ContainsFunc(cmd.Reasons, state.IsHitReason)
 	}
-	return o.Finding != nil && o.Finding.Kind == Blocklist && state.NeedsSelfie(r.applicant.Session.Kind)
+	return o.Finding != nil && o.Finding.Kind == Blocklist && state.TakesSelfie(r.applicant.Session) && !slices.Contains(o.Ways, ByName)
 }
 
 // hold sends a decision to review because of an objection.

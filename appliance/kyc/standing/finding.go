@@ -31,6 +31,7 @@ const (
 	ByReference Way = "reference"
 	ByFace      Way = "face"
 	ByDocument  Way = "document"
+	ByName      Way = "name and date of birth" // only for a wallet that no face binds
 )
 
 // Finding is something that speaks against a person or a document.

@@ -30,6 +30,7 @@ type Service struct {
 	LoadFace func(context.Context, *command.Session) (*faces.OnFile, error)
 
 	following sync.Mutex // held during a round of follow-ups
+	births    sync.Map   // by tenant, the birthIndex of its last search for namesakes
 }
 
 // Selfies returns the face of whoever came in a session, or nil if it is not kept.

@@ -32,7 +32,6 @@ func suspicions() []suspicion {
 		{ruleset.ChipOriginal, "chip.copy", true},
 		{ruleset.ChipData, "chip.other_document", true},
 		{ruleset.ChipPortrait, "chip.other_person", true},
-		{ruleset.CodePortrait, "code.other_person", true},
 		{ruleset.RegistryFace, "registry.other_person", true},
 		{ruleset.NotListed, "blocklist.face", false},
 		{ruleset.Unique, "duplicate.face", false},

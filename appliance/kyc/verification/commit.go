@@ -100,8 +100,19 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if cmd.Result.Summary, err = p.store.SealCompact(u, records.Place("results", "summary", row.Id), d); err != nil {
 		return err
 	}
-	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
-		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession, Outlines: records.Outlines{}, SetAside: v.setAside}
+	detail := records.Detail{
+		Document:       r.Document,
+		Face:           &r.Face,
+		Likeness:       r.Likeness,
+		Screening:      r.Screening,
+		Print:          r.Print,
+		Chip:           r.Chip,
+		Wallet:         r.Wallet,
+		Challenge:      r.Challenge,
+		EarlierSession: r.EarlierSession,
+		Outlines:       records.Outlines{},
+		SetAside:       v.setAside,
+	}
 	for in, pages := range r.Outlines {
 		detail.Outlines[state.EvidenceIn(row, slotOf(in)).GetId()] = pages
 	}

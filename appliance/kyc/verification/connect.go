@@ -7,6 +7,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/verification/connector"
@@ -19,9 +20,14 @@ func (p *Pipeline) connect(ctx context.Context, v *verification) error {
 	if err != nil {
 		return err
 	}
-	asked := slices.DeleteFunc(slices.Clone(by.Settings.Connectors), func(d connector.Definition) bool { return !d.Scope().Covers(v.session.Kind) })
+	asked := slices.DeleteFunc(slices.Clone(by.Settings.Connectors), func(d connector.Definition) bool {
+		return !d.Scope().Covers(state.EvidenceKind(v.session))
+	})
 	if len(asked) == 0 || v.isPartial() { // such a session is decided only for its finding
 		return nil
+	}
+	if v.selfieDigest != nil {
+		v.selfieDigest() // so that it lets go of the file
 	}
 	if v.evidence != nil {
 		v.evidence = &measurement.Evidence{} // nil would mean that it could not be loaded
@@ -72,6 +78,9 @@ func (p *Pipeline) decodeEvidence(ctx context.Context, v *verification, e *comma
 	}
 	defer p.store.Memory.Release(size)
 	data, err := p.store.ReadEvidence(ctx, v.session, e)
+	if err == nil {
+		data, err = records.PictureIn(e, data)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -3,9 +3,7 @@ package verification
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"slices"
-	"sync"
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
@@ -60,9 +58,7 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 		if v.applicant, err = p.standing.NewApplicant(v.session, v.measured.Document(), nil); err != nil {
 			return err
 		}
-		if v.evidence != nil && v.evidence.Selfie != nil {
-			v.applicant.SelfieDigest = sync.OnceValue(func() []byte { return new(sha256.Sum256(v.evidence.Selfie))[:] })
-		}
+		v.applicant.SelfieDigest = v.selfieDigest
 		v.applicant.SetAside = v.setAside
 		for _, earlier := range v.setAside {
 			if earlier.Unsure || earlier.Session != "" { // it must not go on file as this person's
@@ -80,6 +76,7 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 			v.applicant.Face = &faces.Probe{Template: portrait}
 		}
 	}
+	v.applicant.HasSignedFace = state.HasWallet(v.session) && v.measured.WithPolicy(&v.policy.Policy).MatchesPortrait()
 	if v.found != nil {
 		v.applicant.Found, v.applicant.SameAs = &v.found.SearchResult, v.found.SameAs
 	}

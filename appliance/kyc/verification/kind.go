@@ -15,7 +15,7 @@ import (
 
 // scopeOf returns what a session's verification checks.
 func (p *Pipeline) scopeOf(v *verification, settings *policy.Settings) (measurement.Scope, error) {
-	scope := measurement.Scope{Kind: v.session.Kind, Ambiguous: v.session.Ambiguous}
+	scope := measurement.Scope{Kind: state.EvidenceKind(v.session), Ambiguous: v.session.Ambiguous}
 	if !state.IsReauthentication(v.session) {
 		return scope, nil
 	}

@@ -2,8 +2,10 @@ package verification
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -46,6 +48,9 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 			return err
 		}
 		v.evidence.ReplacedSelfies = append(v.evidence.ReplacedSelfies, selfie)
+	}
+	if selfie := v.evidence.Selfie; selfie != nil {
+		v.selfieDigest = sync.OnceValue(func() []byte { return new(sha256.Sum256(selfie))[:] })
 	}
 	v.evidence.Partial = state.IsIncomplete(v.session)
 	if v.reusesMemo {
@@ -114,6 +119,10 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session, all [
 			in.Selfie = b
 		case state.SlotChip:
 			if in.Chip, err = records.UnpackChip(b); err != nil {
+				return nil, err
+			}
+		case state.SlotWallet:
+			if in.Wallet, err = records.UnpackWallet(b); err != nil {
 				return nil, err
 			}
 		default:

@@ -39,6 +39,11 @@ type Nodes interface {
 	AssignOther() string
 }
 
+// Connectors asks the services of a tenant, as connector.Service does.
+type Connectors interface {
+	Ask(context.Context, access.Caller, *command.Session, []connector.Definition, connector.Person, connector.PictureSource) ([]engine.Signal, error)
+}
+
 // Metrics records statistics about verifications.
 type Metrics interface {
 	// ObserveStage records the duration of one stage.
@@ -58,7 +63,7 @@ type Config struct {
 	Galleries  *faces.Manager
 	Screening  *screening.Service
 	Standing   *standing.Service
-	Connectors *connector.Service
+	Connectors Connectors
 	Trust      *trust.Service
 	Jobs       *jobs.Pool
 	Rollout    *models.Monitor
@@ -80,7 +85,7 @@ type Pipeline struct {
 	galleries  *faces.Manager
 	screening  *screening.Service
 	standing   *standing.Service
-	connectors *connector.Service
+	connectors Connectors
 	trust      *trust.Service
 	jobs       *jobs.Pool
 	rollout    *models.Monitor
@@ -114,18 +119,20 @@ type verification struct {
 	// onMeasured, if set, is called before the decision.
 	onMeasured func()
 
-	evidence  *measurement.Evidence   // nil for a specimen tenant
-	unusable  *measurement.InputError // the first picture that was left out, or nil
-	reserved  int64                   // bytes reserved from Store.Memory
-	probe     faces.Probe             // the selfie's face
-	found     *faces.Result           // nil if the selfie has no face
-	measured  *measurement.Measurements
-	answers   []engine.Signal // from the connectors
-	document  []byte          // blind index of the document; nil without a face or a reliable MRZ
-	applicant *standing.Applicant
-	assessed  *standing.Assessment
-	policy    *policy.Policy
-	result    *measurement.Result
+	evidence *measurement.Evidence   // nil for a specimen tenant
+	unusable *measurement.InputError // the first picture that was left out, or nil
+	// selfieDigest returns the SHA-256 of the selfie's file, also after the evidence is released. It may be nil.
+	selfieDigest func() []byte
+	reserved     int64         // bytes reserved from Store.Memory
+	probe        faces.Probe   // the selfie's face
+	found        *faces.Result // nil if the selfie has no face
+	measured     *measurement.Measurements
+	answers      []engine.Signal // from the connectors
+	document     []byte          // blind index of the document; nil without a face or a reliable MRZ
+	applicant    *standing.Applicant
+	assessed     *standing.Assessment
+	policy       *policy.Policy
+	result       *measurement.Result
 
 	// These are of the documents that were set aside.
 	asideDocuments []*asideDocument

@@ -56,4 +56,11 @@ func TestStandingAppliesToASignedCode(t *testing.T) {
 	forged := verifyCard(b, "K-4", banktest.Emeka.WithFaceOf(banktest.Rafael), measurement.OtherCode)
 	assert.Subset(t, forged.Reasons, []string{"code.other_person", "document.other_face"}, "reasons of a customer's code beside another portrait")
 	assert.Equal(t, state.InReview, verifyCard(b, "K-5", banktest.Rafael, measurement.SignedCard).State, "the forger with a card of their own")
+
+	aged := banktest.Person{Face: "aged", GivenNames: "PRIYA", Surname: "RAO", Birth: "1990-01-02", Number: "AG7700123"}
+	weak := verifyCard(b, "K-6", aged, measurement.OtherCode)
+	person, err := b.Standing.Of(weak.Tenant, weak.Subject)
+	require.NoError(t, err)
+	assert.Contains(t, weak.Reasons, "code.other_person", "reasons of a weak thumbnail")
+	assert.Empty(t, person.Findings, "its findings")
 }

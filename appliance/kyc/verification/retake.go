@@ -36,7 +36,7 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack, advi
 		}
 		for _, in := range r.Pictures(reason.Signal) {
 			slot := slotOf(in)
-			if !state.AcceptsSlot(row.Kind, slot) {
+			if !state.TakesSlot(row, slot) {
 				continue
 			}
 			unsent := state.EvidenceIn(row, slot) == nil

@@ -20,8 +20,9 @@ func (p *Pipeline) verifyInRollout(ctx context.Context, v *verification, set *pa
 	s := models.Session{Tenant: v.session.Tenant, ID: v.session.Id, Models: set.Row}
 	deciding, _ := set.ForSession(s.ID)
 	canary := v.caller.Test == "" && deciding != set.Active
+	isWhole := state.VerifiesPerson(v.session) && !state.HasWallet(v.session) // a trial compares a document's pictures and a selfie
 	switch {
-	case set.Other == nil || set.Row.Stage == state.StagePromoted || !state.VerifiesPerson(v.session): // a trial compares whole verifications
+	case set.Other == nil || set.Row.Stage == state.StagePromoted || !isWhole:
 		return p.verify(ctx, v)
 	case v.session.Deaths > 0: // the next pack may have crashed the node
 		v.other = nil

@@ -49,7 +49,10 @@ func (p *Pipeline) HasFinding(ctx context.Context, row *command.Session) (bool, 
 }
 
 // hasFinding reports whether the decided verification has found something that a retake, or the session's end, would drop.
-func (v *verification) hasFinding() bool { return standing.HasFinding(v.session, v.result, v.setAside) }
+func (v *verification) hasFinding() bool {
+	isFalseWallet := v.result.Document.IsPID() && v.result.Document.UsableIdentity() == nil
+	return isFalseWallet || standing.HasFinding(v.session, v.result, v.setAside)
+}
 
 // isPartial reports whether a picture is missing or cannot be decoded.
 func (v *verification) isPartial() bool { return v.evidence != nil && v.evidence.Partial }

@@ -109,7 +109,7 @@ func declareField(r *record, message proto.Message, field string) bytesField {
 	case
 		// Keys, secrets and their hashes must not leave the export.
 		"Tenant.key", "Subject.key", "HSMKey.secret", "Secret.sealed", "Provider.secret", "User.secrets", "User.link",
-		"Client.key", "Client.certificate", "OldKey.key", "Ticket.claim", "Connector.url_sum",
+		"Client.key", "Client.certificate", "OldKey.key", "Ticket.claim", "Wallet.code", "Connector.url_sum",
 		// These are secret until a liveness challenge or a second review ends.
 		"Challenge.running", "Step.openings",
 		// Blind indexes mean nothing without their key.

@@ -172,10 +172,7 @@ func (u *unpacker) remember(row tenantfile.Row, r *record) error {
 	case *command.List:
 		return u.expectListFiles(path.Dir(r.file), m)
 	case *command.Tenant:
-		for _, v := range []*command.TrustVersion{m.Trust, m.TrustWaiting} {
-			if v == nil {
-				continue
-			}
+		for _, v := range state.TrustVersions(m) {
 			if err := u.expectBlob(v.Blob, v.Subject, path.Join("trust", safeName(v.Id))); err != nil {
 				return err
 			}

@@ -96,6 +96,8 @@ type Session struct {
 	Pictures []Picture `json:"pictures,omitempty"`
 	// Chip describes the document's chip. The portrait of an authentic one is among the pictures.
 	Chip *measurement.ChipReport `json:"chip,omitempty"`
+	// Wallet describes a wallet's credential, if one stood for the document.
+	Wallet []wording.Fact `json:"wallet,omitempty"`
 	// Challenge lists the tries at the challenge. Frames of the last one are among the pictures.
 	Challenge []measurement.ChallengeTry `json:"challenge,omitempty"`
 	// SelfieDiscarded means that the tenant does not keep the selfie after the decision.

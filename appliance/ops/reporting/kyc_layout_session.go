@@ -242,6 +242,7 @@ func (x *Session) identityBlocks() (blocks []document.Block) {
 		}
 	}
 	addFindings("Chip", wording.Chip(x.Chip))
+	addFindings("Wallet", x.Wallet)
 	addFindings("Challenge", wording.Challenge(x.Challenge))
 	if len(x.Corrections) > 0 {
 		t := table("", "Entered or corrected by", "Name", "Date of birth", "Document number")

@@ -111,10 +111,13 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 			Type   string
 			MRZ    *struct{ Lines []string }
 			Fields map[string]document.Field
+			// Uncertain is only shown of a wallet.
+			Uncertain map[string]string
 		}
 		Search    *measurement.SearchResult `json:"likeness"`
 		Print     []measurement.PrintedField
 		Chip      *measurement.ChipReport
+		Wallet    *measurement.WalletReport
 		Challenge []measurement.ChallengeTry
 	}
 	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, &detail); err != nil {
@@ -122,6 +125,7 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 	}
 	if read := detail.Document; read != nil {
 		x.Document = &Document{Type: read.Type, Fields: nonNil(wording.CompareFields(read.Fields, detail.Print))}
+		x.Wallet = wording.Wallet(detail.Wallet, read.Fields, read.Uncertain)
 		if read.MRZ != nil {
 			x.Document.MRZ = read.MRZ.Lines
 		}

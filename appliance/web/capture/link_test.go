@@ -22,7 +22,7 @@ func newLink(t *testing.T, n *appliancetest.Node) *link {
 	return newLinkFrom(t, n, n.TestTenant(t, "specimens").Key(t, access.Operator))
 }
 
-func newLinkFrom(t *testing.T, n *appliancetest.Node, branch *appliancetest.Client) *link {
+func newLinkFrom(t testing.TB, n *appliancetest.Node, branch *appliancetest.Client) *link {
 	t.Helper()
 	a := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201)
 	return &link{n, branch, a.Text(t, "id"), a.Text(t, "capture_link.url"), a.Text(t, "capture_link.encryption_key")}
@@ -32,7 +32,7 @@ func (l *link) path() string { return "/capture/session/" + l.session }
 
 func (l *link) ticket() string { return l.url[strings.LastIndex(l.url, "/")+1:] }
 
-func newDevice(t *testing.T, n *appliancetest.Node) *appliancetest.Device {
+func newDevice(t testing.TB, n *appliancetest.Node) *appliancetest.Device {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() { // a device is not told the cause
@@ -43,7 +43,7 @@ func newDevice(t *testing.T, n *appliancetest.Node) *appliancetest.Device {
 }
 
 // newBrowser returns a device that keeps cookies and follows redirects.
-func newBrowser(t *testing.T, n *appliancetest.Node) *appliancetest.Device {
+func newBrowser(t testing.TB, n *appliancetest.Node) *appliancetest.Device {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	if err != nil {
@@ -75,7 +75,7 @@ func (l *link) uploadPictures(t *testing.T) *appliancetest.Device {
 }
 
 // waitForState waits for the session's decision, and returns its state.
-func (l *link) waitForState(t *testing.T) string {
+func (l *link) waitForState(t testing.TB) string {
 	t.Helper()
 	a := l.branch.Decided(t, l.branch.Do(t, "GET", "/v1/sessions/"+l.session, nil))
 	return a.Text(t, "state")
@@ -94,7 +94,7 @@ func fileBody(t *testing.T, b []byte) *appliancetest.Body {
 }
 
 // find returns the first group of a pattern in a page.
-func find(t *testing.T, a *appliancetest.Response, pattern string) string {
+func find(t testing.TB, a *appliancetest.Response, pattern string) string {
 	t.Helper()
 	m := regexp.MustCompile(pattern).FindSubmatch(a.Body)
 	if m == nil {
@@ -103,7 +103,7 @@ func find(t *testing.T, a *appliancetest.Response, pattern string) string {
 	return string(m[1])
 }
 
-func wantPage(t *testing.T, a *appliancetest.Response, status int, state string) *appliancetest.Response {
+func wantPage(t testing.TB, a *appliancetest.Response, status int, state string) *appliancetest.Response {
 	t.Helper()
 	if got := find(t, a, `data-state="(\w+)"`); got != state || a.Status != status {
 		t.Fatalf("page %s with status %d, want %s with %d", got, a.Status, state, status)

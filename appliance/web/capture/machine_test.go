@@ -170,6 +170,7 @@ func waysToScreens() map[string]ui.State {
 
 func TestJourneyReachesEveryScreen(t *testing.T) {
 	reached := []ui.State{ui.Expired, ui.Cancelled, ui.Unavailable, ui.Checking} // by the events, and by finishing
+	reached = append(reached, ui.Wallet, ui.OtherBrowser)                        // by TestWalletCountsOnceAndInOneBrowser
 	for _, screen := range waysToScreens() {
 		reached = append(reached, screen)
 	}

@@ -18,7 +18,7 @@ import (
 // hasProblem matches the page's alert unless it is hidden.
 const hasProblem = `id="problem"[^>]*(autofocus)`
 
-func (l *link) start(t *testing.T, browser *appliancetest.Device) *appliancetest.Response {
+func (l *link) start(t testing.TB, browser *appliancetest.Device) *appliancetest.Response {
 	t.Helper()
 	wantPage(t, browser.Do(t, "GET", l.url, nil), 200, "start")
 	return wantPage(t, browser.Do(t, "POST", l.url, formBody("lang=en")), 200, "consent")

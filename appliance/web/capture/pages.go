@@ -47,6 +47,8 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	at := v.sessionPath(p.Session)
 	page := v.newPage(stateOfStep(p.Step), p.Branding, at)
 	describeKind(page, p.Kind)
+	page.HasSelfie, page.HasChallenge = p.Challenge, p.Challenge
+	page.HasWallet = p.HasWallet
 	page.Links.Extend, page.IsTest = at+"/extend", p.Test
 	switch p.Step {
 	case tickets.StepChecking, tickets.StepDone:
@@ -60,6 +62,7 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 		page.Links.Consent, page.Terms = at+"/consent", ui.Terms{Text: consent.Text, Language: consent.Language, Version: consent.Version}
 	default:
 		v.describeCapture(page, p, earlier)
+		v.offerWallet(page, p, earlier)
 	}
 	page.Expires = p.Expires.Sub(v.Now())
 	page.Links.Staff = at + "/staff"
@@ -68,6 +71,7 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	}
 	if way := ui.State(show); isWayOut(way, p.Step) {
 		page.State, page.Advice, page.Tries, page.Links.Skip = way, "", 0, ""
+		page.Problem = ""
 	}
 	if ui.Problem(show) == ui.Stale {
 		page.Problem = ui.Stale

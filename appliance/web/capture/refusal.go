@@ -52,6 +52,8 @@ func refusalOfDenial(d *tickets.Denial, p *problem.Problem) *refusal {
 		return &refusal{"link_used", p.Detail, http.StatusConflict, "", ui.Used}
 	case tickets.Moved:
 		return &refusal{"moved", p.Detail, http.StatusGone, "", ui.Moved}
+	case tickets.OtherBrowser:
+		return &refusal{"other_browser", p.Detail, http.StatusForbidden, "", ui.OtherBrowser}
 	case tickets.Finished:
 		return &refusal{"finished", p.Detail, http.StatusGone, "", ui.Done}
 	case tickets.Ended:
@@ -121,9 +123,12 @@ func (v *visit) refuse(err error) {
 		v.w.Header().Set("Retry-After", strconv.Itoa(int(max(retryAfter, p.After).Seconds())))
 	}
 	v.drain()
-	if v.wantsJSON() {
+	switch {
+	case v.isWallet():
+		err = v.sendJSON(r.status, map[string]string{"error": "invalid_request", "error_description": r.Message})
+	case v.wantsJSON():
 		err = v.sendJSON(r.status, r)
-	} else {
+	default:
 		err = v.sendPage(r.status, v.refusalPage(r))
 	}
 	if err != nil {

@@ -20,6 +20,7 @@ func routes() []route {
 	const (
 		link    = rootPath + "/start/{ticket}"
 		session = rootPath + "/session/{session}"
+		wallet  = rootPath + "/wallet/{number}/{secret}"
 	)
 	return []route{
 		{"/", nothing, func(*visit) error { return errNoRoute }},
@@ -38,6 +39,11 @@ func routes() []route {
 		{"POST " + session + "/preview", room, (*visit).preview},
 		{"PUT " + session + "/chip", room, (*visit).putChip},
 		{"POST " + session + "/skip/document_back", token, (*visit).skipBack},
+		{"GET " + wallet, services, (*visit).sendWalletRequest},
+		{"POST " + wallet, services, (*visit).takeWalletResponse},
+		{"GET " + session + "/wallet/{code}", services, (*visit).returnFromWallet},
+		{"POST " + session + "/wallet/specimen", room, (*visit).presentSpecimen},
+		{"POST " + session + "/skip/wallet", token, (*visit).skipWallet},
 		{"GET " + session + "/challenge", token, (*visit).showChallenge},
 		{"POST " + session + "/challenge", token, (*visit).startChallenge},
 		{"POST " + session + "/challenge/steps", room, (*visit).putStep},

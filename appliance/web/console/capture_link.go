@@ -104,6 +104,9 @@ func (v *requestContext) captureView(s *session.Session) (*ui.Capture, error) {
 	for _, r := range session.Retakes(s.Session) {
 		retakes[r.Slot] = toSentence(v.reasonText(r.Code))
 	}
+	if state.HasWallet(s.Session) {
+		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Wallet", Done: true})
+	}
 	for _, picture := range capture.Pictures(s.Session) {
 		for _, slot := range evidenceSlots() {
 			if slot.slot == picture.Slot {
@@ -112,7 +115,7 @@ func (v *requestContext) captureView(s *session.Session) (*ui.Capture, error) {
 			}
 		}
 	}
-	if state.NeedsSelfie(s.Kind) {
+	if state.TakesSelfie(s.Session) {
 		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Challenge", Finished: state.IsChallengeOver(s.Session)})
 	}
 	if !v.mayOpen("issueLink") && s.CreatedBy != v.who.Client { // a reviewer can start a customer's periodic review

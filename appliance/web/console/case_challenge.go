@@ -40,7 +40,7 @@ func (d *resultDetail) challengeView() *ui.Challenge {
 func missingPresence(s *command.Session) string {
 	c := s.Challenge
 	switch {
-	case s.Ticket == nil || !state.NeedsSelfie(s.Kind) || c.GetPassed():
+	case s.Ticket == nil || !state.TakesSelfie(s) || c.GetPassed():
 		return ""
 	case c.GetFailures() > 0:
 		return "The customer used a capture link, and did not pass the video challenge."

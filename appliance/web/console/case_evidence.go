@@ -45,7 +45,9 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 		p.Before = append(p.Before, decisionView(d))
 	}
 	p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
-	p.Candidates = seen.candidates()
+	if p.Wallet = seen.walletFacts(); p.Wallet == nil {
+		p.Candidates = seen.candidates()
+	}
 	read := documentPerson(seen)
 	p.Identity = ui.Identity{Name: read.name, Birth: read.born, Number: read.document}
 	for _, e := range c.Entered {
@@ -65,6 +67,7 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	if err := v.addSimilarPersons(p, applicant, seen, compared); err != nil {
 		return nil, err
 	}
+	p.Pairs = append(p.Pairs, applicant.walletPair(seen)...)
 	if own := applicant.ownPair(); own != nil {
 		p.Pairs = applicant.withChip(*own, seen)
 	}
@@ -384,8 +387,11 @@ func (d *resultDetail) hasChipPortrait(s *command.Session) bool {
 	return d.Chip != nil && d.Chip.Status == chip.Authentic && hasEvidence(s, state.SlotChip)
 }
 
-// withChipPortrait returns a session's pictures followed by the chip's portrait, if it has one.
+// withChipPortrait returns a session's pictures followed by the portrait of its chip or its wallet, if it has one.
 func (d *resultDetail) withChipPortrait(all []ui.Picture, s *command.Session, purpose string) []ui.Picture {
+	if d.hasWalletPortrait(s) {
+		return append(all, ui.Picture{Number: len(all) + 1, Name: "Wallet portrait", Path: picturePath(s.Id, portraitView, purpose)})
+	}
 	if !d.hasChipPortrait(s) {
 		return all
 	}

@@ -192,6 +192,8 @@ func identitySource(u *customers.Profile) string {
 		return "Entered or corrected by a reviewer"
 	case u.Document == nil:
 		return "From the bank's file, not verified here"
+	case u.Document.IsPID():
+		return "Signed by the issuer of the customer's wallet"
 	}
 	return "Read from the document"
 }
@@ -205,7 +207,7 @@ func identityFacts(u *customers.Profile) (all []ui.Pair) {
 	}
 	kind, expiry := "", ui.Day(field("expiry"))
 	if u.Document != nil && u.Document.Type != "unknown" {
-		kind = capitalise(strings.ReplaceAll(u.Document.Type, "_", " "))
+		kind = wording.DocumentType(u.Document.Type)
 	}
 	if strings.HasPrefix(field("expiry"), "9999-") { // the document reader's value for "no expiry"
 		expiry = "Never"

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -43,9 +44,22 @@ func (v *requestContext) customerRow(r *customers.Record) ui.CustomerRow {
 	if r.Status == customers.Monitored && len(r.Imports) > 0 {
 		status = importedStatus()
 	}
-	return ui.CustomerRow{ID: r.Subject, Name: r.Name, Reference: r.Reference, Status: status, Since: r.Since, Country: r.Country,
-		Document: capitalise(strings.ReplaceAll(r.Document, "_", " ")), Expiry: v.dueDay(r.Expiry), Branch: r.Branch, Risk: riskStatus(r.Risk),
-		RiskReason: capitalise(r.RiskReason()), PEP: r.PEP, TrueMatch: r.TrueMatch, Review: v.dueDay(r.NextReview)}
+	return ui.CustomerRow{
+		ID:         r.Subject,
+		Name:       r.Name,
+		Reference:  r.Reference,
+		Status:     status,
+		Since:      r.Since,
+		Country:    r.Country,
+		Document:   wording.DocumentType(r.Document),
+		Expiry:     v.dueDay(r.Expiry),
+		Branch:     r.Branch,
+		Risk:       riskStatus(r.Risk),
+		RiskReason: capitalise(r.RiskReason()),
+		PEP:        r.PEP,
+		TrueMatch:  r.TrueMatch,
+		Review:     v.dueDay(r.NextReview),
+	}
 }
 
 func customerQuery(in url.Values) (customers.Query, error) {

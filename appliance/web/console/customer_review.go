@@ -44,6 +44,7 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 	if err != nil {
 		return err
 	}
+	p.Identity = append(p.Identity, signedFacts(r.Signed)...)
 	p.Record, p.ConsentWithdrawn = new(v.customerRow(r)), r.ConsentWithdrawn
 	p.Ratings, p.Lives = v.ratingOptions(r), linkLives("86400")
 	p.Timeline, p.Imported = slices.Concat(p.Timeline, v.noteEntries(r), importEntries(r.Imports)), importFacts(r.Imports)

@@ -67,7 +67,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 	if p.Text = cmp.Or(kindOutcome(s), p.Text); s.DetachedNs != 0 {
 		p.Text = "The reference was wrong. Verify this person again, under their own."
 	}
-	if state.NeedsSelfie(s.Kind) && !s.Attended {
+	if state.TakesSelfie(s.Session) && !s.Attended {
 		p.Attended = u.value(attendedField)
 	}
 	if p.Collecting && v.mayOpen("issueLink") {
@@ -118,7 +118,7 @@ func wantedSlots(s *session.Session) []string {
 }
 
 func unsentSlots(s *session.Session) []string {
-	return slices.DeleteFunc(state.RequiredSlots(s.Kind), func(slot string) bool { return hasEvidence(s.Session, slot) })
+	return state.MissingSlots(s.Session)
 }
 
 // evidenceRevision returns a value that changes whenever the session is submitted or gets a picture.

@@ -91,6 +91,7 @@ func (v *requestContext) sessionPage() (*ui.Session, error) {
 	if seen != nil {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
 		p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(p.Pictures, s.Session, p.Purpose)
+		p.Wallet = seen.walletFacts()
 		p.Challenge, p.Applicant.Undone = seen.challengeView(), undoneNotice(s.Session)
 		p.Applicant.IsKept = s.AlertsOf != ""
 		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
@@ -129,6 +130,8 @@ type resultDetail struct {
 	Imports        []records.ImportedFacts
 	Print          []measurement.PrintedField
 	Chip           *measurement.ChipReport
+	Wallet         *measurement.WalletReport
+	Face           struct{ Portrait *struct{} }
 	Challenge      []measurement.ChallengeTry
 	Expected       measurement.ExpectedIdentity
 	SetAside       []struct{ Session, Front string } `json:"set_aside"`

@@ -20,8 +20,15 @@ func (v *requestContext) showTrust() error {
 }
 
 func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
-	p := &ui.Trust{Form: newForm(), CSCAs: len(s.CSCAs), MayChange: v.mayOpen("changeTrust"), Unreadable: s.Unreadable, Notes: s.Notes,
-		Items: trustItems("", s.Items)}
+	p := &ui.Trust{
+		Form:        newForm(),
+		CSCAs:       len(s.CSCAs),
+		MayChange:   v.mayOpen("changeTrust"),
+		Unreadable:  s.Unreadable,
+		Notes:       s.Notes,
+		Items:       trustItems("", s.Items),
+		StatusLists: trustItems("", s.StatusLists),
+	}
 	if a := s.Active; a != nil {
 		p.By, p.Approver, p.Approved = v.actorLabel(a.By.GetId()), v.actorLabel(a.ApprovedBy.GetId()), timeFromNs(a.ApprovedNs)
 	}
@@ -51,6 +58,8 @@ func trustItems(change string, all []trust.ItemStatus) (out []ui.TrustItem) {
 		switch i.Kind {
 		case trust.MasterList:
 			item.Detail, item.Root, item.Fingerprint = fmt.Sprintf("usable certificates: %d", i.Count), i.RootName, i.RootSHA256
+		case trust.StatusList:
+			item.Detail, item.Fingerprint = fmt.Sprintf("entries: %d", i.Count), ""
 		case trust.CRL:
 			item.Detail, item.Fingerprint = fmt.Sprintf("revoked certificates: %d", i.Count), ""
 		}
@@ -110,5 +119,6 @@ func (v *requestContext) trustFormError(change trust.Change, cause error) error 
 	}
 	p := v.trustPage(s)
 	p.RootSHA256, p.UIDAI = strings.Join(change.RootSHA256, ","), change.UIDAI
+	p.Wallet = change.Wallet
 	return &formError{"Trust store", p, cause}
 }

@@ -49,12 +49,30 @@ func (s *Server) SendCustomerExport(w http.ResponseWriter, r *http.Request, c ac
 }
 
 func (r *request) customerResponse(c *customers.Record) api.Customer {
-	return api.Customer{Subject: c.Subject, SubjectRef: opt.Of(c.Reference), Name: opt.Of(c.Name), BirthDate: opt.Of(c.Birth), Country: opt.Of(c.Country),
-		DocumentType: opt.Of(c.Document), DocumentNumber: opt.Of(c.Number), DocumentExpiry: opt.Of(customers.Date(c.Expiry)), Session: opt.Of(c.Source),
-		Branch: opt.Of(c.Branch), Status: c.Status, Risk: c.Risk, RiskReason: opt.Of(c.RiskReason()),
-		RiskOfRules: opt.If(c.Rating.ByRules, c.Rating.Override != nil), Pep: opt.Of(c.PEP), TrueMatch: opt.Of(c.TrueMatch),
-		NextReview: opt.Of(customers.Date(c.NextReview)), Since: c.Since, ConsentWithdrawnAt: opt.Of(c.ConsentWithdrawn), Test: opt.Of(r.who.Test != ""),
-		Imports: importedFactsResponse(c.Imports)}
+	return api.Customer{
+		Subject:            c.Subject,
+		SubjectRef:         opt.Of(c.Reference),
+		Name:               opt.Of(c.Name),
+		BirthDate:          opt.Of(c.Birth),
+		Country:            opt.Of(c.Country),
+		DocumentType:       opt.Of(c.Document),
+		DocumentNumber:     opt.Of(c.Number),
+		DocumentExpiry:     opt.Of(customers.Date(c.Expiry)),
+		Session:            opt.Of(c.Source),
+		Branch:             opt.Of(c.Branch),
+		Status:             c.Status,
+		Risk:               c.Risk,
+		RiskReason:         opt.Of(c.RiskReason()),
+		RiskOfRules:        opt.If(c.Rating.ByRules, c.Rating.Override != nil),
+		Pep:                opt.Of(c.PEP),
+		TrueMatch:          opt.Of(c.TrueMatch),
+		NextReview:         opt.Of(customers.Date(c.NextReview)),
+		Since:              c.Since,
+		ConsentWithdrawnAt: opt.Of(c.ConsentWithdrawn),
+		Test:               opt.Of(r.who.Test != ""),
+		Imports:            importedFactsResponse(c.Imports),
+		Signed:             signedResponse(c.Signed),
+	}
 }
 
 // wholeRecord converts a record with its findings, identities, notes and attachments.

@@ -1188,6 +1188,15 @@ func (o operations) GetChip(w http.ResponseWriter, req *http.Request, session st
 	})
 }
 
+func (o operations) GetPresentation(w http.ResponseWriter, req *http.Request, session string, params api.GetPresentationParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		return o.s.getPresentation(r, session)
+	})
+}
+
 func (o operations) AttendSession(w http.ResponseWriter, req *http.Request, session string) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		if err := r.requireNoBody(); err != nil {
@@ -1504,6 +1513,13 @@ func (o operations) GetTrust(w http.ResponseWriter, req *http.Request) {
 func (o operations) ChangeTrust(w http.ResponseWriter, req *http.Request) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.changeTrust(r)
+		return respond[api.TrustStore](r, out, err)
+	})
+}
+
+func (o operations) PushStatusLists(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.pushStatusLists(r)
 		return respond[api.TrustStore](r, out, err)
 	})
 }

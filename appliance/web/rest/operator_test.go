@@ -22,7 +22,7 @@ func TestEveryMemberIsListedOrWithheld(t *testing.T) {
 		"Detachment":       "alerts_kept_in",
 		"Decision":         "nearest",
 		"CaseStep":         "note due_diligence earlier_holder withdrawn_at",
-		"Result":           "chip challenge earlier_session monitored_customer likeness screening",
+		"Result":           "chip wallet challenge earlier_session monitored_customer likeness screening",
 		"ScreeningHit":     "judgement new_facts accepted reversal_proposed_by monitored_at",
 		"ListEntry":        "remarks offices sanctions",
 		"Statistics":       "stored_bytes",

@@ -491,6 +491,9 @@ type ServerInterface interface {
 	// SubmitSession Submit the evidence for verification
 	// (POST /v1/sessions/{session}/submit)
 	SubmitSession(w http.ResponseWriter, r *http.Request, session SessionID, params SubmitSessionParams)
+	// GetPresentation Download what the customer's wallet has presented
+	// (GET /v1/sessions/{session}/wallet)
+	GetPresentation(w http.ResponseWriter, r *http.Request, session SessionID, params GetPresentationParams)
 	// GetSettings Show the tenant's settings
 	// (GET /v1/settings)
 	GetSettings(w http.ResponseWriter, r *http.Request, params GetSettingsParams)
@@ -647,6 +650,9 @@ type ServerInterface interface {
 	// ApproveTrust Approve or reject the pending change of the trust store
 	// (POST /v1/trust/approval)
 	ApproveTrust(w http.ResponseWriter, r *http.Request, params ApproveTrustParams)
+	// PushStatusLists Store the status lists of wallets' issuers
+	// (POST /v1/trust/status-lists)
+	PushStatusLists(w http.ResponseWriter, r *http.Request)
 	// GetUsage What the tenant uses, and its limits
 	// (GET /v1/usage)
 	GetUsage(w http.ResponseWriter, r *http.Request)
@@ -6876,6 +6882,60 @@ func (siw *ServerInterfaceWrapper) SubmitSession(w http.ResponseWriter, r *http.
 	handler.ServeHTTP(w, r)
 }
 
+// GetPresentation operation middleware
+func (siw *ServerInterfaceWrapper) GetPresentation(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "session" -------------
+	var session SessionID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "session", r.PathValue("session"), &session, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "session", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetPresentationParams
+
+	headers := r.Header
+
+	// ------------- Required header parameter "Purpose" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Purpose")]; found {
+		var Purpose PurposeHeader
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Purpose", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Purpose", valueList[0], &Purpose, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Purpose", Err: err})
+			return
+		}
+
+		params.Purpose = Purpose
+
+	} else {
+		err := fmt.Errorf("Header parameter Purpose is required, but not found")
+		siw.ErrorHandlerFunc(w, r, &RequiredHeaderError{ParamName: "Purpose", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetPresentation(w, r, session, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetSettings operation middleware
 func (siw *ServerInterfaceWrapper) GetSettings(w http.ResponseWriter, r *http.Request) {
 
@@ -8636,6 +8696,20 @@ func (siw *ServerInterfaceWrapper) ApproveTrust(w http.ResponseWriter, r *http.R
 	handler.ServeHTTP(w, r)
 }
 
+// PushStatusLists operation middleware
+func (siw *ServerInterfaceWrapper) PushStatusLists(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.PushStatusLists(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetUsage operation middleware
 func (siw *ServerInterfaceWrapper) GetUsage(w http.ResponseWriter, r *http.Request) {
 
@@ -9595,6 +9669,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/report", wrapper.GetSessionReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/result", wrapper.GetResult)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/submit", wrapper.SubmitSession)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/wallet", wrapper.GetPresentation)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/settings", wrapper.GetSettings)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/settings", wrapper.ChangeSettings)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/settings/approval", wrapper.ApproveSettings)
@@ -9647,6 +9722,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/trust", wrapper.GetTrust)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/trust", wrapper.ChangeTrust)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/trust/approval", wrapper.ApproveTrust)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/trust/status-lists", wrapper.PushStatusLists)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/usage", wrapper.GetUsage)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/users", wrapper.ListUsers)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/users", wrapper.InviteUser)

@@ -409,6 +409,7 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 		Expected       *api.ExpectedIdentity
 		EarlierSession *string                `json:"earlier_session"`
 		Chip           *api.ChipReport        `json:"chip"`
+		Wallet         *api.WalletReport      `json:"wallet"`
 		Challenge      *[]api.ChallengeTry    `json:"challenge"`
 		Customer       *api.MonitoredCustomer `json:"monitored_customer"`
 	}{}
@@ -431,6 +432,7 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 		out.NotScreened = opt.Of(x.Decision.NotScreened())
 	}
 	out.Print, out.Chip, out.Expected, out.EarlierSession = kept.Print, kept.Chip, kept.Expected, kept.EarlierSession
+	out.Wallet = kept.Wallet
 	if out.MonitoredCustomer = kept.Customer; kept.Customer != nil {
 		out.Document, out.Face = map[string]any{}, map[string]any{}
 	}

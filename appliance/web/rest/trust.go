@@ -70,6 +70,8 @@ func addTrustPart(change *trust.Change, name string, f trust.File) error {
 		change.RootSHA256 = append(change.RootSHA256, strings.Split(string(f.Data), ",")...)
 	case "remove":
 		change.Remove = append(change.Remove, strings.Fields(string(f.Data))...)
+	case "wallet":
+		change.Wallet = string(f.Data)
 	case "uidai":
 		if change.UIDAI = string(f.Data) == "true"; !change.UIDAI && string(f.Data) != "false" {
 			return problem.New(problem.BadValue, "uidai must be true or false").WithField(name)
@@ -85,6 +87,7 @@ func trustResult(s *trust.Status, err error) (*api.TrustStore, error) {
 		return nil, err
 	}
 	out := api.TrustStore{Items: trustItems(s.Items), Cscas: trustedCSCAs(s.CSCAs), Unreadable: opt.Of(s.Unreadable), Notes: append([]string{}, s.Notes...)}
+	out.StatusLists = opt.Slice(trustItems(s.StatusLists))
 	if v := s.Active; v != nil {
 		out.Version, out.ProposedBy, out.ApprovedBy, out.ApprovedAt = &v.Id, new(v.By.GetId()), new(v.ApprovedBy.GetId()), new(time.Unix(0, v.ApprovedNs).UTC())
 	}

@@ -23,8 +23,15 @@ A signal is one result of a verification: ‹passed›, ‹failed› or ‹unava
 - **Hidden** signals may suggest fraud. Branch staff (the role ‹operator›) do not see them, or the reasons that they cause, unless the
   session was approved without a review. The categories of alerts stay hidden even then. Clients of API version 1 see more, as they always have.`)
 	described, signals := rules.Describe(), ruleset.SignalTerms(nil)
-	titles := map[string]string{"document": "Document", "subject": "Customer's identity", "selfie": "Selfie", "face": "Face comparison",
-		"presence": "Presence", "screening": "Screening"}
+	titles := map[string]string{
+		"document":  "Document",
+		"subject":   "Customer's identity",
+		"selfie":    "Selfie",
+		"face":      "Face comparison",
+		"presence":  "Presence",
+		"screening": "Screening",
+		"proof":     "Proofs",
+	}
 	var families []string
 	for _, s := range signals {
 		if family, _, _ := strings.Cut(s.Name, "."); titles[family] == "" {

@@ -51,6 +51,8 @@ type Card struct {
 	// Digest tells the holder's card from others with the same last four digits. It leaves out the address and the time of the
 	// download, so that a newer copy has the same.
 	Digest []byte
+	// Created is when UIDAI made the code, as the holder downloaded or ordered the card. It is zero unless the signature is valid.
+	Created time.Time
 }
 
 // Parse parses the text of a QR code, and verifies a Secure QR code with UIDAI's certificates.

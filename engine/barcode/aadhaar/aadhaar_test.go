@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -60,11 +61,12 @@ func TestSecureQR(t *testing.T) {
 			{data, []*x509.Certificate{other}, Unverified},
 			{data + "\x00", []*x509.Certificate{signer, other}, Invalid},
 		} {
-			want := Card{"XXXXXXXX0124", "RENÉE RAO", "1990-01-02", "F", "7, MG Road, Pune, Maharashtra, 411001", c.want, nil, nil}
+			want := Card{"XXXXXXXX0124", "RENÉE RAO", "1990-01-02", "F", "7, MG Road, Pune, Maharashtra, 411001", c.want, nil, nil, time.Time{}}
 			got, err := Parse(pack(append([]byte(c.data), signature...)), c.trusted)
 			require.NoError(t, err, "parsing %.2s", data)
 			if c.want == Valid {
 				want.Portrait, want.Digest = []byte(photo), got.Digest
+				want.Created = got.Created
 				digests[string(got.Digest)] = true
 			}
 			assert.Equal(t, want, *got, "the card of %.2s", data)
@@ -76,8 +78,10 @@ func TestSecureQR(t *testing.T) {
 
 func TestXML(t *testing.T) {
 	for text, want := range map[string]Card{
-		letter: {"XXXXXXXX0124", "ASHA D'SA", "1990", "F", "A & B, 411001", Unsigned, nil, nil},
-		`<QDB u="xxxxxxxx0124" n="Ravi" g="M" d="02/01/1990" a="Pune" s="AAAA"/>`: {"XXXXXXXX0124", "RAVI", "1990-01-02", "M", "Pune", Unsigned, nil, nil},
+		letter: {"XXXXXXXX0124", "ASHA D'SA", "1990", "F", "A & B, 411001", Unsigned, nil, nil, time.Time{}},
+		`<QDB u="xxxxxxxx0124" n="Ravi" g="M" d="02/01/1990" a="Pune" s="AAAA"/>`: {
+			"XXXXXXXX0124", "RAVI", "1990-01-02", "M", "Pune", Unsigned, nil, nil, time.Time{},
+		},
 	} {
 		if got, err := Parse(text, nil); err != nil || !assert.ObjectsAreEqual(want, *got) {
 			t.Errorf("got %+v, %v; want %+v", got, err, want)
@@ -158,4 +162,11 @@ func FuzzPortrait(f *testing.F) {
 		portrait := findPortrait(rest)
 		assert.Equal(t, portrait, findPortrait(portrait), "a portrait must be whole, with nothing around it")
 	})
+}
+
+func TestTimeOfCreation(t *testing.T) {
+	noon := time.Date(2022, 3, 5, 6, 30, 0, 0, time.UTC)
+	for stamp, want := range map[string]time.Time{"20220305120000123": noon, "05032022120000123": noon, "2022": {}, "": {}} {
+		assert.Equal(t, want, parseCreation(stamp), "the time in %q", stamp)
+	}
 }

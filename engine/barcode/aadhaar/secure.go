@@ -12,6 +12,7 @@ import (
 	"io"
 	"math/big"
 	"strings"
+	"time"
 
 	"golang.org/x/text/encoding/charmap"
 )
@@ -77,6 +78,7 @@ func parseSecure(text string, uidai []*x509.Certificate) (*Card, error) {
 	}
 	c.Signature = verify(record[:end], record[end:], uidai)
 	if c.Signature == Valid {
+		c.Created = parseCreation(string(parts[fieldReference][4:]))
 		c.Portrait = findPortrait(bytes.Join(parts[fieldCount:], []byte(delimiter)))
 		digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %s", c.Number, c.Name, c.Birth, c.Portrait))
 		if c.Portrait == nil { // Many people share those three fields.
@@ -85,6 +87,18 @@ func parseSecure(text string, uidai []*x509.Certificate) (*Card, error) {
 		c.Digest = digest[:]
 	}
 	return c, nil
+}
+
+// parseCreation reads the time in a reference, or returns zero. UIDAI's specification puts the day first, but its codes the year.
+func parseCreation(stamp string) time.Time {
+	const length, firstYear = len("20060102150405"), 2018
+	india := time.FixedZone("IST", (5*60+30)*60)
+	for _, layout := range []string{"20060102150405", "02012006150405"} {
+		if t, err := time.ParseInLocation(layout, stamp[:min(len(stamp), length)], india); err == nil && t.Year() >= firstYear && t.Year() < 2100 {
+			return t.UTC()
+		}
+	}
+	return time.Time{}
 }
 
 // findPortrait returns the picture among what follows the address, or nil. Its markers show where it is, because each version

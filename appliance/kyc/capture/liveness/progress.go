@@ -77,7 +77,7 @@ func (s *Service) load(ctx context.Context, c access.Caller, session string) (*p
 	}
 	isOpen := row.State == state.Created || row.State == state.Collecting
 	switch {
-	case !state.NeedsSelfie(row.Kind):
+	case !state.TakesSelfie(row):
 		return nil, problem.New(problem.BadValue, "a session of the kind %s has no challenge", row.Kind)
 	case row.State == state.Expired, isOpen && s.store.Now().UnixNano() >= row.ExpiresNs:
 		return nil, proposal.Refusal(state.SessionExpired)

@@ -26,6 +26,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
@@ -122,6 +123,8 @@ func (b *Bank) start() {
 		Nodes:           nodes{b.Cluster},
 		Metrics:         metrics{b},
 		Embedder:        reader,
+		Connectors:      connector.New(connector.Config{Store: store}),
+		Asker:           registry{},
 		PrecheckTimeout: time.Hour,
 		Fatal:           b.failOnDiskError,
 	})
@@ -194,4 +197,9 @@ func (metrics) CountOutcome(string, string) {}
 // noWebhooks refuses settings that list webhooks.
 type noWebhooks struct{ policy.Webhooks }
 
-func (noWebhooks) CheckAddress(string) error { return errors.New("webhooks need a whole node") }
+func (noWebhooks) CheckAddress(address string) error {
+	if address == RegistryURL {
+		return nil
+	}
+	return errors.New("webhooks need a whole node")
+}

@@ -89,7 +89,8 @@ const jpegStart = "\xff\xd8\xff\xe0"
 func (b *Bank) File(p Picture) []byte {
 	b.t.Helper()
 	known := slices.ContainsFunc(specimen.Outcomes(), func(o specimen.Outcome) bool { return o.Name == p.Fault })
-	ofScene := []string{"", measurement.Replayed, measurement.OtherGhost, measurement.SignedCard, measurement.OtherCode}
+	ofScene := []string{"", measurement.Replayed, measurement.OtherGhost, measurement.SignedCard, measurement.OtherCode, measurement.Chipped,
+		measurement.PlainCard}
 	assert.True(b.t, known || slices.Contains(ofScene, p.Fault),
 		"the fault %q must be the name of a specimen", p.Fault)
 	description, err := json.Marshal(b.Take(p))
@@ -115,6 +116,9 @@ func (r pictureReader) parse(file []byte) (p Picture) {
 
 func (r pictureReader) scene(in measurement.Evidence) measurement.Scene {
 	passport, selfie := r.parse(in.Document), r.parse(in.Selfie)
+	if in.Wallet != nil {
+		passport = r.parse(in.Wallet.Claimed().Portrait)
+	}
 	holder := passport.Person
 	birth, err := time.Parse(time.DateOnly, holder.Birth)
 	assert.NoError(r.t, err, "the holder's date of birth")

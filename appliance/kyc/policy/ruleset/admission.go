@@ -23,6 +23,8 @@ type Admission struct {
 	RequiresChip func(documentType, issuer string) bool
 	// RequiresFaceOnFile sends a returning customer to review if the selfie was not compared with a face on file.
 	RequiresFaceOnFile bool
+	// AcceptsWallet decides on a wallet's credential, in place of Accepts.
+	AcceptsWallet bool
 }
 
 // signals returns the admission signals for the attributes, or nil if the document was not read.
@@ -31,7 +33,12 @@ func (a Admission) signals(of Attributes) []engine.Signal {
 		return nil
 	}
 	accepted := of.DocumentType != document.Visa
-	if a.Accepts != nil {
+	switch {
+	case of.DocumentType == document.PID && of.Age == nil: // it names nobody
+		return nil
+	case of.DocumentType == document.PID:
+		accepted = a.AcceptsWallet
+	case a.Accepts != nil:
 		accepted = a.Accepts(of.DocumentType, of.Issuer)
 	}
 	minimum := DefaultMinimumAge

@@ -17,6 +17,7 @@ type Attributes struct {
 	Nationality  string `json:"nationality"` // three letters
 	Issuer       string `json:"issuer"`      // three letters
 	DocumentType string `json:"document_type"`
+	CodeAge      *int   `json:"code_age"` // full days since the issuer made a signed code
 }
 
 // These are the names of the attributes in a condition.
@@ -25,6 +26,7 @@ const (
 	varNationality  = "nationality"
 	varIssuer       = "issuer"
 	varDocumentType = "document_type"
+	varCodeAge      = "code_age"
 )
 
 // maxAge is above the age of anyone who has lived.
@@ -34,6 +36,9 @@ const maxAge = 130
 func DocumentTypes() []string {
 	return []string{document.Passport, document.IdentityCard, document.ResidencePermit, document.DrivingLicence, document.Visa, document.CrewCard}
 }
+
+// ruleTypes returns the types that a rule can meet. Settings do not name a wallet's, which has a setting of its own.
+func ruleTypes() []string { return append(DocumentTypes(), document.PID) }
 
 // WithAttributes returns a copy of r for a document and holder with these attributes.
 func (r *Rules) WithAttributes(a Attributes) *Rules {
@@ -48,6 +53,9 @@ func (a Attributes) variables() map[string]any {
 	if a.Age != nil {
 		known[varAge] = *a.Age
 	}
+	if a.CodeAge != nil {
+		known[varCodeAge] = *a.CodeAge
+	}
 	for name, value := range map[string]string{varNationality: a.Nationality, varIssuer: a.Issuer, varDocumentType: a.DocumentType} {
 		if value != "" {
 			known[name] = value
@@ -57,7 +65,7 @@ func (a Attributes) variables() map[string]any {
 }
 
 func isAttribute(name string) bool {
-	return name == varAge || name == varNationality || name == varIssuer || name == varDocumentType
+	return slices.Contains([]string{varAge, varNationality, varIssuer, varDocumentType, varCodeAge}, name)
 }
 
 // checkAttribute refuses a value that an attribute can never have, because a rule with a
@@ -65,12 +73,16 @@ func isAttribute(name string) bool {
 func checkAttribute(name string, value any) error {
 	switch value := value.(type) {
 	case int:
-		if value < 0 || value > maxAge {
-			return fmt.Errorf("%s must be 0 to %d", name, maxAge)
+		most := maxAge
+		if name == varCodeAge {
+			most *= 365
+		}
+		if value < 0 || value > most {
+			return fmt.Errorf("%s must be 0 to %d", name, most)
 		}
 	case string:
-		if name == varDocumentType && !slices.Contains(DocumentTypes(), value) {
-			return fmt.Errorf("%s %q must be one of %s", name, truncate(value), strings.Join(DocumentTypes(), ", "))
+		if name == varDocumentType && !slices.Contains(ruleTypes(), value) {
+			return fmt.Errorf("%s %q must be one of %s", name, truncate(value), strings.Join(ruleTypes(), ", "))
 		}
 		if name != varDocumentType && (len(value) != 3 || !mrz.IsKnownCountry(value)) {
 			return fmt.Errorf("%s %q is unknown; write the three letters of the country, such as AUT, DEU or USA", name, truncate(value))

@@ -15,6 +15,7 @@ import (
 	"github.com/google/cel-go/cel"
 
 	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/engine"
 )
 
 //go:embed default.json
@@ -41,6 +42,9 @@ type Rules struct {
 	english    CustomerLanguage
 	triage     *triageTable
 	risk       *Risk
+
+	isReleasedFormat bool            // the set has format 1, and so knows no proof but the MRZ
+	ofWallet         []engine.Signal // those of a wallet's session, while it is decided
 }
 
 type compiledRule struct {
@@ -90,6 +94,7 @@ func compileSet(document []byte) (*Rules, *strictyaml.Document, error) {
 	if err != nil {
 		return nil, d, err
 	}
+	r.isReleasedFormat = s.Format < format
 	rules, canonical := s.Rules, d.JSON
 	if r.otherwise = s.Otherwise; s.Extends == defaultName {
 		base := &setDocument{}

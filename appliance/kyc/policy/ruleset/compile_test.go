@@ -41,7 +41,7 @@ func document(conditions ...string) string {
 
 // Any change to the default set needs a new version, here and in default.json.
 func TestDefaultVersion(t *testing.T) {
-	const want = "default/7 sha256:7df0bb04265c8183460a6232ff08bb3b72160bef936daa4eb9fc700c412b280e"
+	const want = "default/8 sha256:78494ba4f0485770a48ef53ea9121ff41718b244144760c0d6e3ea4d930bbb28"
 	if got := standard(t).Version(); got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
@@ -187,7 +187,7 @@ func TestRefusedDocuments(t *testing.T) {
 		"unknown member of a rule": {swap(`"when"`, `"wen":"","when"`), `"when"`},
 		"member in capitals":       {swap(`"when"`, `"When"`), `"when"`},
 		"member twice":             {swap(`"when"`, `"when":"true","when"`), ""},
-		"another format":           {swap(`"format":1`, `"format":2`), "format 2"},
+		"another format":           {swap(`"format":1`, `"format":3`), "format 3"},
 		"no name":                  {swap(`"mine"`, `""`), "name"},
 		"bad version":              {swap(`"3"`, `"3 or 4"`), "version"},
 		"a rule without id":        {swap(`"r1"`, `""`), "rule 1"},

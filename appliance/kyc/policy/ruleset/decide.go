@@ -56,5 +56,7 @@ type Decision struct {
 	Weights []Weight // components of Score
 	RuleSet RuleSet
 	Proof   string // what proves the holder's data and face, or ""
-	Triage  Triage // set for a review
+	// Statement is what that proof says, or nil.
+	Statement *Statement
+	Triage    Triage // set for a review
 }

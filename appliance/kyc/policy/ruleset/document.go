@@ -22,12 +22,12 @@ const (
 	maxBands     = 10
 )
 
-// format is the format version of a rule set document.
-const format = 1
+// format is the newest format of a rule set document. In format 1, a proof passes the signals that it replaces.
+const format = 2
 
 // setDocument is a parsed rule set document.
 type setDocument struct {
-	Format  int    `json:"format"` // 1
+	Format  int    `json:"format"` // 1 or 2
 	Name    string `json:"name"`
 	Version string `json:"version"`
 	// Extends inherits the default set's rules, except those overridden by ID or listed in Without. Its bands
@@ -106,8 +106,8 @@ func isValidName(s string) bool {
 
 func (s *setDocument) check(d *strictyaml.Document) {
 	switch {
-	case s.Format != format:
-		d.AddMistake("format", "the rule set has format %d, this program reads format %d", s.Format, format)
+	case s.Format < 1 || s.Format > format:
+		d.AddMistake("format", "the rule set has format %d, this program reads format 1 and format %d", s.Format, format)
 		return
 	case len(s.Rules) > maxRules:
 		d.AddMistake("rules", "the rule set has %d rules, at most %d are allowed", len(s.Rules), maxRules)

@@ -62,6 +62,7 @@ func newCELEnv() (*cel.Env, error) {
 	return newBaseEnv(
 		cel.Variable(varScore, cel.DoubleType),
 		cel.Variable(varAge, cel.IntType),
+		cel.Variable(varCodeAge, cel.IntType),
 		cel.Variable(varAvailable, cel.ListType(cel.StringType)),
 		cel.Variable(varPassed, cel.MapType(cel.StringType, cel.BoolType)),
 		cel.Variable(varFailed, cel.MapType(cel.StringType, cel.BoolType)),

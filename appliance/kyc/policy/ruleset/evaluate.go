@@ -12,6 +12,7 @@ import (
 	"github.com/google/cel-go/interpreter"
 
 	"gatehouse/engine"
+	"gatehouse/store/state"
 )
 
 // otherwise is the rule ID of the score bands.
@@ -21,8 +22,10 @@ const otherwise = "otherwise"
 // band decides. A screening hit always leads to review, and so does a rule that uses a value that was not
 // measured. Errors: ErrCost and ctx's.
 func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, error) {
-	d := Decision{Outcome: Accepted, Reasons: []Reason{}, RuleSet: r.id, Proof: r.findProof(collectSignals(signals))}
-	signals = standIn(signals, d.Proof)
+	r = r.forWallet(signals)
+	d := Decision{Outcome: Accepted, Reasons: []Reason{}, RuleSet: r.id}
+	d.Proof, d.Statement = r.findProof(collectSignals(signals))
+	signals = r.withProof(signals, d.Proof, d.Statement)
 	f := collectSignals(signals)
 	d.Score, d.Weights = f.score()
 	variables := r.variables(signals)
@@ -40,19 +43,19 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
 	}
-	isUnproven := d.Proof == "" && !r.lacks(MRZ)
+	isUnproven := d.Proof == "" && state.NeedsDocument(r.kind)
 	if isUnproven {
 		held = r.explainUnproven(held, signals)
 	}
 	if len(held) == 0 {
 		held = r.bandReasons(d.Score)
 	}
-	if isUnproven && len(held) == 0 {
-		e := explanation{Reason: "duty.document", Text: "nobody is approved without a valid document that was read"}
-		held = append(held, r.newReason(e, proofDuty, MRZ, Review))
-	}
 	if held, err = r.applyMandatory(ctx, held, variables); err != nil {
 		return Decision{}, err
+	}
+	if isUnproven && len(held) == 0 && r.mandatory != nil {
+		e := explanation{Reason: "duty.document", Text: "nobody is approved without a valid document that was read"}
+		held = append(held, r.newReason(e, proofDuty, MRZ, Review))
 	}
 	if len(held) == 0 && slices.ContainsFunc(signals, isUnscreened) {
 		e := explanation{Reason: "screening.not_searched", Text: "nobody is approved without screening while a list is active"}
@@ -72,7 +75,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 		d.Outcome = d.Reasons[0].Outcome
 	}
 	if d.Outcome != Accepted && (f.hasFailed(MRZTrusted) || f.countPassed(Match) == 0 && !r.lacks(Match)) {
-		d.Proof = "" // a set may accept those, but a reviewer must not take them for proven
+		d.Proof, d.Statement = "", nil // a set may accept those, but a reviewer must not take them for proven
 	}
 	// Blocklist and screening hits set the triage, whatever reason codes the tenant's rules use.
 	why := slices.Clone(d.Reasons)

@@ -113,8 +113,13 @@ func (e *Example) buildSignals(thresholds Thresholds) []engine.Signal {
 // attributes returns the example's attributes, with typical values for any that it omits.
 func (e Example) attributes() Attributes {
 	adult := 35
-	return Attributes{Age: cmp.Or(e.Age, &adult), Nationality: cmp.Or(e.Nationality, "UTO"), Issuer: cmp.Or(e.Issuer, "UTO"),
-		DocumentType: cmp.Or(e.DocumentType, document.Passport)}
+	return Attributes{
+		Age:          cmp.Or(e.Age, &adult),
+		Nationality:  cmp.Or(e.Nationality, "UTO"),
+		Issuer:       cmp.Or(e.Issuer, "UTO"),
+		DocumentType: cmp.Or(e.DocumentType, document.Passport),
+		CodeAge:      cmp.Or(e.CodeAge, new(0)),
+	}
 }
 
 // applyAdmission sets the admission signals for the attributes that the example specifies.

@@ -19,23 +19,30 @@ func (r *Rules) ForKind(kind string) *Rules {
 	}
 	own := *r
 	own.kind = kind
-	own.absent = slices.DeleteFunc(signalNames(), func(name string) bool { return !own.lacks(name) })
-	own.absent = append(own.absent, own.absentConnectors()...)
-	own.rules = slices.DeleteFunc(slices.Clone(r.rules), func(c compiledRule) bool {
-		return len(c.signals) > 0 && !slices.ContainsFunc(c.signals, func(name string) bool { return !own.lacks(name) })
+	return own.withoutAbsent()
+}
+
+// withoutAbsent notes the signals that a copy of a set lacks, and drops the rules that have no others.
+func (r *Rules) withoutAbsent() *Rules {
+	r.absent = slices.DeleteFunc(signalNames(), func(name string) bool { return !r.lacks(name) })
+	r.absent = append(r.absent, r.absentConnectors()...)
+	r.rules = slices.DeleteFunc(slices.Clone(r.rules), func(c compiledRule) bool {
+		return len(c.signals) > 0 && !slices.ContainsFunc(c.signals, func(name string) bool { return !r.lacks(name) })
 	})
-	return &own
+	return r
 }
 
 // lacks reports whether r's kind of session never measures a signal.
 func (r *Rules) lacks(signal string) bool {
 	family, _, _ := strings.Cut(signal, ".")
-	ofDocument := slices.Contains([]string{"document", "subject", "screening"}, family)
+	ofDocument := slices.Contains([]string{"document", "subject", "screening", "proof"}, family)
 	switch {
 	case signal == Reference:
 		return false
 	case ConnectorOf(signal) != "":
 		return !r.scopes[ConnectorOf(signal)].Covers(r.kind)
+	case r.ofWallet != nil && r.lacksInWallet(signal):
+		return true
 	case !state.NeedsSelfie(r.kind):
 		return !ofDocument
 	case !state.NeedsDocument(r.kind): // duplicates were settled when the face was enrolled

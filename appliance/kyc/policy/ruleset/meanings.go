@@ -72,6 +72,14 @@ func Meanings() map[string]string {
 		NoAttack:      "The selfie is not clearly a print, a screen or a mask",
 		Liveness:      "The selfie is clearly of a live person",
 
+		WalletIssuer:    "The signer of a wallet's credential chains to a PID issuer in the trust store",
+		WalletAuthentic: "That signer has signed the credential and each of its disclosures",
+		WalletKey:       "The credential's own key has signed the presentation",
+		WalletRequest:   "The presentation was made for this bank and this session's nonce",
+		WalletStatus:    "The issuer has neither revoked nor suspended the credential; unavailable without a current status list",
+		BeyondPrint:     "Only present as a pass, and only in rules: a chip, a signed code, a registry or a wallet proves the holder",
+		ProofFace:       "Only present as a pass, and only in rules: the proof holds, and the selfie matches its portrait",
+
 		Challenge:          "The customer passed the liveness challenge; unavailable if no try was judged",
 		ChallengePerson:    "The passed challenge shows the person of the selfie",
 		Attended:           "Staff vouch that the customer was with them",

@@ -13,6 +13,7 @@ const (
 	ByChip       = "chip"
 	BySignedCode = "signed_code"
 	ByRegistry   = "registry"
+	ByWallet     = "wallet" // it has a setting of its own
 )
 
 // OptionalProofs returns the proofs that a tenant may enable, the strongest first.
@@ -54,49 +55,105 @@ func (f signalSet) hasFailed(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return f[name].Status == engine.Failed })
 }
 
-// findProof returns the strongest proof that holds, or "". None holds if another has failed.
-func (r *Rules) findProof(f signalSet) string {
-	if f.hasFailed(Print, ChipAuthentic, ChipOriginal, ChipData, ChipPortrait, CodeAuthentic, CodePortrait, RegistryData, RegistryFace) {
-		return ""
-	}
-	for _, by := range OptionalProofs() {
-		if r.proofs.Has(by) && r.findGap(by, f) == "" {
-			return by
-		}
-	}
-	if f.countPassed(MRZ, MRZValid) == 2 && !f.hasFailed(MachineReadable, PrintConfirmed) {
-		return ByMRZ
-	}
-	return ""
+// Statement is what a proof that holds says about a session.
+type Statement struct {
+	Identity string   `json:"identity"` // what vouches for the name and the date of birth
+	Validity string   `json:"validity"` // what shows that it still counts
+	Binding  []string `json:"binding"`  // what ties it to whoever presented it; empty if nothing does
 }
 
-// findGap returns the first signal that an optional proof needs and that has not passed, or "". Those that operators may see come
-// first, so that a gap tells them nothing about the others.
-func (r *Rules) findGap(by string, f signalSet) string {
-	needed := []string{MRZ, MRZValid}
-	if f.hasFailed(MachineReadable) { // only a sharp, complete and uncovered document has that signal
-		needed = []string{Dates, Unexpired, DocumentAccepted}
+// boundByFace is the binding of a selfie that matches the proof's portrait.
+const boundByFace = "face"
+
+// proofTerms holds the signals that must pass for each part of a proof's statement.
+type proofTerms struct {
+	Statement
+	validity, identity, binding []string
+}
+
+// termsOf returns the terms of a proof. Apart from them, all proofs are alike.
+func (r *Rules) termsOf(by string, f signalSet) proofTerms {
+	t := proofTerms{Statement: Statement{Identity: "issuer_signature", Validity: "expiry", Binding: []string{}}}
+	switch {
+	case by == ByWallet:
+		t.validity = []string{Dates, DocumentAccepted, WalletStatus}
+	case by != ByMRZ && f.hasFailed(MachineReadable): // only a sharp, complete and uncovered document has that signal
+		t.validity = []string{Dates, Unexpired, DocumentAccepted}
+	default:
+		t.validity = []string{MRZ, MRZValid, Dates}
 	}
-	needed = append(needed, map[string][]string{
-		ByChip:       {Chip, ChipOriginal}, // whoever has once read a chip has its files, but cannot answer a nonce
-		BySignedCode: {CodeAuthentic, CodeFace},
-		ByRegistry:   {RegistryData, RegistryFace, ConnectorPrefix + r.proofs.Registry()},
-	}[by]...)
+
+	face := Match
+	switch by {
+	case ByMRZ:
+		t.Identity, face = "mrz_and_print", PossibleFace // a set may accept a weaker match than ours
+	case ByChip:
+		t.identity = []string{Chip}
+		t.binding, t.Binding = []string{ChipOriginal}, []string{"chip_key"} // whoever has once read a chip has its files, but not its key
+	case BySignedCode:
+		t.identity, t.binding = []string{CodeAuthentic}, []string{CodeFace}
+	case ByRegistry:
+		t.Identity, t.identity = "registry", []string{RegistryData}
+		t.binding = []string{RegistryFace, ConnectorPrefix + r.proofs.Registry()}
+	case ByWallet:
+		t.Validity, t.identity = "issuer_status", []string{WalletIssuer, WalletAuthentic}
+		t.binding, t.Binding = []string{WalletKey, WalletRequest}, []string{"wallet_key"}
+	}
 	if !r.lacks(Match) {
-		needed = append(needed, Match)
+		t.binding, t.Binding = append(t.binding, face), append(t.Binding, boundByFace)
 	}
+	return t
+}
+
+// findGap returns the first signal that the terms need and that has not passed, or "". Those that operators may see come first, so
+// that a gap tells them nothing about the others.
+func (t proofTerms) findGap(f signalSet) string {
+	needed := slices.Concat(t.validity, t.identity, t.binding)
 	if i := slices.IndexFunc(needed, func(name string) bool { return f[name].Status != engine.Passed }); i >= 0 {
 		return needed[i]
 	}
 	return ""
 }
 
-// standIn returns the signals as the rules see them. Sets are written for an MRZ with agreeing print, and many of their rules apply
-// only if one was read. So an optional proof passes the signals that it replaces, and every other rule applies as to a passport.
-func standIn(signals []engine.Signal, proof string) []engine.Signal {
-	if proof == "" || proof == ByMRZ {
+// findProof is the one rule about proofs. It returns the strongest whose identity, validity and binding all hold, or "". None holds
+// if the document has expired, or another proof has failed.
+func (r *Rules) findProof(f signalSet) (by string, says *Statement) {
+	if f.hasFailed(Unexpired, Print, ChipAuthentic, ChipOriginal, ChipData, ChipPortrait, CodeAuthentic, CodePortrait, RegistryData, RegistryFace) {
+		return "", nil
+	}
+	candidates := slices.DeleteFunc(OptionalProofs(), func(by string) bool { return !r.proofs.Has(by) })
+	if r.isOfWallet() {
+		candidates = []string{ByWallet}
+	} else if !f.hasFailed(MachineReadable, PrintConfirmed) {
+		candidates = append(candidates, ByMRZ)
+	}
+	for _, by := range candidates {
+		if t := r.termsOf(by, f); t.findGap(f) == "" {
+			return by, &t.Statement
+		}
+	}
+	return "", nil
+}
+
+// withProof returns the signals as the rules see them, with those that say what is proven.
+func (r *Rules) withProof(signals []engine.Signal, by string, says *Statement) []engine.Signal {
+	signals = slices.DeleteFunc(slices.Clone(signals), func(s engine.Signal) bool { return s.Name == BeyondPrint || s.Name == ProofFace })
+	if says != nil && slices.Contains(says.Binding, boundByFace) {
+		signals = append(signals, boolSignal(ProofFace, true))
+	}
+	if by == "" || by == ByMRZ {
 		return signals
 	}
+	signals = append(signals, boolSignal(BeyondPrint, true))
+	if r.isReleasedFormat && by != ByWallet {
+		return standIn(signals, by)
+	}
+	return signals
+}
+
+// standIn passes the signals that a proof replaces. Sets of format 1 are written for an MRZ with agreeing print, and many of their
+// rules apply only if one was read.
+func standIn(signals []engine.Signal, proof string) []engine.Signal {
 	replaced := []string{PrintConfirmed, PrintLegible, Script}
 	if findSignal(signals, MachineReadable).Status == engine.Failed {
 		replaced = append(replaced, MachineReadable, MRZ, Visible, MRZValid, MRZTrusted)
@@ -104,7 +161,7 @@ func standIn(signals []engine.Signal, proof string) []engine.Signal {
 	if findSignal(signals, Single).Status == engine.Unavailable && (proof != ByChip || findSignal(signals, ChipPortrait).Status == engine.Passed) {
 		replaced = append(replaced, Single) // the face links the sides, where the print does not
 	}
-	signals = slices.DeleteFunc(slices.Clone(signals), func(s engine.Signal) bool { return slices.Contains(replaced, s.Name) })
+	signals = slices.DeleteFunc(signals, func(s engine.Signal) bool { return slices.Contains(replaced, s.Name) })
 	for _, name := range replaced {
 		signals = append(signals, boolSignal(name, true))
 	}
@@ -155,7 +212,7 @@ func (r *Rules) explainUnproven(held []Reason, signals []engine.Signal) []Reason
 		if slices.ContainsFunc(held, func(h Reason) bool { return h.Rule == proofDuty }) { // a decision names each rule once
 			rule = proofDuty + "." + p.By
 		}
-		switch gap := findSignal(signals, r.findGap(p.By, f)); {
+		switch gap := findSignal(signals, r.termsOf(p.By, f).findGap(f)); {
 		case p.By == BySignedCode && code.Note == CodeNotSent:
 			add(Complete, explanation{Reason: "document.back_missing", Class: Retake, Text: code.Note})
 		case p.By == BySignedCode && code.Note == CodeNotRead:

@@ -2,10 +2,12 @@ package ruleset_test
 
 import (
 	"math/rand/v2"
+	"os"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
@@ -121,4 +123,37 @@ func TestUnreadScriptIsNoForgery(t *testing.T) {
 		d := decided(t, set, failing(ruleset.PrintConfirmed, ruleset.Script))
 		assert.Equal(t, "review document.unsupported_script", reasons(d), "%s: reasons", name)
 	}
+}
+
+// The default set needs no stand-in, and must decide as its released form does with one.
+func TestDefaultSetDecidesAsWithStandIn(t *testing.T) {
+	text, err := os.ReadFile("testdata/default-7.json")
+	require.NoError(t, err)
+	released, err := ruleset.Compile(text)
+	require.NoError(t, err)
+
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, c := range provenCases() {
+		for range 150 {
+			changed := c.signals[random.IntN(len(c.signals))].Name
+			if changed == ruleset.MRZ || changed == ruleset.Visible { // a card without an MRZ has only one value of these
+				continue
+			}
+			signals := withStatus(c.signals, []engine.Status{engine.Failed, engine.Unavailable}[random.IntN(2)], changed)
+			was := decided(t, c.rules(released, "identity_card", "IND"), signals)
+			is := decided(t, c.rules(standard(t), "identity_card", "IND"), signals)
+			assert.Equal(t, was.Outcome, is.Outcome, "%s, after a change of %s: %s and %s", c.by, changed, reasons(was), reasons(is))
+		}
+	}
+}
+
+func TestRulesKnowTheAgeOfASignedCode(t *testing.T) {
+	set, err := ruleset.Compile([]byte(`{format: 2, name: a, version: 1, extends: default, rules: [{id: old, outcome: review, reason: old, text: old,
+  when: 'passed("document.code.authentic") && code_age > 3'}]}`))
+	require.NoError(t, err)
+	signals := withStatus(failing(), engine.Passed, ruleset.CodeAuthentic)
+	for days, want := range map[int]ruleset.Outcome{3: ruleset.Accepted, 4: ruleset.Review} {
+		assert.Equal(t, want, decided(t, set.WithAttributes(ruleset.Attributes{CodeAge: &days}), signals).Outcome, "a code of %d days", days)
+	}
+	assert.Equal(t, ruleset.Accepted, decided(t, set, withStatus(signals, engine.Unavailable, ruleset.CodeAuthentic)).Outcome, "a passport")
 }

@@ -2,6 +2,7 @@ package ruleset
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 )
 
@@ -11,10 +12,24 @@ type Feature struct {
 	Since uint64
 }
 
+// namesPID matches that type of document in a condition or a case.
+var namesPID = regexp.MustCompile(`document_type\b.*\bpid\b`)
+
 // FindRecentFeature returns the newest feature of the set, or zero if 0.3.0 had them all. document is the set's source,
 // where cases and "without" may name signals too. Nodes of earlier releases cannot compile such a set, and would stop
 // deciding for the tenant.
 func (r *Rules) FindRecentFeature(document []byte) Feature {
+	if !r.isReleasedFormat {
+		return Feature{"format 2", 8}
+	}
+	for _, name := range []string{walletPrefix, BeyondPrint, ProofFace, varCodeAge} {
+		if bytes.Contains(document, []byte(name)) {
+			return Feature{name, 8}
+		}
+	}
+	if namesPID.Match(document) {
+		return Feature{"the document type pid", 8}
+	}
 	for _, signal := range []string{CodeAuthentic, CodePortrait, CodeFace, RegistryData, RegistryFace} {
 		if bytes.Contains(document, []byte(signal)) {
 			return Feature{signal, 7}

@@ -90,10 +90,14 @@ func (f signalSet) interpolate(lower, upper string) (float64, bool) {
 // quality measures or, without any, of the four checks. Failing a mandatory authenticity check caps the score
 // at edgeReview.
 func (f signalSet) documentScore() (float64, bool) {
+	isProven := f.countPassed(BeyondPrint) == 1
 	if _, ok := f[MRZ]; !ok {
-		return 0, false
+		return maxScore, isProven // a wallet's credential has no picture to score
 	}
 	held := f.countPassed(MRZValid, MRZTrusted, Dates, Unexpired)
+	if isProven && f.hasFailed(MachineReadable) {
+		held += 2 // the proof does what the MRZ would
+	}
 	measured, good := 0, 0
 	for _, n := range documentQuality() {
 		if _, ok := f[n]; ok {
@@ -106,10 +110,8 @@ func (f signalSet) documentScore() (float64, bool) {
 		share = float64(good) / float64(measured)
 	}
 	score := edgeAccept*float64(held)/4 + (maxScore-edgeAccept)*share
-	for _, name := range []string{Print, PrintConfirmed, NotSpecimen} {
-		if f[name].Status == engine.Failed {
-			score = min(score, edgeReview)
-		}
+	if f.hasFailed(Print, NotSpecimen) || (f.hasFailed(PrintConfirmed) && !isProven) {
+		score = min(score, edgeReview)
 	}
 	return score, true
 }

@@ -219,6 +219,13 @@ func Signals() []Signal {
 		{Name: CodeFace, Label: "Face matches the code's portrait", Unit: "cosine", AuditAction: audit.FaceProcess, Suspicious: true},
 		{Name: RegistryData, Label: "Registry confirms the data", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
 		{Name: RegistryFace, Label: "Registry confirms the face", Unit: Fact, AuditAction: audit.FaceProcess, Suspicious: true},
+		{Name: WalletIssuer, Label: "Wallet's issuer trusted", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: WalletAuthentic, Label: "Wallet's data signed by the issuer", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: WalletKey, Label: "Wallet holds the credential's key", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: WalletRequest, Label: "Wallet answers this request", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: WalletStatus, Label: "Wallet's credential not revoked", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: BeyondPrint, Label: "Proven by more than MRZ and print", Unit: Fact},
+		{Name: ProofFace, Label: "Proof bound to the face", Unit: Fact},
 
 		{Name: SelfieFace, Label: "Face found in the selfie", Unit: Fact, AuditAction: audit.FaceProcess, Picture: Selfie},
 		{Name: SingleFace, Label: "One face in the selfie", Unit: "faces", AuditAction: audit.FaceProcess, Picture: Selfie},

@@ -21,7 +21,8 @@ func Terms() []Term {
 		{varAge, "The holder's age on the day of the verification", "full years"},
 		{varNationality, "The holder's nationality", countries},
 		{varIssuer, "The state that issued the document", countries},
-		{varDocumentType, "The type of the document", `"` + strings.Join(DocumentTypes(), `", "`) + `"`},
+		{varDocumentType, "The type of the document", `"` + strings.Join(ruleTypes(), `", "`) + `"`},
+		{varCodeAge, "The age of Aadhaar's signed code; ask `passed(\"document.code.authentic\")` first", "full days"},
 		{varAvailable, "The signals that were measured", "a list of names"},
 	}
 }

@@ -22,7 +22,7 @@ func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 	if _, isRead := f[MRZValid]; !isRead && !failed(MachineReadable) && slices.ContainsFunc(held, retakesDocument) {
 		held = slices.DeleteFunc(held, func(reason Reason) bool { return reason.Code == "document.sides" && reason.Outcome == Review })
 	}
-	if !failed(MRZ) {
+	if !failed(MRZ) || f.countPassed(BeyondPrint) == 1 {
 		return held
 	}
 	if failed(MachineReadable) || failed(KnownLayout) || failed(Script) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -27,18 +28,20 @@ func (s *Service) Alarms(ctx context.Context) (Alarms, error) {
 	var stale, unreadable []string
 	now := s.store.Now()
 	for _, t := range tenants {
-		set, err := s.loadOrProbe(ctx, t, t.Trust, true)
-		if err != nil && !errors.Is(err, keys.ErrLocked) { // which has an alarm of its own
-			unreadable = append(unreadable, fmt.Sprintf("tenant %s: %v", t.Id, err))
+		for _, v := range []*command.TrustVersion{t.Trust, t.StatusLists} {
+			set, err := s.loadOrProbe(ctx, t, v, true)
+			if err != nil && !errors.Is(err, keys.ErrLocked) { // which has an alarm of its own
+				unreadable = append(unreadable, fmt.Sprintf("tenant %s: %v", t.Id, err))
+			}
+			if since := v.GetStaleNs(); t.Test != "" || since == 0 || since > now.UnixNano() {
+				continue
+			}
+			names := v.StaleItem // the state knows only the oldest
+			if err == nil {
+				names = set.describeStale(now)
+			}
+			stale = append(stale, fmt.Sprintf("tenant %s: %s", t.Id, names))
 		}
-		if since := t.Trust.GetStaleNs(); t.Test != "" || since == 0 || since > now.UnixNano() {
-			continue
-		}
-		names := t.Trust.StaleItem // the state knows only the oldest
-		if err == nil {
-			names = set.describeStale(now)
-		}
-		stale = append(stale, fmt.Sprintf("tenant %s: %s", t.Id, names))
 	}
 	return Alarms{strings.Join(stale, "; "), strings.Join(unreadable, "; ")}, ctx.Err()
 }

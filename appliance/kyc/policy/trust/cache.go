@@ -11,9 +11,11 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
+	"gatehouse/store/state"
 )
 
 const (
@@ -43,7 +45,15 @@ func (s *Service) Trust(ctx context.Context, tenant string) measurement.Trust {
 	if err != nil {
 		return measurement.Trust{}
 	}
-	return set.trust
+	trust := set.trust
+	trust.Wallets.FindStatusList = func(country, uri string) (string, error) {
+		lists, err := s.load(context.WithoutCancel(ctx), t, t.StatusLists) // a trial of another model pack asks later
+		if err != nil {
+			return "", err
+		}
+		return lists.findStatusList(country, uri), nil
+	}
+	return trust
 }
 
 // load returns a version of t, which is parsed only once. v may be nil.
@@ -85,11 +95,13 @@ func (s *Service) entry(t *command.Tenant, version string) *loaded {
 	defer s.mu.Unlock()
 	known := s.cache[t.Id]
 	if known[version] == nil {
-		active, waiting := t.Trust.GetId(), t.TrustWaiting.GetId()
-		known = map[string]*loaded{active: known[active], waiting: known[waiting]}
-		known[version], s.cache[t.Id] = &loaded{lock: semaphore.NewWeighted(1)}, known
+		kept := map[string]*loaded{}
+		for _, v := range state.TrustVersions(t) {
+			kept[v.Id] = known[v.Id]
+		}
+		kept[version], s.cache[t.Id] = &loaded{lock: semaphore.NewWeighted(1)}, kept
 	}
-	return known[version]
+	return s.cache[t.Id][version]
 }
 
 // DropTenant forgets the decrypted trust store of a locked tenant.
@@ -122,5 +134,25 @@ func (s *Service) read(ctx context.Context, tenant string, v *command.TrustVersi
 	if err := json.Unmarshal(b, &c); err != nil {
 		return nil, err
 	}
+	if c.SealedKey != nil {
+		if c.accessKey, err = key.Open(accessKeyPlace(v.Id), c.SealedKey); err != nil {
+			return nil, fmt.Errorf("opening the key of the access certificate: %w", err)
+		}
+	}
 	return parseSet(c)
+}
+
+func accessKeyPlace(version string) keys.FieldLocation {
+	return records.Place("trust", "access_key", version)
+}
+
+// encode returns a version as it is stored under a key.
+func (s *Set) encode(key *keys.Subject, version string) (_ []byte, err error) {
+	c := s.content
+	if s.trust.Wallets.Access != nil {
+		if c.SealedKey, err = key.Seal(accessKeyPlace(version), c.accessKey); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(c)
 }

@@ -27,6 +27,8 @@ type Change struct {
 	Files []File
 	// UIDAI says that the certificates in Files are UIDAI's, whatever their subject is.
 	UIDAI bool
+	// Wallet is AsIssuer or AsAccess if Files are for wallets, and otherwise empty.
+	Wallet string
 	// Roots and RootSHA256 pin the roots of the master lists in Files. Without them, the roots pinned before apply.
 	Roots      []File
 	RootSHA256 []string
@@ -45,7 +47,7 @@ type editor struct {
 
 // apply returns the changed set. A file that cannot be used is a problem that names it.
 func (s *Set) apply(ctx context.Context, c Change, now time.Time) (*Set, error) {
-	e := &editor{content: content{Format: format, Items: slices.Clone(s.Items)}, now: now}
+	e := &editor{content: content{Format: format, Items: slices.Clone(s.Items), accessKey: s.accessKey}, now: now}
 	if err := e.pinRoots(c); err != nil {
 		return nil, err
 	}
@@ -59,6 +61,12 @@ func (s *Set) apply(ctx context.Context, c Change, now time.Time) (*Set, error) 
 		return nil, err
 	}
 	e.Items = slices.DeleteFunc(e.Items, func(item Item) bool { return item.Kind == MasterList && e.distrusted.find(item) != "" })
+	if c.Wallet != "" {
+		if err := e.addForWallets(c); err != nil {
+			return nil, err
+		}
+		return e.addAll(ctx, nil, false)
+	}
 	var u unpacker
 	for _, f := range c.Files {
 		if err := u.add(f, false); err != nil {
@@ -99,9 +107,11 @@ func (e *editor) addAll(ctx context.Context, all []object, uidai bool) (*Set, er
 			return nil, err
 		}
 	}
-	slices.SortFunc(e.Items, func(a, b Item) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(e.Items, compareIDs)
 	return parseSet(e.content)
 }
+
+func compareIDs(a, b Item) int { return cmp.Compare(a.ID, b.ID) }
 
 func (e *editor) skipOptional(o object, err error) error {
 	if p := (*problem.Problem)(nil); o.optional && errors.As(err, &p) {
@@ -253,7 +263,8 @@ func (e *editor) addCSCA(o object, notCRL error) error {
 		return refuse(o.Name, "it is neither a certificate (%v) nor a CRL (%v)", err, notCRL)
 	}
 	if err := c.CheckCSCA(); err != nil {
-		return refuse(o.Name, "%s cannot be a CSCA: %v", c.Subject, err).WithAdvice("import the state's CSCA certificate, not a document signer's")
+		return refuse(o.Name, "%s cannot be a CSCA: %v", c.Subject, err).
+			WithAdvice("import the state's CSCA certificate, not a document signer's; for a wallet's issuer, say so with --wallet issuer")
 	}
 	item := certificateItem(CSCA, c)
 	if by := e.distrusted.find(item); by != "" { // no refusal, so that a script can still repeat its import

@@ -130,7 +130,8 @@ func (u *unpacker) addPEM(name string, text []byte) error {
 		case block == nil: // Decode skips a damaged block, so that one is missing at the end
 			return refuse(name, "a PEM block is damaged or incomplete; only %d could be read", n)
 		case strings.Contains(block.Type, "KEY"):
-			return refuse(name, "it holds a %s, but the trust store takes only certificates", block.Type)
+			return refuse(name, "it holds a %s, but the trust store takes only certificates", block.Type).
+				WithAdvice("leave the key out; only the bank's access certificate for wallets has one, with --wallet access")
 		}
 		if err := u.keep(object{File: File{name, block.Bytes}}); err != nil {
 			return err

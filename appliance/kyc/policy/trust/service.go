@@ -1,14 +1,15 @@
-// Package trust keeps each tenant's trust store: the CSCAs and CRLs for chips, and UIDAI's certificates for Aadhaar.
+// Package trust keeps each tenant's trust store: the CSCAs and CRLs for chips, UIDAI's certificates for Aadhaar, and the
+// issuers, status lists and access certificate for wallets.
 //
-// Every change makes a new version of the whole store, which takes effect when a second person approves it. The
-// package must never fetch anything: people bring the files.
+// Every change makes a new version of the whole store, which takes effect when a second person approves it. Status lists have
+// versions of their own, which need nobody's approval.
+// The package must never fetch anything: people bring the files.
 package trust
 
 import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -67,6 +68,11 @@ func (s *Service) Status(ctx context.Context, c access.Caller) (*Status, error) 
 	for _, one := range active.cscas {
 		out.CSCAs = append(out.CSCAs, describeCSCA(one, now))
 	}
+	if lists, err := s.load(ctx, t, t.StatusLists); err != nil {
+		out.Notes = []string{"This node cannot read the status lists, so wallets go to review. Push them again"}
+	} else {
+		out.StatusLists = lists.itemsNotIn(&Set{}, now)
+	}
 	if t.TrustWaiting != nil {
 		if next, err := s.load(ctx, t, t.TrustWaiting); err != nil {
 			out.Pending = &Preview{Notes: []string{"This node cannot read the change: " + err.Error()}}
@@ -87,6 +93,11 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 	t, err := s.changeableTenant(ctx, c)
 	if err != nil {
 		return nil, err
+	}
+	if change.Wallet != "" {
+		if err := s.checkWalletsSupported(); err != nil {
+			return nil, err
+		}
 	}
 	if t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != c.Client {
 		return nil, problem.New(problem.Busy, "somebody else's change of the trust store awaits approval").WithAdvice("approve or reject it first")
@@ -117,7 +128,9 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 		active = &Set{}
 	}
 	next.Notes = append(next.Notes, next.warnings(active)...)
-	if err := s.submit(ctx, c, next, compare(active, next, s.store.Now()), state.NewestTrust(t).GetId()); err != nil {
+	e := proposal.Event(c, audit.TrustPropose, "trust", "")
+	e.Facts = compare(active, next, s.store.Now()).facts()
+	if err := s.submit(ctx, c, command.Type_PROPOSE_TRUST, e, next, state.NewestTrust(t).GetId()); err != nil {
 		return nil, err
 	}
 	return s.Status(ctx, c)
@@ -143,12 +156,8 @@ func (s *Service) changeableTenant(ctx context.Context, c access.Caller) (t *com
 	return t, err
 }
 
-// submit stores a version and proposes it. The node's sweep collects the blob if that fails.
-func (s *Service) submit(ctx context.Context, c access.Caller, next *Set, p *Preview, against string) error {
-	b, err := json.Marshal(next.content)
-	if err != nil {
-		return err
-	}
+// submit stores a version and proposes it with a command and its event. The node's sweep collects the blob if that fails.
+func (s *Service) submit(ctx context.Context, c access.Caller, as command.Type, e *command.Event, next *Set, against string) error {
 	tenantKey, err := s.store.TenantKey(c.Tenant)
 	if err != nil {
 		return err
@@ -159,6 +168,10 @@ func (s *Service) submit(ctx context.Context, c access.Caller, next *Set, p *Pre
 		return err
 	}
 	v := &command.TrustVersion{Id: s.store.NewID(id.List), Subject: u.Id}
+	b, err := next.encode(key, v.Id)
+	if err != nil {
+		return err
+	}
 	if first := next.firstStale(); first != nil {
 		v.StaleItem, v.StaleNs = first.ID, boundedNs(first.Expires)
 	}
@@ -174,10 +187,9 @@ func (s *Service) submit(ctx context.Context, c access.Caller, next *Set, p *Pre
 		return err
 	}
 	u.Key, v.Blob = wrapped, ref.Name
-	e := proposal.Event(c, audit.TrustPropose, "trust", v.Id)
-	e.Facts = p.facts()
+	e.ObjectId = v.Id
 	e.Facts["sha256"] = fmt.Sprintf("%x", sha256.Sum256(b))
-	_, err = s.store.Propose(ctx, c, command.Type_PROPOSE_TRUST, &command.ProposeTrust{Version: v, Subject: u, Against: against}, nil, e)
+	_, err = s.store.Propose(ctx, c, as, &command.ProposeTrust{Version: v, Subject: u, Against: against}, nil, e)
 	return err
 }
 

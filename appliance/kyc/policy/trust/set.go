@@ -27,11 +27,24 @@ const (
 	CRL        Kind = "crl"
 	UIDAI      Kind = "uidai"
 	Distrusted Kind = "distrusted" // a CSCA whose key does not count, whichever list has it
+
+	WalletIssuer Kind = "wallet_issuer"
+	WalletAccess Kind = "wallet_access" // the bank's own certificate, which wallets check
+	StatusList   Kind = "status_list"
 )
 
 // Label returns the kind's name for people.
 func (k Kind) Label() string {
-	return map[Kind]string{MasterList: "master list", CSCA: "CSCA", CRL: "CRL", UIDAI: "UIDAI certificate", Distrusted: "distrusted CSCA"}[k]
+	return map[Kind]string{
+		MasterList:   "master list",
+		CSCA:         "CSCA",
+		CRL:          "CRL",
+		UIDAI:        "UIDAI certificate",
+		Distrusted:   "distrusted CSCA",
+		WalletIssuer: "wallet issuer",
+		WalletAccess: "wallet access certificate",
+		StatusList:   "status list",
+	}[k]
 }
 
 const (
@@ -58,6 +71,9 @@ type Item struct {
 	RootName   string   `json:"root_name,omitempty"`
 	RootSHA256 string   `json:"root_sha256,omitempty"`
 	Defects    []string `json:"defects,omitempty"` // one for each unusable certificate of a list
+
+	// Token is a status list, or the registration certificate that goes with an access certificate.
+	Token string `json:"token,omitempty"`
 }
 
 // content is the stored form of a version.
@@ -65,6 +81,10 @@ type content struct {
 	Format int      `json:"format"`
 	Items  []Item   `json:"items"`
 	Notes  []string `json:"notes,omitempty"` // what the approver should know about the import
+	// SealedKey is accessKey, encrypted once more, so that an unpacked export does not have it.
+	SealedKey []byte `json:"sealed_key,omitempty"`
+
+	accessKey []byte // that of the access certificate, in PKCS #8
 }
 
 const format = 1
@@ -96,7 +116,7 @@ func parseSet(c content) (*Set, error) {
 			switch item.Kind {
 			case MasterList, CSCA:
 				known[string(der)], err = chip.ParseCertificate(der)
-			case Distrusted: // parsed above
+			case Distrusted, WalletIssuer, WalletAccess: // parsed apart
 			case CRL:
 				s.trust.CSCAs.CRLs, err = appendParsed(s.trust.CSCAs.CRLs, der, chip.ParseCRL)
 			case UIDAI:
@@ -108,6 +128,9 @@ func parseSet(c content) (*Set, error) {
 				return nil, fmt.Errorf("item %s: %w", item.ID, err)
 			}
 		}
+	}
+	if s.trust.Wallets, err = c.parseWalletTrust(); err != nil {
+		return nil, err
 	}
 	s.cscas = without(slices.Collect(maps.Values(known)), distrusted.certificates()...)
 	slices.SortFunc(s.cscas, func(a, b *chip.Certificate) int {
@@ -162,6 +185,9 @@ func keyOf(c *chip.Certificate) []byte {
 func (s *Set) staleAt(item *Item) time.Time {
 	superseded := func(o Item) bool {
 		return o.Kind == item.Kind && o.Expires.After(item.Expires) && (o.Kind == UIDAI || o.Kind == CRL && o.Name == item.Name)
+	}
+	if item.Kind == StatusList { // there may be thousands, and none supersedes another
+		return item.Expires
 	}
 	if item.Kind == CSCA || item.Kind == Distrusted || slices.ContainsFunc(s.Items, superseded) {
 		return time.Time{}

@@ -18,6 +18,8 @@ type Status struct {
 	Items      []ItemStatus
 	CSCAs      []Certificate // by country
 	Pending    *Preview
+	// StatusLists holds those of wallets' issuers.
+	StatusLists []ItemStatus
 	// Notes says what an import has skipped, if it changed nothing.
 	Notes []string
 }
@@ -123,6 +125,9 @@ func (s *Set) warnings(active *Set) (all []string) {
 		if i >= 0 && s.Items[i].RootSHA256 != old.RootSHA256 {
 			all = append(all, old.ID+" gets another root. Compare its fingerprint with the publisher's")
 		}
+	}
+	if len(s.trust.Wallets.Issuers) > 0 && s.trust.Wallets.Access == nil {
+		all = append(all, "No wallet is accepted until the bank's access certificate is imported")
 	}
 	if len(s.cscas) != len(s.trust.CSCAs.CSCAs) {
 		all = append(all, "The test CSCA counts only where specimens are accepted")

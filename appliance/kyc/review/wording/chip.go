@@ -9,7 +9,10 @@ import (
 )
 
 // Fact is a value with its caption.
-type Fact struct{ Name, Value string }
+type Fact struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
 
 // Chip describes a document's chip for staff, and leaves out what is not known. It returns nil if there was no chip.
 func Chip(c *measurement.ChipReport) (all []Fact) {

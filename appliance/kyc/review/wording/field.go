@@ -33,7 +33,7 @@ type Field struct {
 func CompareFields(read map[string]document.Field, printed []measurement.PrintedField) (all []Field) {
 	for _, name := range Fields() {
 		v, found := read[name.Code]
-		if !found {
+		if !found || v.Has(document.FromWallet) { // Wallet describes those
 			continue
 		}
 		in := func(s document.Source) string {

@@ -89,7 +89,7 @@ func Slot(slot string) string {
 		return "Picture " + n + " of the video"
 	}
 	return lookup([]Label{{state.SlotFront, "Document"}, {state.SlotBack, "Document, back"}, {state.SlotSelfie, "Selfie"},
-		{state.SlotChip, "Chip data"}}, slot)
+		{state.SlotChip, "Chip data"}, {state.SlotWallet, "Wallet's presentation"}}, slot)
 }
 
 // Step says what a reviewer did in a step of a case, and why. The reviewer's name belongs before it.

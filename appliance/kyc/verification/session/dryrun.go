@@ -139,7 +139,7 @@ func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now
 	var came [2]ruleset.Decision
 	for i, p := range []*ruleset.Policy{now, then} {
 		signals := p.Presence.Apply(p.Reevaluate(past.Signals, attributes), records.Origin(row))
-		if came[i], err = p.RulesFor(row.Kind, attributes).Decide(ctx, signals); err != nil {
+		if came[i], err = p.RulesFor(state.EvidenceKind(row), attributes).Decide(ctx, signals); err != nil {
 			return nil, err
 		}
 	}

@@ -48,6 +48,10 @@ func (s *Service) openUpload(c access.Caller, row *command.Session, up Upload) (
 	if err := CheckSlot(row.Kind, up.Slot); err != nil {
 		return nil, err
 	}
+	if !state.TakesSlot(row, up.Slot) {
+		return nil, problem.New(problem.BadValue, "the customer has presented a wallet's credential, so the session takes no %s", up.Slot).
+			WithField(up.Slot).WithAdvice("begin a new session for pictures")
+	}
 	if state.LookupSlot(up.Slot).Kind == state.ChipSlot {
 		return s.packChip(c, row, cmp.Or(up.Chip, &chip.Files{}))
 	}
@@ -262,4 +266,9 @@ func (s *Service) openEvidence(ctx context.Context, c access.Caller, session, wh
 		return nil, nil, err
 	}
 	return e, r, nil
+}
+
+// Presentation opens what a wallet has presented in a session. It records the access in the audit log before it returns.
+func (s *Service) Presentation(ctx context.Context, c access.Caller, session string) (*command.Evidence, *replica.Reader, error) {
+	return s.openEvidence(ctx, c, session, state.SlotWallet, func(slot state.Slot) bool { return slot.Kind == state.WalletSlot })
 }

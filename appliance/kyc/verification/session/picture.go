@@ -96,7 +96,7 @@ func (s *Service) Face(ctx context.Context, c access.Caller, session string, por
 
 // decodePages decodes a picture's pages, within the memory budget shared with verifications.
 func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slot string) ([]*picture.Picture, error) {
-	e, r, err := s.Evidence(ctx, c, session, slot)
+	e, r, err := s.openEvidence(ctx, c, session, slot, func(of state.Slot) bool { return of.IsPicture() || of.Kind == state.WalletSlot })
 	if err != nil {
 		return nil, err
 	}
@@ -111,6 +111,9 @@ func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slo
 	b := make([]byte, e.Size)
 	if _, err := io.ReadFull(r, b); err != nil {
 		return nil, records.BlobProblem(err, slot)
+	}
+	if b, err = records.PictureIn(e, b); err != nil {
+		return nil, err
 	}
 	pages, err := s.findImportedPages(ctx, c.Tenant, session, e.Slot, b)
 	if pages == nil && err == nil {

@@ -75,7 +75,7 @@ func redact(c access.Caller, x *Session) *Session {
 	if d.Outcome == state.Approved { // a revoked approval must look like any other review
 		d.Outcome = state.InReview
 	}
-	d.Assurance.Proof = "" // it would tell which checks have passed
+	d.Assurance.Proof, d.Assurance.Statement = "", nil // it would tell which checks have passed
 	if !c.First {
 		d.Score = nil // it is computed mostly from the face match and liveness
 	}

@@ -70,6 +70,7 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 		Screening      *screening.Result            `json:"screening,omitempty"`
 		Print          json.RawMessage              `json:"print,omitempty"`
 		Chip           *measurement.ChipReport      `json:"chip,omitempty"`
+		Wallet         json.RawMessage              `json:"wallet,omitempty"`
 		Challenge      json.RawMessage              `json:"challenge,omitempty"`
 		Expected       measurement.ExpectedIdentity `json:"expected,omitzero"`
 		EarlierSession string                       `json:"earlier_session,omitempty"`
@@ -106,6 +107,7 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 			return nil, err
 		}
 		kept.Chip, kept.Challenge = nil, nil
+		kept.Wallet = nil
 	} else if kept.Screening, err = s.store.Hits(ctx, s.allHits, row, u); err != nil {
 		return nil, err
 	}

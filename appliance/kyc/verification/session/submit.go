@@ -101,6 +101,9 @@ func (s *Service) CheckNotErased(ctx context.Context, c access.Caller, session s
 func explainMissing(row *command.Session, err error) error {
 	for _, slot := range state.RequiredSlots(row.Kind) {
 		i := slices.IndexFunc(row.Evidence, func(e *command.Evidence) bool { return e.Slot == slot })
+		if !state.TakesSlot(row, slot) {
+			continue
+		}
 		if i < 0 {
 			return problem.New(problem.EvidenceMissing, "the session has no %s", slot).WithField(slot)
 		}

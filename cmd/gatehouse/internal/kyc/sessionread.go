@@ -158,14 +158,17 @@ func (o *sessionReadOptions) runEvents(ctx context.Context, c *cli.Call, args []
 
 func (o *sessionReadOptions) runEvidence(ctx context.Context, c *cli.Call, args []string) error {
 	if o.out == "" || state.LookupSlot(args[1]).Name == "" {
-		return cli.Usagef("requires --out FILE and one of the slots %s, chip", pictureSlotNames())
+		return cli.Usagef("requires --out FILE and one of the slots %s, chip, wallet", pictureSlotNames())
 	}
 	session, slot := args[0], api.Slot(args[1])
 	return cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (saved *savedPicture, err error) {
 		saved = &savedPicture{File: o.out, Slot: slot}
-		if slot == state.SlotChip {
+		switch slot {
+		case state.SlotChip:
 			saved.MediaType, err = n.Chip(ctx, session, c.Purpose, w)
-		} else {
+		case state.SlotWallet:
+			saved.MediaType, err = n.Presentation(ctx, session, c.Purpose, w)
+		default:
 			saved.MediaType, err = n.Evidence(ctx, session, slot, c.Purpose, w)
 		}
 		return saved, err

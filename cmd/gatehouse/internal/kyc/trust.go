@@ -19,7 +19,7 @@ func TrustCommands() []cli.Command {
 	return []cli.Command{{
 		Name: "trust status", Args: "[COUNTRY]", Online: true, Summary: "show the trust store and its pending change",
 		Manual: `
-Prints the master lists, certificates and CRLs that chips and Aadhaar QR codes are
+Prints the lists and certificates that chips, Aadhaar QR codes and wallets are
 checked against, and what a pending change would add and remove. With COUNTRY, a code
 of two letters, prints that country's CSCAs with their fingerprints instead.
 
@@ -41,6 +41,9 @@ from a source other than the list. Later lists of the same publisher need no fla
 A CRL must be signed by a trusted CSCA. A list or a CRL that is older than the stored
 one is refused.
 
+For wallets, '--wallet issuer' imports the anchors of providers of PIDs. '--wallet access'
+imports the bank's access certificate, with its key and its registration certificate.
+
 Exit codes: 3 a file is refused: the message names it and the cause.
 
 Example:
@@ -49,8 +52,25 @@ Example:
 			cli.ListVar(fs, &o.roots, "root", "`FILE` with the root certificate of a master list; may be repeated")
 			cli.ListVar(fs, &o.edit.RootSHA256, "root-sha256", "the root certificate's `FINGERPRINT`; may be repeated")
 			fs.BoolVar(&o.edit.UIDAI, "uidai", false, "the certificates are UIDAI's, although their subject does not say so")
+			fs.StringVar(&o.edit.Wallet, "wallet", "", "the files are for wallets, in the `ROLE` issuer or access")
 		},
 		Run: o.runImport,
+	}, {
+		Name:    "trust push",
+		Args:    "FILE…",
+		Online:  true,
+		Summary: "store the status lists of wallets' issuers",
+		Manual: `
+Uploads Token Status Lists in JWT form, which say whose credentials are revoked. They
+count at once, without a second person. An issuer in the trust store must have signed
+each, and none may be stale or older than the stored one. Push all lists in one call,
+from a job that runs more often than they expire.
+
+Exit codes: 3 a file is refused, and none was stored: the message names it and the cause.
+
+Example:
+  gatehouse trust push lists/*.jwt`,
+		Run: runTrustPush,
 	}, {
 		Name: "trust remove", Args: "ID…", Online: true, Summary: "propose to remove items, or to distrust a CSCA",
 		Manual: `
@@ -98,6 +118,27 @@ func (o *trustOptions) runImport(ctx context.Context, c *cli.Call, args []string
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, o.edit) }, describeTrustChange)
 }
 
+func runTrustPush(ctx context.Context, c *cli.Call, args []string) error {
+	files, done, err := openUploads(args)
+	defer done()
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.PushStatusLists(ctx, files...) }, describeStatusLists)
+}
+
+func describeStatusLists(s *api.TrustStore) string {
+	var w cli.Text
+	for _, i := range cli.ValueOr(s.StatusLists, nil) {
+		w.Printf("  status list of %s, %s to %s", i.Country, i.IssuedAt.Format(time.RFC3339), i.ExpiresAt.Format(time.RFC3339))
+		if i.Stale {
+			w.WriteString(", STALE")
+		}
+		w.Printf("\n    %s\n", i.Name)
+	}
+	return w.String()
+}
+
 func runTrustRemove(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.TrustStore, error) {
 	return n.ChangeTrust(ctx, client.TrustEdit{Remove: args})
 }
@@ -122,7 +163,8 @@ func runTrustStatus(ctx context.Context, c *cli.Call, args []string) error {
 		if err != nil {
 			return nil, err
 		}
-		if s.Unreadable != nil || slices.ContainsFunc(s.Items, func(i api.TrustItem) bool { return i.Stale }) {
+		all := slices.Concat(s.Items, cli.ValueOr(s.StatusLists, nil))
+		if s.Unreadable != nil || slices.ContainsFunc(all, func(i api.TrustItem) bool { return i.Stale }) {
 			c.Exit = cli.ExitFailure
 		}
 		s.Cscas = slices.DeleteFunc(s.Cscas, func(c api.TrustCertificate) bool { return len(args) == 1 && !strings.EqualFold(c.Country, args[0]) })
@@ -136,7 +178,7 @@ func describeTrust(s *api.TrustStore) string {
 	case s.Unreadable != nil:
 		w.Printf("This node cannot read the trust store, and trusts nothing: %s\n", *s.Unreadable)
 	case len(s.Items) == 0:
-		w.WriteString("The trust store is empty, so no chip and no Aadhaar QR code can be authenticated.\n")
+		w.WriteString("The trust store is empty, so no chip, Aadhaar QR code or wallet can be authenticated.\n")
 	default:
 		w.Printf("Active, with %s:\n", cli.Plural(len(s.Cscas), "CSCA certificate"))
 	}
@@ -145,6 +187,7 @@ func describeTrust(s *api.TrustStore) string {
 		trusted := slices.ContainsFunc(s.Cscas, func(c api.TrustCertificate) bool { return c.Sha256 == i.Sha256 })
 		writeTrustItem(&w, " ", i, trust.Kind(i.Kind) == trust.CSCA && !trusted)
 	}
+	w.WriteString(describeStatusLists(s))
 	if s.Waiting != nil {
 		w.WriteString("\n")
 	}
