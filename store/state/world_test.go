@@ -72,11 +72,12 @@ var actions = map[command.Type]string{
 	command.Type_SET_TOKEN_ISSUER: "tenant.change", command.Type_ENROL_TOKEN_CLIENT: "client.token",
 	command.Type_ISSUE_LINK: "session.link.issue", command.Type_REDEEM_LINK: "session.link.redeem",
 	command.Type_CHANGE_TICKET: "consent.record", command.Type_EXTEND_TICKET: "session.link.redeem", command.Type_RECORD_EXPORT: "tenant.export",
+
 	command.Type_CHANGE_WALLET:     "session.wallet",
 	command.Type_PUSH_STATUS_LISTS: "trust.push",
-	command.Type_PROPOSE_TRUST:     "trust.propose",
-	command.Type_SETTLE_TRUST:      "trust.approve",
-	command.Type_IMPORT_LIST:       "list.import", command.Type_ACTIVATE_LIST: "list.activate", command.Type_UNDO_LIST: "list.rollback",
+
+	command.Type_PROPOSE_TRUST: "trust.propose", command.Type_SETTLE_TRUST: "trust.approve",
+	command.Type_IMPORT_LIST: "list.import", command.Type_ACTIVATE_LIST: "list.activate", command.Type_UNDO_LIST: "list.rollback",
 	command.Type_REMOVE_LIST: "list.reject", command.Type_JUDGE_HIT: "screening.judge", command.Type_REPEAT_SCREENING: "screening.repeat",
 	command.Type_RECORD_TRIAL:        "model.differ",
 	command.Type_CONTROL_RESCREENING: "screening.repeat", command.Type_ADVANCE_RESCREENING: "screening.repeat",
