@@ -126,6 +126,8 @@ func New(c Config) (Services, *verification.Pipeline) {
 		Peers: c.Peers, PrecheckTimeout: c.PrecheckTimeout})
 	links := capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, Verifier: c.Verifier, Trust: anchors, BaseURL: c.CaptureURL})
 	files := batch.New(people)
+	reviews := review.New(people)
+	reviews.IsRevoked = links.IsWalletRevoked
 	return Services{
 		Sessions:        sessions,
 		Capture:         links,
@@ -136,7 +138,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 		Approvals:       approval.New(c.Store),
 		Batch:           files,
 		CustomerImports: imports.New(imports.Config{Standing: people, Batch: files, Verifier: c.Verifier, CheckQuota: sessions.CheckQuota}),
-		Reviews:         review.New(people),
+		Reviews:         reviews,
 		Standing:        people,
 		Retention:       customers.NewRetention(c.Store),
 		Statistics:      statistics.New(c.Store),

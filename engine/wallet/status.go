@@ -138,7 +138,7 @@ func (r *Result) CheckStatus(find func(country, uri string) (string, error), anc
 		return false, fmt.Errorf("the status list cannot be loaded: %w", err)
 	}
 	if compact == "" {
-		return false, errors.New("the credential's status list was never pushed")
+		return false, fmt.Errorf("the credential's status list had not been pushed: %.200q", r.Status.URI)
 	}
 
 	own := slices.DeleteFunc(slices.Clone(anchors), func(c *x509.Certificate) bool { return CountryOf(c) != country })

@@ -249,6 +249,22 @@ func (s *Service) ReturnFromWallet(ctx context.Context, c Caller, code string) e
 	return err
 }
 
+// IsWalletRevoked reports whether the stored status lists revoke the credential that a session was decided on.
+func (s *Service) IsWalletRevoked(ctx context.Context, row *command.Session) (bool, error) {
+	e := state.EvidenceIn(row, state.SlotWallet)
+	if e == nil {
+		return false, nil
+	}
+	presentation, err1 := s.store.ReadWalletResponse(ctx, row, e)
+	t, err2 := s.verifier.WithTrust(s.trust.Trust(ctx, row.Tenant)).WalletTrust()
+	if err := errors.Join(err1, err2); err != nil || t.FindStatusList == nil {
+		return false, err
+	}
+	checked := wallet.Verify(*presentation, t.Issuers)
+	isRevoked, _ := checked.CheckStatus(t.FindStatusList, t.Issuers, s.store.Now()) // if nobody can tell, the reviewer decides
+	return isRevoked, nil
+}
+
 // RefuseOtherBrowser deletes the response with a code that has come to a browser without the session's token. Whoever began the
 // session may have sent its link to a victim, and must not get another chance at the code. It returns a *Denial.
 func (s *Service) RefuseOtherBrowser(ctx context.Context, session, code, request, route string) error {

@@ -119,6 +119,11 @@ func (w *walletWorld) checkDecision(v *walletVisit, hasPortrait bool) {
 		w.expect("a listed holder is held", v.named != "listed" || !w.isListed)
 		w.expect("a selfie matches the signed portrait", v.face == "" || !hasPortrait || v.isBound)
 		w.expect("a customer's reference takes no unknown wallet without a face", v.isBound || holdsWallet || !w.any(isCustomer))
+		showedFace := func(o *walletVisit) bool {
+			return isCustomer(o) && o.face != "" && w.bank.State(o.Session) == state.Approved
+		}
+		hasOwnFace := w.any(func(o *walletVisit) bool { return isCustomer(o) && o.face == v.face })
+		w.expect("the rules give a customer no second face", v.face == "" || hasOwnFace || !w.any(showedFace))
 		isHeld := w.any(func(o *walletVisit) bool {
 			return o.isFraud && !o.isForged && o.named == v.named && o.reference != v.reference
 		})

@@ -31,6 +31,8 @@ type Proposal struct {
 	// ByWallet means that a wallet stands for the document. IsUnbound means that no signed portrait has matched its selfie, if
 	// it has one, so that the face is only known to be that of whoever holds the phone.
 	ByWallet, IsUnbound bool
+	// Contradicts is the entry with an unproven selfie that its face does not match, or nil.
+	Contradicts *Entry
 }
 
 // Holder is an entry of another person that has a proposal's document.
@@ -63,8 +65,11 @@ func Compare(r Record, p *Proposal) Changes {
 
 // compareWallet has people judge a wallet that only a name ties to a record, because names are shared.
 func compareWallet(r Record, p *Proposal) (all Changes) {
-	if !p.IsUnbound {
-		return nil
+	if p.Contradicts != nil && slices.Contains(r, p.Contradicts) {
+		all = append(all, Change{Kind: OtherWalletFace, Against: p.Contradicts.Session})
+	}
+	if !p.IsUnbound || len(p.Read) == 0 { // a forgery names nobody
+		return all
 	}
 	isKnown := slices.ContainsFunc(r, func(e *Entry) bool { return slices.ContainsFunc(p.Documents, e.Holds) })
 	if len(r) > 0 && !isKnown {
@@ -258,6 +263,7 @@ func Accept(r Record, p *Proposal, changes Changes) *Entry {
 
 	// A wallet replaces no face, and only its signed portrait can put one on file.
 	if p.IsUnbound || slices.ContainsFunc(changes, func(c Change) bool { return c.Keeps }) {
+		e.HasUnprovenSelfie = e.Face == Selfie
 		e.Face = NoFace
 	}
 	return &e

@@ -30,6 +30,8 @@ type Facts struct {
 	// BirthPlace and Address are only taken from a wallet, whose issuer has signed them.
 	BirthPlace string `json:"birth_place,omitempty"`
 	Address    string `json:"address,omitempty"`
+	// HasUnprovenSelfie means that a wallet came with a selfie that is no face on file. Later faces must still match it.
+	HasUnprovenSelfie bool `json:"unproven_selfie,omitempty"`
 	// Pictures holds the ids of the evidence that was accepted.
 	Pictures []string `json:"pictures,omitempty"`
 }

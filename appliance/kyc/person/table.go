@@ -23,6 +23,7 @@ const (
 	SharedWallet     Kind = "shared wallet"     // likewise, and another customer's record has it
 	WholeIdentity    Kind = "whole identity"    // both differ, from the customer's or from the anchor's
 	OtherFace        Kind = "other face"        // it does not match the face on file
+	OtherWalletFace  Kind = "other wallet face" // there is none, and it does not match the selfie that came with a wallet
 	UnprovenFace     Kind = "unproven face"     // a first face, without a document that was read with the record's identity
 	ExpiredFace      Kind = "expired face"      // the face on file is not kept any more
 	RetiredFace      Kind = "retired face"      // every face that the record had is retired

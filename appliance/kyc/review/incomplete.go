@@ -1,6 +1,7 @@
 package review
 
 import (
+	"context"
 	"slices"
 
 	"gatehouse/appliance/base/problem"
@@ -11,7 +12,7 @@ import (
 
 // checkComplete refuses to approve a session that its customer has not finished. It may have a case only for its finding, or have
 // got new pictures that were never compared with anything.
-func (s *Service) checkComplete(tenant string, sessions []string) error {
+func (s *Service) checkComplete(ctx context.Context, tenant string, sessions []string) error {
 	for _, id := range sessions {
 		row, err := s.store.Session(tenant, id)
 		if err != nil {
@@ -22,7 +23,7 @@ func (s *Service) checkComplete(tenant string, sessions []string) error {
 				WithAdvice("reject it as withdrawn, unless you confirm its finding; the customer can begin a new session")
 		}
 
-		if err := s.checkWallet(row); err != nil {
+		if err := s.checkWallet(ctx, row); err != nil {
 			return err
 		}
 
@@ -68,7 +69,7 @@ func (s *Service) hasUncheckedPictures(row *command.Session) (bool, error) {
 }
 
 // checkWallet refuses to approve a forged or revoked credential. There is no picture from which a reviewer could know better.
-func (s *Service) checkWallet(row *command.Session) error {
+func (s *Service) checkWallet(ctx context.Context, row *command.Session) error {
 	if !state.HasWallet(row) {
 		return nil
 	}
@@ -77,9 +78,20 @@ func (s *Service) checkWallet(row *command.Session) error {
 		return err
 	}
 	h, err := s.store.History(u, row.Tenant, row.Id)
-	if err != nil || h.Document.UsableIdentity() != nil {
+	if err != nil {
 		return err
 	}
-	return problem.New(problem.EvidenceMissing, "no trusted issuer vouches for the wallet's credential, so session %s cannot be approved", row.Id).
+
+	why := "the wallet's credential is revoked, altered or not from a trusted issuer"
+	if h.Document.UsableIdentity() != nil {
+		if state.IsOnFile(row) { // a customer's credential is revoked whenever they change their phone
+			return nil
+		}
+		if isRevoked, err := s.IsRevoked(ctx, row); !isRevoked || err != nil {
+			return err
+		}
+		why = "a status list that has come meanwhile revokes the wallet's credential"
+	}
+	return problem.New(problem.EvidenceMissing, "%s, so session %s cannot be approved", why, row.Id).
 		WithAdvice("reject it; the customer can begin a new session, and use pictures")
 }

@@ -42,6 +42,8 @@ func ShortReason(code string) string {
 		return "Code portrait differs"
 	case "wallet.forged":
 		return "Wallet data forged"
+	case "wallet.other_face":
+		return "Another face than came with the wallet"
 	case "wallet.not_on_file":
 		return "Wallet not on file"
 	case "wallet.other_key":

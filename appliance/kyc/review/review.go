@@ -30,6 +30,9 @@ import (
 
 // Service manages review cases. It is safe for concurrent use.
 type Service struct {
+	// IsRevoked reports whether today's status lists revoke the credential of a session with a wallet.
+	IsRevoked func(context.Context, *command.Session) (bool, error)
+
 	store     *records.Store
 	screening *screening.Service
 	policies  *policy.Manager

@@ -117,7 +117,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 			if p.Followers, err = s.store.Followers(c.Tenant, row.Session); err != nil { // first, so that their hits are checked
 				return nil, err
 			}
-			if err := s.checkComplete(c.Tenant, append([]string{row.Session}, p.Followers...)); err != nil {
+			if err := s.checkComplete(ctx, c.Tenant, append([]string{row.Session}, p.Followers...)); err != nil {
 				return nil, err
 			}
 			if p.Screened, err = s.CheckCleared(ctx, c.Tenant, row.Session); err != nil {

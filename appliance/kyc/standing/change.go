@@ -22,6 +22,7 @@ const (
 	ReasonNotCompared      = "subject.not_compared"
 	ReasonOtherHolder      = "document.other_face"
 	ReasonImportedDocument = "document.on_file"
+	ReasonOtherWalletFace  = "wallet.other_face"
 	ReasonUnknownWallet    = "wallet.not_on_file"
 )
 
@@ -52,6 +53,8 @@ func objectionTo(c person.Change) Objection {
 	case person.UnknownWallet:
 		o.Reason = ReasonUnknownWallet
 		o.Text = "this customer is not on file with the wallet's personal identifier, and no signed portrait shows that it is theirs"
+	case person.OtherWalletFace:
+		o.Reason, o.Text = ReasonOtherWalletFace, "somebody with another face has presented this customer's wallet, and nothing proved that face"
 	case person.SharedWallet:
 		o.Reason, o.Text = ReasonImportedDocument, "another customer is on file with the wallet's personal identifier"
 	}

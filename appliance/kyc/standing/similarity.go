@@ -26,6 +26,9 @@ const maxCompared = 3
 // compareFace sets how the applicant compares with the first of a record's faces that is still kept. It returns that comparison, or nil.
 func (s *Service) compareFace(ctx context.Context, a *Applicant, record person.Record, p *person.Proposal) (*measurement.KnownFace, error) {
 	known := record.Faces()
+	if len(known) == 0 {
+		return nil, s.compareWithUnproven(ctx, a, record, p)
+	}
 	for _, e := range known[:min(len(known), maxCompared)] {
 		k, err := s.compareWithEntry(ctx, a, e)
 		if err != nil {
@@ -36,10 +39,26 @@ func (s *Service) compareFace(ctx context.Context, a *Applicant, record person.R
 			return k, nil
 		}
 	}
-	if x := a.Session; len(known) > 0 && x.State == state.InReview && state.IsStranger(x) { // a picture is gone, but the rules have seen both
+	if x := a.Session; x.State == state.InReview && state.IsStranger(x) { // a picture is gone, but the rules have seen both
 		p.Similarity, p.ComparedWith = person.Different, known[0]
 	}
 	return nil, nil
+}
+
+// compareWithUnproven compares the applicant with the last selfie that came with a wallet. That proves nobody, but two faces cannot
+// both be the customer's.
+func (s *Service) compareWithUnproven(ctx context.Context, a *Applicant, record person.Record, p *person.Proposal) error {
+	e := record.Newest(func(e *person.Entry) bool { return e.HasUnprovenSelfie && e.IsLive() })
+	if e == nil {
+		return nil
+	}
+	asSelfie := *e
+	asSelfie.Face = person.Selfie
+	k, err := s.compareWithEntry(ctx, a, &asSelfie)
+	if found := similarityOf(k); found == person.Different || (p.Face == person.Selfie && k != nil && found != person.Same) {
+		p.Contradicts = e
+	}
+	return err
 }
 
 func similarityOf(k *measurement.KnownFace) person.Similarity {

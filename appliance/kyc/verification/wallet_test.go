@@ -120,9 +120,23 @@ func TestOnlyASignedPortraitPutsAFaceOnFile(t *testing.T) {
 	assert.NotEqual(t, state.Approved, b.Reauthenticate("K-1", banktest.Rafael.Selfie()).State, "the thief")
 }
 
+func TestUnprovenSelfieMustBeMatchedLater(t *testing.T) {
+	b := newWalletBank(t, banktest.WalletSettings)
+	emeka, rafael := banktest.Emeka, banktest.Rafael
+	require.Equal(t, state.Approved, b.present("K-1", b.issue(emeka.Attributes(), nil), rafael.Selfie()).State, "the first holder of the phone")
+	assert.Equal(t, state.Approved, b.present("K-1", b.issue(emeka.Attributes(), nil), rafael.Selfie()).State, "that face again")
+	assert.Contains(t, b.present("K-1", b.issue(emeka.Attributes(), nil), banktest.Yuki.Selfie()).Reasons, "wallet.other_face", "another face")
+	assert.Contains(t, b.Verify("K-1", emeka.Passport(), emeka.Selfie()).Reasons, "wallet.other_face", "a passport with another face")
+
+	ingrid := banktest.Ingrid
+	require.Equal(t, state.Approved, b.present("K-2", b.issue(ingrid.Attributes(), nil), ingrid.Selfie()).State, "an honest customer")
+	assert.Equal(t, state.Approved, b.Verify("K-2", ingrid.Passport(), ingrid.Selfie()).State, "her passport")
+}
+
 func TestStatusListsOfWallets(t *testing.T) {
 	b := newWalletBank(t, walletAlone)
-	assert.Equal(t, []string{"wallet.status_unknown"}, b.present("K-0", b.listed(banktest.Yuki, 0)).Reasons, "without a list")
+	waiting := b.present("K-0", b.listed(banktest.Yuki, 1))
+	assert.Equal(t, []string{"wallet.status_unknown"}, waiting.Reasons, "without a list")
 
 	began := b.Cluster.Now()
 	require.NoError(t, b.push(b.issuer, began, 0b10), "the first list")
@@ -132,6 +146,8 @@ func TestStatusListsOfWallets(t *testing.T) {
 	require.NoError(t, err)
 	assert.ErrorContains(t, b.push(stranger, began.Add(time.Minute), 0), "trust store", "a stranger's list")
 	assert.NoError(t, b.push(b.TrustWalletIssuer("MT"), began.Add(time.Minute), 0), "another state's list with the same address")
+
+	assert.ErrorContains(t, b.Vote(b.Officer, waiting, state.Approved, "confirmed"), "has come meanwhile", "approving what the list then revokes")
 
 	revoked := b.present("K-9", b.listed(banktest.Emeka, 2))
 	assert.Equal(t, []string{"wallet.revoked"}, revoked.Reasons, "a revoked credential")

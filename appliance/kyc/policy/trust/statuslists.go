@@ -91,7 +91,7 @@ func isLost(err error) bool {
 func (e *editor) addStatusList(f File, issuers []*x509.Certificate) error {
 	const maxFile = 3 * wallet.MaxStatusList // it may be saved as UTF-16
 	if len(f.Data) > maxFile {
-		return refuse(f.Name, "a status list has at most %d bytes", wallet.MaxStatusList)
+		return refuse(f.Name, "a status list has at most %d bytes", wallet.MaxStatusList).WithAdvice("send each list as a file of its own")
 	}
 	token := tokenIn(f.Data)
 	if token == "" {
@@ -103,7 +103,7 @@ func (e *editor) addStatusList(f File, issuers []*x509.Certificate) error {
 		count, err = list.Count()
 	}
 	if err != nil {
-		return refuse(f.Name, "the status list cannot be used: %v", err)
+		return refuse(f.Name, "the status list cannot be used: %v", err).WithAdvice("fetch the current list, from an issuer that is in the trust store")
 	}
 
 	country := wallet.CountryOf(list.Anchor)

@@ -6,6 +6,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -148,6 +149,9 @@ func (a *accessFiles) add(f File) error {
 		return refuse(f.Name, "it has more than %d bytes", maxSize)
 	}
 	if token := tokenIn(f.Data); token != "" {
+		if header, _ := base64.RawURLEncoding.DecodeString(token[:strings.IndexByte(token, '.')]); bytes.Contains(header, []byte("statuslist+jwt")) {
+			return refuse(f.Name, "it is a status list, and no registration certificate").WithAdvice("send it with 'gatehouse trust push'")
+		}
 		a.registration = token
 		return nil
 	}
@@ -169,7 +173,7 @@ func (a *accessFiles) add(f File) error {
 		key, err := parseAccessKey(der)
 		if err != nil {
 			return refuse(f.Name, "it is neither a certificate, nor a JWT, nor an unencrypted key on the curve P-256").
-				WithAdvice("convert a PKCS #12 file or an encrypted key to PEM first, as with 'openssl pkcs12 -noenc'")
+				WithAdvice("wallets need a certificate for a P-256 key; convert a PKCS #12 file or an encrypted key to PEM, as with 'openssl pkcs12 -noenc'")
 		}
 		a.key = key
 	}
@@ -225,6 +229,8 @@ func (e *editor) addAccess(files []File) (err error) {
 	item := walletItem(WalletAccess, "access", chain, a.registration)
 	if a.registration == "" {
 		e.Notes = append(e.Notes, "The access certificate comes without a registration certificate, so a wallet may warn its holder")
+	} else {
+		item.Name += ", with the registration certificate " + sumOf([]byte(a.registration))[:16]
 	}
 	if e.accessKey, err = x509.MarshalPKCS8PrivateKey(a.key); err != nil {
 		return err

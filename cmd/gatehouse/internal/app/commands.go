@@ -113,7 +113,7 @@ func parentSummaries() map[string]string {
 		"subject":     "show, export and erase a person's data",
 		"tenant":      "manage tenants and their quotas",
 		"tier":        "keep old pictures in a storage tier",
-		"trust":       "manage the certificates that chips are checked against",
+		"trust":       "manage the certificates that chips and wallets are checked against",
 		"upgrade":     "upgrade or roll back this server's node",
 		"user":        "manage the users of the console",
 		"webhook":     "manage webhooks and their deliveries",
