@@ -47,8 +47,9 @@ type CoveredIdentity struct {
 // Attachments is the card with a customer's files of due diligence.
 type Attachments struct {
 	Files        []Attachment
-	Session      string // that takes new ones; empty if none does
-	Case         string // whose page it is on, if any
+	Recordings   []Attachment // those of the files that the page plays
+	Session      string       // that takes new ones; empty if none does
+	Case         string       // whose page it is on, if any
 	Purpose, Key string
 	MayRemove    bool
 	Internal     bool // a new file is internal unless the user says otherwise

@@ -28,6 +28,7 @@ type Period struct {
 	Field, Name string
 	Months      int
 	Least       int
+	Otherwise   string // what applies if it is left empty; empty if it is required
 }
 
 // Proposal is a proposed change to shorter periods.

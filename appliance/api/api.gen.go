@@ -1373,6 +1373,9 @@ type AuditRange struct {
 	// Recipient Public key created by `gatehouse audit keygen`
 	Recipient *string `json:"recipient,omitempty"`
 
+	// Sample The text of an auditor's request for a sample (docs/audit/sample.md). The `recipient` then gets the files of the drawn customers, and no other personal data. The request sets the log, the range and the nonce
+	Sample *string `json:"sample,omitempty"`
+
 	// To Size of the log after the range
 	To *int64 `json:"to,omitempty"`
 }
@@ -4437,7 +4440,10 @@ type Retention struct {
 // RetentionPeriods Months from the end of the relationship. Nothing is kept longer than the results, with which everything else about the person goes
 type RetentionPeriods struct {
 	Pictures int `json:"pictures"`
-	Results  int `json:"results"`
+
+	// Recordings Default: as `pictures`
+	Recordings *int `json:"recordings,omitempty"`
+	Results    int  `json:"results"`
 
 	// Templates Faces in the gallery
 	Templates int `json:"templates"`
@@ -5403,7 +5409,7 @@ type SubjectChange struct {
 
 // SubjectDue defines model for SubjectDue.
 type SubjectDue struct {
-	// Bytes Size of the pictures
+	// Bytes Size of the pictures and recordings
 	Bytes int64 `json:"bytes"`
 
 	// EndedAt When the periods began: at the end of the relationship, or of the last session
@@ -5413,6 +5419,10 @@ type SubjectDue struct {
 	OnHold     *bool     `json:"on_hold,omitempty"`
 	Pictures   int       `json:"pictures"`
 	PicturesAt time.Time `json:"pictures_at"`
+	Recordings *int      `json:"recordings,omitempty"`
+
+	// RecordingsAt Present if there are recordings
+	RecordingsAt *time.Time `json:"recordings_at,omitempty"`
 
 	// ResultsAt Then the person is erased
 	ResultsAt   time.Time `json:"results_at"`
@@ -6837,6 +6847,9 @@ type PreviewRetentionParams struct {
 	// Results Months
 	Results *int `form:"results,omitempty" json:"results,omitempty"`
 
+	// Recordings Months. Default: as `pictures`
+	Recordings *int `form:"recordings,omitempty" json:"recordings,omitempty"`
+
 	// Until Default: now
 	Until *time.Time `form:"until,omitempty" json:"until,omitempty"`
 
@@ -6930,7 +6943,7 @@ type GetSessionParams struct {
 
 // AddAttachmentParams defines parameters for AddAttachment.
 type AddAttachmentParams struct {
-	// Internal Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding
+	// Internal Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding, and the file is no recording
 	Internal       *bool           `form:"internal,omitempty" json:"internal,omitempty"`
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 

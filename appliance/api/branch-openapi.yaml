@@ -640,6 +640,38 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/attachments:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    post:
+      operationId: addAttachment
+      tags: [customers]
+      summary: Attach a recording, or a file of due diligence
+      description: |
+        The body is a recording (MP4, MOV or WebM) of at most 1 GiB, before or after the decision. Reviewers and compliance can also send
+        a PDF or a picture of at most 100 MiB, if the session is decided, in review, or a monitoring record. The file is never decoded. It is
+        kept, backed up, exported and erased like the session's pictures. A session takes 100 files, with 4 GiB of recordings. If a request is repeated with its
+        `Idempotency-Key` after the file was removed, the answer is 404.
+      parameters:
+      - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
+      - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding, and the file is no recording", schema: {type: boolean}}
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "201": {description: Stored, content: {application/json: {schema: {$ref: "#/components/schemas/Attachment"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/relationship:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     put:
@@ -950,6 +982,18 @@ components:
         text_version: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"}
         given_at: {type: string, format: date-time}
         channel: {$ref: "#/components/schemas/ConsentChannel"}
+    Attachment:
+      type: object
+      required: [id, session, name, media_type, bytes, added_at, added_by]
+      properties:
+        id: {type: string}
+        session: {type: string}
+        name: {type: string}
+        media_type: {type: string}
+        bytes: {type: integer, format: int64}
+        internal: {type: boolean}
+        added_at: {type: string, format: date-time}
+        added_by: {type: string}
     SubjectChange:
       type: object
       required: [subject]

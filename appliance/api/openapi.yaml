@@ -3984,20 +3984,21 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
     post:
       operationId: addAttachment
-      x-roles: [reviewer, compliance]
+      x-roles: [operator, reviewer, compliance]
       x-while: {suspended: false, locked: false}
       x-audit: session.attach
       x-traits: [bulk]
       tags: [customers]
-      summary: Attach a file of due diligence
+      summary: Attach a recording, or a file of due diligence
       description: |
-        The body is a PDF or a picture of at most 100 MiB. The session must be decided, in review, or a monitoring record. The file is
-        kept, backed up, exported and erased like the session's pictures. A session takes 100 files. If a request is repeated with its
+        The body is a recording (MP4, MOV or WebM) of at most 1 GiB, before or after the decision. Reviewers and compliance can also send
+        a PDF or a picture of at most 100 MiB, if the session is decided, in review, or a monitoring record. The file is never decoded. It is
+        kept, backed up, exported and erased like the session's pictures. A session takes 100 files, with 4 GiB of recordings. If a request is repeated with its
         `Idempotency-Key` after the file was removed, the answer is 404.
       parameters:
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
-        - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding", schema: {type: boolean}}
+        - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding, and the file is no recording", schema: {type: boolean}}
       requestBody:
         required: true
         content:
@@ -4025,11 +4026,13 @@ paths:
       tags: [customers]
       summary: Download an attachment
       description: |
-        The customer's record lists the attachments.
+        The customer's record lists the attachments. One range of bytes can be asked for with `Range`. A caller's requests for a
+        recording with the same purpose are logged once in half an hour.
       parameters:
         - {$ref: "#/components/parameters/PurposeHeader"}
       responses:
-        "200": {description: The file as it was sent, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "200": {description: The file as it was sent, content: {application/octet-stream: {schema: {type: string, format: binary}}, "video/*": {schema: {type: string, format: binary}}}}
+        "206": {description: A range of it, content: {application/octet-stream: {schema: {type: string, format: binary}}, "video/*": {schema: {type: string, format: binary}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4480,6 +4483,7 @@ paths:
         - {name: pictures, in: query, description: Months, schema: {type: integer, minimum: 1, maximum: 120}}
         - {name: templates, in: query, description: Months, schema: {type: integer, minimum: 1, maximum: 120}}
         - {name: results, in: query, description: Months, schema: {type: integer, minimum: 60, maximum: 120}}
+        - {name: recordings, in: query, description: "Months. Default: as `pictures`", schema: {type: integer, minimum: 1, maximum: 120}}
         - {name: until, in: query, description: "Default: now", schema: {type: string, format: date-time}}
         - {$ref: "#/components/parameters/Cursor"}
       responses:
@@ -8242,6 +8246,7 @@ components:
         pictures: {type: integer, minimum: 1, maximum: 120}
         templates: {type: integer, minimum: 1, maximum: 120, description: Faces in the gallery}
         results: {type: integer, minimum: 60, maximum: 120}
+        recordings: {type: integer, minimum: 1, maximum: 120, description: "Default: as `pictures`"}
     Retention:
       type: object
       properties:
@@ -8292,8 +8297,10 @@ components:
         results_at: {type: string, format: date-time, description: Then the person is erased}
         sessions: {type: integer}
         pictures: {type: integer}
-        bytes: {type: integer, format: int64, description: Size of the pictures}
+        bytes: {type: integer, format: int64, description: Size of the pictures and recordings}
         templates: {type: integer}
+        recordings: {type: integer}
+        recordings_at: {type: string, format: date-time, description: Present if there are recordings}
         on_hold: {type: boolean, description: "`true` if the person or a session is on hold, which stays"}
     SubjectQuery:
       type: object
@@ -9310,6 +9317,7 @@ components:
         before: {type: string, format: date-time, description: "Instead of `to`: events before this time"}
         nonce: {type: string, minLength: 8, maxLength: 128, pattern: "^[A-Za-z0-9_.+/=:-]+$"}
         recipient: {type: string, minLength: 1, maxLength: 4096, description: "Public key created by `gatehouse audit keygen`"}
+        sample: {type: string, maxLength: 4096, description: "The text of an auditor's request for a sample (docs/audit/sample.md). The `recipient` then gets the files of the drawn customers, and no other personal data. The request sets the log, the range and the nonce"}
         names: {type: boolean, description: "Include the names of the staff and API clients that act in the range, unencrypted. Verifiers up to 0.4.0 refuse such a bundle"}
         deleted_tenant: {type: string, maxLength: 64, description: "Export the log of this deleted tenant. Requires the role `platform_admin`"}
     AuditResendRequest:

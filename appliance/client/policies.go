@@ -50,6 +50,9 @@ func (c *Client) PreviewRetention(ctx context.Context, p *api.RetentionPeriods, 
 	r := newGet("v1", "retention", "preview").withQuery("cursor", cursor)
 	if p != nil {
 		r = r.withQuery("pictures", strconv.Itoa(p.Pictures)).withQuery("templates", strconv.Itoa(p.Templates)).withQuery("results", strconv.Itoa(p.Results))
+		if p.Recordings != nil {
+			r = r.withQuery("recordings", strconv.Itoa(*p.Recordings))
+		}
 	}
 	if !until.IsZero() {
 		r = r.withQuery("until", until.UTC().Format(time.RFC3339))

@@ -253,5 +253,14 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// Seek implements io.Seeker.
+func (r *Reader) Seek(offset int64, whence int) (int64, error) {
+	at, err := r.blob.Seek(offset, whence)
+	if err == nil {
+		r.read = at
+	}
+	return at, err
+}
+
 // Close wipes the object's key and what is left of its plaintext.
 func (r *Reader) Close() error { return r.blob.Close() }

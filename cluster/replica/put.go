@@ -20,19 +20,34 @@ func (r *Replica) Put(ctx context.Context, key blob.Key, h blob.Header, body io.
 	if err != nil {
 		return blob.Ref{}, err
 	}
+	if err := r.copyToOthers(ctx, ref); err != nil {
+		return blob.Ref{}, errors.Join(err, r.Discard(ref))
+	}
+	return ref, nil
+}
+
+// copyToOthers makes a blob durable on as many other nodes as Config.CopyTargets demands.
+func (r *Replica) copyToOthers(ctx context.Context, ref blob.Ref) error {
 	others, copies := r.config.CopyTargets()
 	if copies == 0 {
-		return ref, nil
+		return nil
 	}
 	if err := r.replicate(ctx, ref, r.nodes.sortByHealth(others, r.limits.penalty), copies); err != nil {
-		// If this fails too, the blob is left as an orphan.
-		if left := r.config.Blobs.Remove(ref.Name); errors.Is(left, blob.ErrSync) {
-			err = errors.Join(err, left)
-		}
-		return blob.Ref{}, err
+		return err
 	}
 	killpoint.At(killpoint.BlobCopied)
-	return ref, nil
+	return nil
+}
+
+// Discard removes blobs of this node that no command will name. It returns only a blob.ErrSync, because the sweep collects
+// whatever else stays.
+func (r *Replica) Discard(refs ...blob.Ref) error {
+	for _, ref := range refs {
+		if err := r.config.Blobs.Remove(ref.Name); errors.Is(err, blob.ErrSync) {
+			return err
+		}
+	}
+	return nil
 }
 
 // maxBlobSize exceeds any real blob and keeps durations from overflowing.

@@ -40,7 +40,9 @@ func verify(request, read, progress js.Value) (map[string]any, error) {
 		return nil, err
 	}
 	options.Progress = func(n int64) { progress.Invoke(n) }
-	o := auditor.Options{Options: options, Values: options.Secret != nil, Report: true, Version: version}
+	o := auditor.Options{Options: options, Values: options.Secret != nil && options.Request == nil, Report: options.Request == nil, Version: version}
+	folder := browserFolder{}
+	o.Folder = folder
 	outcome, err := auditor.Verify(context.Background(), openFile(request.Get("bundle"), read), o)
 	if err != nil {
 		return nil, &fieldError{"bundle", fmt.Errorf("the bundle cannot be read: %w", err)}
@@ -49,8 +51,8 @@ func verify(request, read, progress js.Value) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := map[string][]byte{"report": outcome.Report, "disclosed": outcome.Values}
-	if outcome.Good {
+	files := map[string][]byte{"report": outcome.Report, "disclosed": outcome.Values, "sample": outcome.Files}
+	if outcome.Good && !outcome.HasSample {
 		files["state"], err = o.State.Encode()
 	} else if outcome.Evidence != nil {
 		files["evidence"], err = outcome.Evidence.Encode()
@@ -61,7 +63,10 @@ func verify(request, read, progress js.Value) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return map[string]any{"kind": "outcome", "explained": string(explained), "files": toArrays(files)}, nil
+	if outcome.Files == nil {
+		clear(folder)
+	}
+	return map[string]any{"kind": "outcome", "explained": string(explained), "files": toArrays(files), "evidence": map[string]any(folder)}, nil
 }
 
 // toArrays copies the files that are not empty to JavaScript.

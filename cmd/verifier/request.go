@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/audit/trust"
 )
 
@@ -33,6 +34,7 @@ func readOptions(request, read js.Value) (bundle.Options, error) {
 	}{
 		{"trust", "trust policy", func(b []byte) (err error) { o.Policy, err = trust.ParseSaved(b, trust.ParsePolicy); return err }},
 		{"state", "state file", func(b []byte) (err error) { o.State, err = trust.ParseSaved(b, trust.ParseState); return err }},
+		{"sample-request", "request", func(b []byte) (err error) { o.Request, err = sample.ParseRequest(trust.PlainText(b)); return err }},
 		{"secret", "secret key", func(b []byte) (err error) { o.Secret, err = bundle.ParseSecret(string(trust.PlainText(b))); return err }},
 	} {
 		if !request.Get(f.field).Truthy() {
@@ -45,6 +47,9 @@ func readOptions(request, read js.Value) (bundle.Options, error) {
 		if err != nil {
 			return o, &fieldError{f.field, fmt.Errorf("this file cannot be used as the %s: %w", f.name, err)}
 		}
+	}
+	if o.Request != nil && o.Secret == nil {
+		return o, &fieldError{"secret", errors.New("choose your secret key, which decrypts the sample")}
 	}
 	var err error
 	if text := request.Get("acceptLoss").String(); text != "" {

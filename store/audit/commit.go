@@ -12,6 +12,12 @@ import (
 // versions them.
 const commitmentContext = "gatehouse/pii/1"
 
+// Fields of the commitments to a SHA-256. Only an auditor's sample opens them, together with what was hashed.
+const (
+	FileField   = "file"
+	ResultField = "result"
+)
+
 // Commitment replaces a personal value in a leaf. It is hiding (it reveals nothing without its opening) and
 // binding (it opens to only one value).
 type Commitment [sha256.Size]byte

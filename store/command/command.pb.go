@@ -2742,6 +2742,7 @@ type Attach struct {
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
 	Evidence      *Evidence              `protobuf:"bytes,2,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	Remove        string                 `protobuf:"bytes,3,opt,name=remove,proto3" json:"remove,omitempty"` // instead: the id of an attachment
+	Parts         []*Evidence            `protobuf:"bytes,450,rep,name=parts,proto3" json:"parts,omitempty"` // of a recording, after the first: only their blobs and sizes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2795,6 +2796,13 @@ func (x *Attach) GetRemove() string {
 		return x.Remove
 	}
 	return ""
+}
+
+func (x *Attach) GetParts() []*Evidence {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
 }
 
 type DeleteUser struct {
@@ -18297,7 +18305,8 @@ type Periods struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pictures      uint32                 `protobuf:"varint,1,opt,name=pictures,proto3" json:"pictures,omitempty"`
 	Templates     uint32                 `protobuf:"varint,2,opt,name=templates,proto3" json:"templates,omitempty"`
-	Results       uint32                 `protobuf:"varint,3,opt,name=results,proto3" json:"results,omitempty"` // and with them the person
+	Results       uint32                 `protobuf:"varint,3,opt,name=results,proto3" json:"results,omitempty"`         // and with them the person
+	Recordings    uint32                 `protobuf:"varint,450,opt,name=recordings,proto3" json:"recordings,omitempty"` // 0: as long as the pictures
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -18349,6 +18358,13 @@ func (x *Periods) GetTemplates() uint32 {
 func (x *Periods) GetResults() uint32 {
 	if x != nil {
 		return x.Results
+	}
+	return 0
+}
+
+func (x *Periods) GetRecordings() uint32 {
+	if x != nil {
+		return x.Recordings
 	}
 	return 0
 }
@@ -22274,11 +22290,12 @@ const file_command_proto_rawDesc = "" +
 	"\arecords\x18\x04 \x03(\v2\".gatehouse.command.ScreeningRecordR\arecords\x12/\n" +
 	"\x05basis\x18\x84\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x12\x19\n" +
 	"\afinding\x18\x85\x02 \x01(\fR\afinding\x128\n" +
-	"\btemplate\x18\x86\x02 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\"s\n" +
+	"\btemplate\x18\x86\x02 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\"\xa7\x01\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
 	"\bevidence\x18\x02 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x16\n" +
-	"\x06remove\x18\x03 \x01(\tR\x06remove\"P\n" +
+	"\x06remove\x18\x03 \x01(\tR\x06remove\x122\n" +
+	"\x05parts\x18\xc2\x03 \x03(\v2\x1b.gatehouse.command.EvidenceR\x05parts\"P\n" +
 	"\n" +
 	"DeleteUser\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
@@ -23667,11 +23684,14 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"retired_ns\x18\x02 \x01(\x03R\tretiredNs\"D\n" +
 	"\x0eRetiredBackups\x122\n" +
-	"\x03all\x18\x01 \x03(\v2 .gatehouse.command.RetiredBackupR\x03all\"]\n" +
+	"\x03all\x18\x01 \x03(\v2 .gatehouse.command.RetiredBackupR\x03all\"~\n" +
 	"\aPeriods\x12\x1a\n" +
 	"\bpictures\x18\x01 \x01(\rR\bpictures\x12\x1c\n" +
 	"\ttemplates\x18\x02 \x01(\rR\ttemplates\x12\x18\n" +
-	"\aresults\x18\x03 \x01(\rR\aresults\"z\n" +
+	"\aresults\x18\x03 \x01(\rR\aresults\x12\x1f\n" +
+	"\n" +
+	"recordings\x18\xc2\x03 \x01(\rR\n" +
+	"recordings\"z\n" +
 	"\fSetRetention\x124\n" +
 	"\aperiods\x18\x01 \x01(\v2\x1a.gatehouse.command.PeriodsR\aperiods\x12\x18\n" +
 	"\aapprove\x18\x02 \x01(\bR\aapprove\x12\x1a\n" +
@@ -24553,255 +24573,256 @@ var file_command_proto_depIdxs = []int32{
 	264, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
 	170, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
 	168, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	249, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	154, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	278, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	169, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	170, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	201, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	41,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	39,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	119, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	121, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	264, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	261, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	263, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	268, // 42: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	279, // 43: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	41,  // 44: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	195, // 45: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	121, // 46: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	264, // 47: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	268, // 48: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
-	41,  // 49: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	201, // 50: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	119, // 51: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	280, // 52: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	60,  // 53: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	54,  // 54: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	54,  // 55: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	249, // 56: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
-	55,  // 57: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
-	58,  // 58: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	187, // 59: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	154, // 60: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	170, // 61: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	190, // 62: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	191, // 63: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	191, // 64: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	75,  // 65: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	192, // 66: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	193, // 67: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	194, // 68: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	195, // 69: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	196, // 70: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	87,  // 71: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	205, // 72: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	206, // 73: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	92,  // 74: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	207, // 75: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	242, // 76: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	250, // 77: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	100, // 78: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	154, // 79: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 80: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 81: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	101, // 82: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	114, // 83: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	109, // 84: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 85: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 86: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	111, // 87: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	111, // 88: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	111, // 89: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 90: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 91: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	258, // 92: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	154, // 93: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	254, // 94: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 95: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	119, // 96: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	260, // 97: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	256, // 98: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	256, // 99: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	201, // 100: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	125, // 101: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	126, // 102: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	125, // 103: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	256, // 104: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	41,  // 105: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	201, // 106: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	130, // 107: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	41,  // 108: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	201, // 109: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	154, // 110: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	256, // 111: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	249, // 112: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	3,   // 113: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	249, // 114: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	3,   // 115: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	131, // 116: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	129, // 117: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	135, // 118: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	168, // 119: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	170, // 120: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	264, // 121: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	274, // 122: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	261, // 123: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	135, // 124: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	156, // 125: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	139, // 126: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	145, // 127: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	149, // 128: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	188, // 129: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 130: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	101, // 131: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	244, // 132: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	114, // 133: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	109, // 134: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	112, // 135: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	113, // 136: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	210, // 137: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	153, // 138: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	100, // 139: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	100, // 140: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	100, // 141: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	35,  // 142: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 143: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 144: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	153, // 145: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	153, // 146: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	155, // 147: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 148: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	157, // 149: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	158, // 150: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	159, // 151: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	168, // 152: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	159, // 153: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	168, // 154: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	160, // 155: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 156: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	261, // 157: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	262, // 158: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	165, // 159: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	134, // 160: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 161: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	176, // 162: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	172, // 163: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	176, // 164: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	175, // 165: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	175, // 166: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	177, // 167: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	177, // 168: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 169: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	177, // 170: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	177, // 171: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	180, // 172: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	181, // 173: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	184, // 174: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	184, // 175: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	184, // 176: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	168, // 177: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 178: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	195, // 179: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	198, // 180: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	196, // 181: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	201, // 182: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 183: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	203, // 184: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	168, // 185: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	203, // 186: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 187: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	195, // 188: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	153, // 189: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	211, // 190: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	210, // 191: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	152, // 192: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	211, // 193: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	215, // 194: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	215, // 195: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	214, // 196: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	220, // 197: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	230, // 198: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	151, // 199: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	152, // 200: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	205, // 201: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	94,  // 202: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	233, // 203: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	240, // 204: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	241, // 205: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	230, // 206: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	229, // 207: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 208: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 209: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	231, // 210: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	233, // 211: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	233, // 212: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	233, // 213: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 214: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 215: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	237, // 216: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	235, // 217: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	233, // 218: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 219: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 220: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	240, // 221: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 222: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 223: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	197, // 224: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	243, // 225: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	198, // 226: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 227: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 228: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	249, // 229: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	248, // 230: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	247, // 231: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 232: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	258, // 233: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	258, // 234: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	258, // 235: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	255, // 236: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	254, // 237: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	249, // 238: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	253, // 239: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	255, // 240: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	201, // 241: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	259, // 242: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 243: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 244: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	254, // 245: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 246: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	249, // 247: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	203, // 248: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	261, // 249: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	262, // 250: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	263, // 251: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	119, // 252: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	256, // 253: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	267, // 254: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	267, // 255: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	270, // 256: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	264, // 257: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	267, // 258: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	265, // 259: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	170, // 260: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	201, // 261: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	264, // 262: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	275, // 263: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	130, // 264: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	170, // 265: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	168, // 266: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	281, // 267: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	281, // 268: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	281, // 269: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	281, // 270: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	282, // 271: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 272: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	273, // [273:273] is the sub-list for method output_type
-	273, // [273:273] is the sub-list for method input_type
-	272, // [272:273] is the sub-list for extension type_name
-	267, // [267:272] is the sub-list for extension extendee
-	0,   // [0:267] is the sub-list for field type_name
+	168, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
+	249, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	154, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	278, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	169, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	170, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	201, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	41,  // 36: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	39,  // 37: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	119, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	121, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	264, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	261, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	263, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	268, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	279, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	41,  // 45: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	195, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	121, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	264, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	268, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	41,  // 50: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	201, // 51: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	119, // 52: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	280, // 53: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	60,  // 54: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	54,  // 55: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	54,  // 56: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	249, // 57: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	55,  // 58: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
+	58,  // 59: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	187, // 60: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	154, // 61: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	170, // 62: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	190, // 63: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	191, // 64: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	191, // 65: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	75,  // 66: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	192, // 67: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	193, // 68: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	194, // 69: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	195, // 70: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	196, // 71: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	87,  // 72: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	205, // 73: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	206, // 74: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	92,  // 75: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	207, // 76: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	242, // 77: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	250, // 78: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	100, // 79: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	154, // 80: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 81: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 82: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	101, // 83: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	114, // 84: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	109, // 85: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 86: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 87: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	111, // 88: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	111, // 89: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	111, // 90: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 91: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 92: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	258, // 93: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	154, // 94: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	254, // 95: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 96: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	119, // 97: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	260, // 98: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	256, // 99: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	256, // 100: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	201, // 101: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	125, // 102: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	126, // 103: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	125, // 104: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	256, // 105: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	41,  // 106: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	201, // 107: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	130, // 108: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	41,  // 109: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	201, // 110: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	154, // 111: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	256, // 112: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	249, // 113: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 114: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	249, // 115: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	3,   // 116: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	131, // 117: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	129, // 118: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	135, // 119: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	168, // 120: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	170, // 121: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	264, // 122: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	274, // 123: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	261, // 124: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	135, // 125: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	156, // 126: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	139, // 127: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	145, // 128: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	149, // 129: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	188, // 130: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 131: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	101, // 132: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	244, // 133: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	114, // 134: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	109, // 135: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	112, // 136: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	113, // 137: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	210, // 138: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	153, // 139: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	100, // 140: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	100, // 141: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	100, // 142: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	35,  // 143: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 144: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 145: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	153, // 146: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	153, // 147: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	155, // 148: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 149: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	157, // 150: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	158, // 151: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	159, // 152: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	168, // 153: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	159, // 154: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	168, // 155: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	160, // 156: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 157: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	261, // 158: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	262, // 159: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	165, // 160: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	134, // 161: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 162: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	176, // 163: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	172, // 164: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	176, // 165: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	175, // 166: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	175, // 167: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	177, // 168: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	177, // 169: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 170: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	177, // 171: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	177, // 172: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	180, // 173: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	181, // 174: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	184, // 175: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	184, // 176: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	184, // 177: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	168, // 178: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 179: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	195, // 180: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	198, // 181: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	196, // 182: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	201, // 183: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 184: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	203, // 185: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	168, // 186: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	203, // 187: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 188: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	195, // 189: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	153, // 190: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	211, // 191: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	210, // 192: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	152, // 193: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	211, // 194: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	215, // 195: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	215, // 196: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	214, // 197: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	220, // 198: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	230, // 199: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	151, // 200: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	152, // 201: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	205, // 202: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	94,  // 203: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	233, // 204: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	240, // 205: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	241, // 206: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	230, // 207: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	229, // 208: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 209: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 210: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	231, // 211: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	233, // 212: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	233, // 213: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	233, // 214: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 215: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 216: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	237, // 217: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	235, // 218: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	233, // 219: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 220: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 221: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	240, // 222: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 223: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 224: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	197, // 225: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	243, // 226: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	198, // 227: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 228: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 229: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	249, // 230: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	248, // 231: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	247, // 232: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 233: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	258, // 234: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	258, // 235: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	258, // 236: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	255, // 237: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	254, // 238: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	249, // 239: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	253, // 240: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	255, // 241: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	201, // 242: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	259, // 243: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 244: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 245: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	254, // 246: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 247: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	249, // 248: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	203, // 249: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	261, // 250: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	262, // 251: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	263, // 252: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	119, // 253: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	256, // 254: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	267, // 255: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	267, // 256: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	270, // 257: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	264, // 258: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	267, // 259: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	265, // 260: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	170, // 261: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	201, // 262: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	264, // 263: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	275, // 264: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	130, // 265: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	170, // 266: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	168, // 267: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	281, // 268: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	281, // 269: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	281, // 270: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	281, // 271: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	282, // 272: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 273: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	274, // [274:274] is the sub-list for method output_type
+	274, // [274:274] is the sub-list for method input_type
+	273, // [273:274] is the sub-list for extension type_name
+	268, // [268:273] is the sub-list for extension extendee
+	0,   // [0:268] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

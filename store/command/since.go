@@ -296,6 +296,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 
 	"Session.wallet":      8,
 	"Marks.signed_face":   8,
+	"Attach.parts":        8,
+	"Periods.recordings":  8,
 	"Tenant.status_lists": 8,
 })
 

@@ -234,7 +234,8 @@ func (a *applier) deleteImportedPictures(s *command.Session) error {
 		}
 	}
 	err := a.forgetImportedFace(s)
-	s.Evidence, s.Imported.FaceNs = Attachments(s), 0
+	s.Evidence = slices.DeleteFunc(s.Evidence, func(e *command.Evidence) bool { return !IsAttachment(e) })
+	s.Imported.FaceNs = 0
 	return err
 }
 

@@ -19,6 +19,13 @@ func (g *generator) recordMove() {
 		do(command.Type_ANNOUNCE_DUE, &command.AnnounceDue{Subjects: []*command.Subject{{Id: s.Subject, Due: []byte("sealed")}, {Id: "sub_none"}}})
 	case len(attached) > 0 && g.oneIn(2):
 		do(command.Type_ATTACH, &command.Attach{Session: s.Id, Remove: attached[0].Id})
+	case g.oneIn(2):
+		part := func(id string) *command.Evidence {
+			return &command.Evidence{Id: id, Blob: fmt.Sprintf("%x", hash(id)), Stored: 10}
+		}
+		first := part(g.name("evd"))
+		first.Class, first.About = "video/mp4", []byte("sealed")
+		do(command.Type_ATTACH, &command.Attach{Session: s.Id, Evidence: first, Parts: []*command.Evidence{part(g.name("evd")), part(g.name("evd"))}})
 	default:
 		id := g.name("evd")
 		do(command.Type_ATTACH, &command.Attach{Session: s.Id, Evidence: &command.Evidence{Id: id, Blob: fmt.Sprintf("%x", hash(id)), Stored: 10,

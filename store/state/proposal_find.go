@@ -64,7 +64,7 @@ func pendingRetention(r scanner, tenant string) ([]Pending, error) {
 		Proposal:  &command.Proposal{By: row.ProposedBy, AtNs: row.ProposedNs},
 		Home:      tenant,
 		Row:       row,
-		args:      fmt.Sprintf("--pictures %dm --templates %dm --results %dm", row.Next.Pictures, row.Next.Templates, row.Next.Results),
+		args:      PeriodFlags(row.Next),
 		auditType: "retention",
 		auditID:   tenant,
 		drop: func(a *applier) error {

@@ -288,7 +288,11 @@ func describeBranch(c *command.Client) string {
 }
 
 func describePeriods(p *command.Periods) string {
-	return fmt.Sprintf("pictures %d, templates %d, results %d months", p.Pictures, p.Templates, p.Results)
+	text := fmt.Sprintf("pictures %d, templates %d, results %d months", p.Pictures, p.Templates, p.Results)
+	if p.Recordings != 0 {
+		text = fmt.Sprintf("recordings %d, %s", p.Recordings, text)
+	}
+	return text
 }
 
 // reportUser reports how a user differs from the restored row. Roles granted later are already removed from

@@ -65,13 +65,14 @@ func (a *applier) keepLongerPeriods(n *command.Periods) (*command.Periods, error
 	a.del(deadlines, periodsDeadlineKey(a.Tenant, r))
 	clearProposal(r)
 	if p := r.Periods; extendsAnyPeriod(n, p) {
-		p.Pictures, p.Templates, p.Results = max(p.Pictures, n.Pictures), max(p.Templates, n.Templates), max(p.Results, n.Results)
+		r.Periods = longerPeriods(p, n)
 	}
 	return r.Periods, a.store(retentions, key(a.Tenant), r)
 }
 
 func extendsAnyPeriod(n, p *command.Periods) bool {
-	return p != nil && n != nil && (n.Pictures > p.Pictures || n.Templates > p.Templates || n.Results > p.Results)
+	return p != nil && n != nil && (n.Pictures > p.Pictures || n.Templates > p.Templates || n.Results > p.Results ||
+		RecordingMonths(n) > RecordingMonths(p))
 }
 
 // mergeLists takes the newest copy of a list if one of its restored versions has since been deleted along

@@ -31,12 +31,14 @@ const deadlineShorten = "retention"
 // areValidPeriods reports whether retention periods are within the limits. Pictures and templates cannot
 // outlast the result, which records their purpose.
 func areValidPeriods(p *command.Periods) bool {
-	return p.GetResults() >= MinResultMonths && p.Results <= MaxMonths &&
+	return p.GetResults() >= MinResultMonths && p.Results <= MaxMonths && p.Recordings <= p.Results &&
 		p.Pictures > 0 && p.Pictures <= p.Results && p.Templates > 0 && p.Templates <= p.Results
 }
 
 // shortestPeriod returns the shortest of the periods, in months.
-func shortestPeriod(p *command.Periods) uint32 { return min(p.Pictures, p.Templates) }
+func shortestPeriod(p *command.Periods) uint32 {
+	return min(p.Pictures, RecordingMonths(p), p.Templates)
+}
 
 // loadRetention returns a tenant's retention settings. A tenant without periods keeps everything.
 func loadRetention(r reader, tenant string) (*command.Retention, error) {
@@ -102,7 +104,7 @@ func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo 
 		return nil
 	}
 	r.Next, r.ProposedBy, r.ProposedNs, r.Undo = p, a.Actor, a.monotonicTime(), undo
-	if was != nil && p.Pictures >= was.Pictures && p.Templates >= was.Templates && p.Results >= was.Results {
+	if was != nil && !extendsAnyPeriod(was, p) {
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.deriveEventID(0), r))
 	}
 	return a.store(retentions, key(a.Tenant), r)
@@ -133,7 +135,33 @@ func (a *applier) activateShorterPeriods(tenant, event string) error {
 
 // PeriodFacts returns retention periods as the facts of an audit event.
 func PeriodFacts(p *command.Periods) map[string]string {
-	return map[string]string{"pictures": fmt.Sprint(p.Pictures), "templates": fmt.Sprint(p.Templates), "results": fmt.Sprint(p.Results)}
+	facts := map[string]string{"pictures": fmt.Sprint(p.Pictures), "templates": fmt.Sprint(p.Templates), "results": fmt.Sprint(p.Results)}
+	if p.Recordings != 0 {
+		facts["recordings"] = fmt.Sprint(p.Recordings)
+	}
+	return facts
+}
+
+// PeriodFlags returns retention periods as the flags of the commands that set and approve them.
+func PeriodFlags(p *command.Periods) string {
+	flags := fmt.Sprintf("--pictures %dm --templates %dm --results %dm", p.Pictures, p.Templates, p.Results)
+	if p.Recordings != 0 {
+		flags += fmt.Sprintf(" --recordings %dm", p.Recordings)
+	}
+	return flags
+}
+
+// longerPeriods returns the longer of each period. Either may be nil.
+func longerPeriods(p, q *command.Periods) *command.Periods {
+	longer := &command.Periods{
+		Pictures:  max(p.GetPictures(), q.GetPictures()),
+		Templates: max(p.GetTemplates(), q.GetTemplates()),
+		Results:   max(p.GetResults(), q.GetResults()),
+	}
+	if p.GetRecordings() != 0 || q.GetRecordings() != 0 {
+		longer.Recordings = max(RecordingMonths(p), RecordingMonths(q))
+	}
+	return longer
 }
 
 // Retention returns a tenant's retention settings. Periods is nil if nothing is deleted automatically.

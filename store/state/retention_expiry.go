@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -58,6 +59,7 @@ func addMonths(ns int64, months uint32) int64 {
 type DeletionDates struct {
 	EndedNs                            int64 // end of the relationship; 0 if it is active
 	PicturesNs, TemplatesNs, ResultsNs int64
+	RecordingsNs                       int64
 }
 
 // deletionDates computes a person's deletion dates. The periods start at the end of the relationship, or at
@@ -102,7 +104,13 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 
 // DatesAfter returns when the periods end that begin at a time.
 func DatesAfter(ns int64, p *command.Periods) DeletionDates {
-	return DeletionDates{EndedNs: ns, PicturesNs: addMonths(ns, p.Pictures), TemplatesNs: addMonths(ns, p.Templates), ResultsNs: addMonths(ns, p.Results)}
+	return DeletionDates{
+		EndedNs:      ns,
+		PicturesNs:   addMonths(ns, p.Pictures),
+		RecordingsNs: addMonths(ns, RecordingMonths(p)),
+		TemplatesNs:  addMonths(ns, p.Templates),
+		ResultsNs:    addMonths(ns, p.Results),
+	}
 }
 
 // applyRetention deletes a subject's expired data, and sets a new deadline for the rest.
@@ -134,12 +142,12 @@ func (a *applier) applyRetention(row []byte, tenant, id string) error {
 		a.del(deadlines, row)
 		return a.eraseExpiredPerson(u, g)
 	default:
-		if g.PicturesNs <= now || g.TemplatesNs <= now {
+		if min(g.PicturesNs, g.RecordingsNs, g.TemplatesNs) <= now {
 			if more, err := a.pruneSessions(row, u, g); more || err != nil {
 				return err
 			}
 		}
-		for _, ns := range []int64{g.PicturesNs, g.TemplatesNs, g.ResultsNs} {
+		for _, ns := range []int64{g.PicturesNs, g.RecordingsNs, g.TemplatesNs, g.ResultsNs} {
 			if ns > now {
 				next = min(next, ns)
 			}
@@ -192,7 +200,13 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 	if err != nil {
 		return corruptRowError(sessions, key(u.Tenant, id), err)
 	}
-	pictures, faces := 0, 0
+	var pictures, recordings, faces int
+	if g.RecordingsNs <= a.ProposedAtNs {
+		a.rowBudget -= len(s.Evidence) - countFiles(s.Evidence)
+		if recordings, err = a.deleteEvidenceWhere(s, IsRecording); err != nil {
+			return err
+		}
+	}
 	if g.PicturesNs <= a.ProposedAtNs {
 		if pictures, err = a.deletePictures(s); err != nil {
 			return err
@@ -204,11 +218,14 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 			return err
 		}
 	}
-	if pictures+faces == 0 {
+	if pictures+recordings+faces == 0 {
 		return nil
 	}
 	e := a.expiryEvent(audit.RetentionDelete, "session", id, u, g)
 	e.Facts["evidence"], e.Facts["templates"] = strconv.Itoa(pictures), strconv.Itoa(faces)
+	if recordings > 0 {
+		e.Facts["recordings"] = strconv.Itoa(recordings)
+	}
 	if _, err := a.appendEvent(u.Tenant, e); err != nil {
 		return err
 	}
@@ -216,10 +233,10 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 	return a.saveSession(s)
 }
 
-// deletePictures deletes a session's pictures, including the replaced ones kept with its case.
+// deletePictures deletes a session's pictures, including the replaced ones kept with its case, but not its recordings.
 func (a *applier) deletePictures(s *command.Session) (n int, err error) {
-	all := s.Evidence
-	s.Evidence = nil
+	all := slices.DeleteFunc(slices.Clone(s.Evidence), IsRecording)
+	s.Evidence = slices.DeleteFunc(s.Evidence, func(e *command.Evidence) bool { return !IsRecording(e) })
 	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
 	if err == nil && len(c.Earlier) > 0 {
 		all = append(all, c.Earlier...)

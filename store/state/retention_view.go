@@ -10,11 +10,12 @@ import (
 type ExpiringSubject struct {
 	Subject string
 	DeletionDates
-	Held      bool // some of its data is under a legal hold
-	Sessions  int
-	Pictures  int
-	Bytes     int64 // stored size of the pictures
-	Templates int
+	Recordings int
+	Held       bool // some of its data is under a legal hold
+	Sessions   int
+	Pictures   int
+	Bytes      int64 // stored size of the pictures
+	Templates  int
 }
 
 // maxSessionsCounted limits the sessions counted per subject. No real subject comes close.
@@ -68,15 +69,20 @@ func (v *View) expiringSubject(u *command.Subject, p *command.Periods, until int
 			return nil, err
 		}
 		one.Sessions++
-		one.Pictures += len(s.Evidence)
 		for _, e := range s.Evidence {
 			one.Bytes += e.Stored
+			if !IsRecording(e) {
+				one.Pictures++
+			} else if !isLaterPart(e) {
+				one.Recordings++
+			}
 		}
 		if v.get(templates, key(u.Tenant, id)) != nil {
 			one.Templates++
 		}
 	}
-	if g.ResultsNs <= until || g.PicturesNs <= until && one.Pictures > 0 || g.TemplatesNs <= until && one.Templates > 0 {
+	isDue := func(ns int64, n int) bool { return ns <= until && n > 0 }
+	if g.ResultsNs <= until || isDue(g.PicturesNs, one.Pictures) || isDue(g.RecordingsNs, one.Recordings) || isDue(g.TemplatesNs, one.Templates) {
 		return one, nil
 	}
 	return nil, nil

@@ -17,12 +17,12 @@ const MaxAttachments = 100
 // AttachmentSlot returns the slot of the attachment with an id.
 func AttachmentSlot(id string) string { return attachmentPrefix + id }
 
-// IsAttachment reports whether evidence is a file of due diligence, which no verification reads.
+// IsAttachment reports whether evidence is a file of due diligence or a recording, which no verification reads.
 func IsAttachment(e *command.Evidence) bool { return strings.HasPrefix(e.Slot, attachmentPrefix) }
 
 // Attachments returns the attachments of a session, the oldest first.
 func Attachments(s *command.Session) []*command.Evidence {
-	return slices.DeleteFunc(slices.Clone(s.Evidence), func(e *command.Evidence) bool { return !IsAttachment(e) })
+	return slices.DeleteFunc(slices.Clone(s.Evidence), func(e *command.Evidence) bool { return !IsAttachment(e) || isLaterPart(e) })
 }
 
 // AcceptsAttachments reports whether a session is decided or under review, or is a monitoring record.
@@ -40,14 +40,18 @@ func (a *applier) attach(p *command.Attach) error {
 		return refuse(NoSession)
 	}
 	u, err := a.loadLivePerson(s.Subject)
+	accepts := AcceptsAttachments
+	if a.isRecordingCommand(s, p) {
+		accepts = AcceptsRecordings
+	}
 	switch {
 	case err != nil:
-	case !AcceptsAttachments(s):
+	case !accepts(s):
 		err = refuse(SessionClosed)
 	case p.Remove != "":
 		err = a.removeAttachment(u, s, p.Remove)
 	default:
-		err = a.addAttachment(s, p.Evidence)
+		err = a.addAttachment(s, p.Evidence, p.Parts)
 	}
 	if err != nil {
 		return err
@@ -55,7 +59,7 @@ func (a *applier) attach(p *command.Attach) error {
 	return a.saveSession(s)
 }
 
-func (a *applier) addAttachment(s *command.Session, e *command.Evidence) error {
+func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts []*command.Evidence) error {
 	t, err := a.loadTenant()
 	switch {
 	case err != nil:
@@ -68,8 +72,12 @@ func (a *applier) addAttachment(s *command.Session, e *command.Evidence) error {
 		return refuse(TooManyAttachments)
 	}
 	a.answer.Id = e.Id
-	return a.appendEvidence(s, &command.Evidence{Id: e.Id, Slot: AttachmentSlot(e.Id), Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size,
-		AddedNs: a.ProposedAtNs, About: e.About, By: a.Actor})
+	first := &command.Evidence{Id: e.Id, Slot: AttachmentSlot(e.Id), Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size,
+		AddedNs: a.ProposedAtNs, About: e.About, By: a.Actor}
+	if err := a.appendEvidence(s, first); err != nil {
+		return err
+	}
+	return a.addLaterParts(s, first, parts)
 }
 
 // appendEvidence adds evidence to a session that collects none, and counts its bytes. The caller saves the session.
@@ -87,12 +95,12 @@ func (a *applier) appendEvidence(s *command.Session, e *command.Evidence) error 
 func (a *applier) removeAttachment(u *command.Subject, s *command.Session, id string) error {
 	e := EvidenceIn(s, AttachmentSlot(id))
 	switch {
-	case e == nil:
+	case e == nil || isLaterPart(e):
 		return refuse(NoAttachment)
 	case isSessionHeld(a, u, s.Id):
 		return refuse(OnHold)
 	}
 	a.answer.Id = id
-	s.Evidence = slices.DeleteFunc(s.Evidence, func(o *command.Evidence) bool { return o == e })
-	return a.deleteEvidence(e)
+	_, err := a.deleteEvidenceWhere(s, func(o *command.Evidence) bool { return o == e || (isLaterPart(o) && FileID(o) == id) })
+	return err
 }

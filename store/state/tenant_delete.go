@@ -91,11 +91,7 @@ func blockingPeriods(t *command.Tenant, r *command.Retention) *command.Periods {
 	if t.Test != "" || r.Periods == nil && r.Next == nil {
 		return nil
 	}
-	return &command.Periods{
-		Pictures:  max(r.Periods.GetPictures(), r.Next.GetPictures()),
-		Templates: max(r.Periods.GetTemplates(), r.Next.GetTemplates()),
-		Results:   max(r.Periods.GetResults(), r.Next.GetResults()),
-	}
+	return longerPeriods(r.Periods, r.Next)
 }
 
 // buryTenant replaces a tenant's row by its tombstone, after which TICKs and the key rotation do the rest.

@@ -172,7 +172,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 			}
 		}
 		e.Action, e.Reason = string(audit.RetentionDelete), "session_abandoned"
-		e.Facts = map[string]string{"evidence": strconv.Itoa(len(s.Evidence))}
+		e.Facts = map[string]string{"evidence": strconv.Itoa(countFiles(s.Evidence))}
 		s.Evidence = nil
 	case kind == deadlineDiscard && awaitsDiscard(s):
 		if err := a.discardEvidence(s, e); err != nil {

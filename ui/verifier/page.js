@@ -15,7 +15,7 @@
   var part = (id) => byId(id, HTMLElement);
   function clearOutcome() {
     part("outcome").hidden = true;
-    for (const link of part("downloads").querySelectorAll("a")) URL.revokeObjectURL(link.href);
+    for (const link of document.querySelectorAll("a[download]")) URL.revokeObjectURL(link.href);
     for (const id of ["explanation", "facts", "claims", "downloads", "report"]) part(id).replaceChildren();
   }
   function showOutcome(outcome, request) {
@@ -27,13 +27,16 @@
     if (verdict.good) {
       addClaims("What this proves", verdict.proved ?? []);
       addClaims("What this does not prove", [...verdict.notes ?? [], "no bundle shows that everything that happened was logged, and logged truthfully"]);
-      part("claims").append(create("p", create("strong", "Save the state file now."), " You need it for the next bundle, and this page keeps nothing."));
+      if (outcome.files.state) {
+        part("claims").append(create("p", create("strong", "Save the state file now."), " You need it for the next bundle, and this page keeps nothing."));
+      }
     } else {
       part("explanation").append(create("p", verdict.finding?.meaning ?? ""), create("p", create("strong", "What to do: "), verdict.next ?? ""));
-      part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
+      if (!outcome.files.sample) part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
     }
     addDownloads(outcome.files, request);
-    if (outcome.files.report) addReport(outcome.files.report);
+    if (outcome.files.report) addReport(outcome.files.report, {});
+    if (outcome.files.sample) addReport(outcome.files.sample, outcome.evidence);
     part("outcome").className = verdict.good ? "good" : "bad";
     part("outcome").hidden = false;
     part("headline").focus();
@@ -62,8 +65,12 @@
       part("downloads").append(link);
     }
   }
-  function addReport(html) {
+  function addReport(html, files) {
     const report = new DOMParser().parseFromString(new TextDecoder().decode(html), "text/html");
+    for (const link of report.querySelectorAll("a[download]")) {
+      link.href = URL.createObjectURL(files[link.download]);
+      link.closest("figure")?.querySelector("img, video")?.setAttribute("src", link.href);
+    }
     part("report").append(...report.querySelectorAll("header > .warning, main > *"));
   }
 
@@ -120,7 +127,7 @@
   var status = byId("status", HTMLElement);
   var runner = new Runner();
   function readForm() {
-    const [bundle, trust, state, secret] = ["bundle", "trust", "state", "secret"].map((id) => input(id).files?.[0]);
+    const [bundle, trust, state, secret, sample] = ["bundle", "trust", "state", "secret", "sample-request"].map((id) => input(id).files?.[0]);
     if (!bundle) return { kind: "error", field: "bundle", message: "Choose the bundle that you want to verify." };
     if (!trust) return { kind: "error", field: "trust", message: "Choose your trust policy: without it, no signature can be checked." };
     const text = (id) => input(id).value.trim();
@@ -129,6 +136,7 @@
       trust,
       state,
       secret,
+      "sample-request": sample,
       nonce: text("nonce"),
       firstUse: input("first-use").checked,
       acceptLoss: text("accept-loss"),

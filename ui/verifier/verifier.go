@@ -54,7 +54,8 @@ func Render(p Parts) ([]byte, error) {
 		return nil, err
 	}
 	// The worker is made from a blob, and so inherits this policy. The report has the same style sheet as the page.
-	policy := fmt.Sprintf("default-src 'none'; script-src %s 'wasm-unsafe-eval'; worker-src blob:; style-src %s %s; base-uri 'none'; form-action 'none'",
+	policy := fmt.Sprintf("default-src 'none'; script-src %s 'wasm-unsafe-eval'; worker-src blob:; style-src %s %s; "+
+		"img-src blob:; media-src blob:; base-uri 'none'; form-action 'none'",
 		hashSource(script), hashSource(printable.Style()), hashSource(style))
 	var page bytes.Buffer
 	err = t.Execute(&page, map[string]string{"Policy": policy, "Version": p.Version, "BaseStyle": printable.Style(), "Style": style,

@@ -156,7 +156,7 @@ func Routes() []Route {
 		{"unlinkSubject", "POST", "/v1/subjects/{subject}/unlink", []Role{Compliance}, "subject.unlink", WhileSuspended | WhileLocked},
 		{"detachSession", "POST", "/v1/sessions/{session}/detachment", []Role{Operator, Reviewer, Compliance}, "session.detach", 0},
 		{"dismissFinding", "POST", "/v1/sessions/{session}/finding-dismissal", []Role{Reviewer, Compliance}, "review.dismiss", 0},
-		{"addAttachment", "POST", "/v1/sessions/{session}/attachments", []Role{Reviewer, Compliance}, "session.attach", Bulk},
+		{"addAttachment", "POST", "/v1/sessions/{session}/attachments", []Role{Operator, Reviewer, Compliance}, "session.attach", Bulk},
 		{"getAttachment", "GET", "/v1/sessions/{session}/attachments/{attachment}", []Role{Reviewer, Compliance}, "access.evidence", WhileSuspended},
 		{"removeAttachment", "DELETE", "/v1/sessions/{session}/attachments/{attachment}", []Role{Compliance}, "session.attach", 0},
 		{"unlockSubject", "POST", "/v1/subjects/{subject}/unlock", []Role{Reviewer, Compliance}, "subject.unlock", 0},

@@ -213,7 +213,8 @@ func setSecurityHeaders(h http.Header, name string) {
 	allowed := "script-src 'self'; style-src 'self'; img-src 'self'; form-action 'self'; require-trusted-types-for 'script'; trusted-types 'none'"
 	switch {
 	case name == VerifierFile: // one file, so everything is inline; it shows bundles from other people
-		allowed = "script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; worker-src blob:; style-src 'unsafe-inline'; img-src data:; form-action 'none'"
+		allowed = "script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; worker-src blob:; style-src 'unsafe-inline'; img-src data: blob:; " +
+			"media-src blob:; form-action 'none'"
 	case path.Ext(name) == ".svg":
 		allowed = "style-src 'unsafe-inline'; form-action 'none'"
 	}

@@ -54,7 +54,7 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.TooLarge, "the customer already has %d ratings and reviews", state.MaxSubjectNotes).
 			WithAdvice("attach a file with your findings instead")
 	case state.TooManyAttachments:
-		return problem.New(problem.TooLarge, "the verification already has %d attachments", state.MaxAttachments).
+		return problem.New(problem.TooLarge, "the verification already has %d attachments, or 4 GiB of recordings", state.MaxAttachments).
 			WithAdvice("remove one, or join several in one PDF")
 	case state.NoCustomerImport:
 		return problem.New(problem.NotFound, "the import does not exist; its proposal may have lapsed").WithAdvice("list the imports, or propose it again")

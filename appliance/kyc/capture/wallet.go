@@ -225,10 +225,11 @@ func (s *Service) ReturnFromWallet(ctx context.Context, c Caller, code string) e
 	if e == nil {
 		return nil
 	}
-	presentation, err1 := s.store.ReadWalletResponse(ctx, row, e)
+	presentation, digest, err1 := s.store.ReadWalletResponse(ctx, row, e)
 	t, err2 := s.verifier.WithTrust(s.trust.Trust(ctx, row.Tenant)).WalletTrust()
 	settings, err3 := s.policies.Settings(row.Tenant)
-	if err := errors.Join(err1, err2, err3); err != nil {
+	u, err4 := s.store.SubjectKey(row.Tenant, row.Subject)
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return err
 	}
 
@@ -236,7 +237,7 @@ func (s *Service) ReturnFromWallet(ctx context.Context, c Caller, code string) e
 		err = s.endWallet(ctx, c, p, string(fault))
 	} else {
 		e.Slot = state.SlotWallet
-		added, failed := records.EvidenceEvent(c.Caller, row, e)
+		added, failed := records.EvidenceEvent(c.Caller, u, row, e, digest)
 		if failed != nil {
 			return failed
 		}
@@ -255,7 +256,7 @@ func (s *Service) IsWalletRevoked(ctx context.Context, row *command.Session) (bo
 	if e == nil {
 		return false, nil
 	}
-	presentation, err1 := s.store.ReadWalletResponse(ctx, row, e)
+	presentation, _, err1 := s.store.ReadWalletResponse(ctx, row, e)
 	t, err2 := s.verifier.WithTrust(s.trust.Trust(ctx, row.Tenant)).WalletTrust()
 	if err := errors.Join(err1, err2); err != nil || t.FindStatusList == nil {
 		return false, err

@@ -1,12 +1,10 @@
 package customers
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"path"
 	"slices"
@@ -19,12 +17,8 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
-	"gatehouse/cluster/replica"
-	"gatehouse/engine/picture/format"
 	"gatehouse/store/audit"
-	"gatehouse/store/blob"
 	"gatehouse/store/command"
-	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -33,11 +27,9 @@ const (
 	// MaxAttachmentBytes admits a year of bank statements, scanned in colour.
 	MaxAttachmentBytes = 100 << 20
 	maxAttachmentName  = 200
-	// sniffBytes is enough to recognise every format.
-	sniffBytes = 4096
 )
 
-// Attachment is a file of due diligence, such as a proof of funds.
+// Attachment is a file of due diligence, such as a proof of funds, or a recording.
 type Attachment struct {
 	AttachmentInfo
 	*command.Evidence
@@ -53,95 +45,95 @@ type AttachmentInfo struct {
 	Disclose bool `json:"-"`
 	// IdempotencyKey identifies the request, so that repeating it attaches nothing more. It may be empty.
 	IdempotencyKey string `json:"-"`
+	// IsOfForm means that the key identifies the request only together with the file, because the Back button shows a form again.
+	IsOfForm bool `json:"-"`
+}
+
+// IsRecording reports whether the attachment is a video.
+func (a *Attachment) IsRecording() bool { return state.IsRecording(a.Evidence) }
+
+// Bytes returns the size of the whole file.
+func (a *Attachment) Bytes() (size int64) {
+	for _, part := range state.PartsOf(a.Session, a.Evidence) {
+		size += part.Size
+	}
+	return size
 }
 
 func attachmentPlace(evidence string) keys.FieldLocation {
 	return records.Place("sessions", "attachment", evidence)
 }
 
-// Attach stores a PDF or a picture with a decided session or a monitoring record. The file is never decoded.
+// Attach stores a PDF or a picture with a decided session or a monitoring record, or a recording with any session that is kept. The
+// file is never decoded. An operator adds only recordings.
 func (s *Service) Attach(ctx context.Context, c access.Caller, session string, info AttachmentInfo, file io.Reader) (*Attachment, error) {
 	info.Name = strings.TrimSpace(info.Name[strings.LastIndexAny(info.Name, `/\`)+1:]) // some browsers send the whole path
 	if info.Name == "" || !utf8.ValidString(info.Name) || utf8.RuneCountInString(info.Name) > maxAttachmentName ||
 		strings.ContainsFunc(info.Name, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }) {
 		return nil, problem.New(problem.BadValue, "the name must have 1 to %d characters, and no control characters", maxAttachmentName).WithField("name")
 	}
-	if err := cmp.Or(requireStaff(c), s.store.RequireCustomerRecords("files cannot be attached"), s.store.Cluster.Read(ctx)); err != nil {
+	if err := s.store.RequireCustomerRecords("files cannot be attached"); err != nil {
 		return nil, err
 	}
-	row, err := s.store.Session(c.Tenant, session)
+	row, err := s.liveSession(ctx, c.Tenant, session)
 	switch {
+	case row != nil && (!c.Reaches(row) || (state.IsMonitoring(row) && !maySeeNames(c))):
+		return nil, proposal.Refusal(state.NoSession)
 	case err != nil:
 		return nil, err
-	case row.State == state.Erased:
-		return nil, records.ErasedError(row)
 	case c.Test != "":
 		return nil, problem.New(problem.Forbidden, "a test tenant stores no real files, and so no attachments")
-	case !state.AcceptsAttachments(row):
-		return nil, problem.New(problem.SessionClosed, "the session has no decision yet").WithAdvice("attach the file to one that is decided or in review")
 	}
+
 	upload, err := s.newAttachmentUpload(c, row.Id, info, file)
 	if err != nil {
 		return nil, err
 	}
-	switch replay, err := upload.findReplay(s.store.State, c.Client); {
-	case err != nil:
-		return nil, err
-	case replay != nil:
-		return s.findAttachment(ctx, c, row.Id, replay.Id)
-	case len(state.Attachments(row)) >= state.MaxAttachments:
-		return nil, proposal.Refusal(state.TooManyAttachments)
-	}
-	return s.storeAttachment(ctx, c, row, info, upload)
-}
-
-// storeAttachment receives a file that the session has room for, and commits it.
-func (s *Service) storeAttachment(ctx context.Context, c access.Caller, row *command.Session, info AttachmentInfo,
-	file *attachmentUpload) (*Attachment, error) {
-	u, err := s.store.SubjectKey(c.Tenant, row.Subject)
+	replay, err := upload.findReplay(s.store.State, c.Client)
 	if err != nil {
 		return nil, err
 	}
-	if !info.Internal && !info.Disclose {
-		if info.Internal, err = s.IsInternalByDefault(c.Tenant, row.Id); err != nil {
+	attachment := replay.GetId()
+	if replay == nil {
+		if err := s.admitAttachment(c, row, upload); err != nil {
+			return nil, err
+		}
+		if attachment, err = s.storeAttachment(ctx, c, row, upload); err != nil {
 			return nil, err
 		}
 	}
-	in := bufio.NewReaderSize(file, sniffBytes)
-	head, err := in.Peek(sniffBytes)
-	if err != nil && !errors.Is(err, io.EOF) {
+	return s.findAttachment(ctx, c.Tenant, row.Id, attachment)
+}
+
+// admitAttachment refuses a file before it is received, or settles whether it is internal.
+func (s *Service) admitAttachment(c access.Caller, row *command.Session, file *attachmentUpload) (err error) {
+	if len(state.Attachments(row)) >= state.MaxAttachments {
+		return proposal.Refusal(state.TooManyAttachments)
+	}
+	switch err = file.begin(); {
+	case err != nil:
+	case file.isRecording: // the customer was there, so it tells them nothing
+		return s.checkRecordingFits(row)
+	case !maySeeNames(c):
+		return problem.New(problem.Forbidden, "an operator adds only recordings").WithAdvice("have a reviewer attach other files")
+	case !state.AcceptsAttachments(row):
+		return problem.New(problem.SessionClosed, "the session has no decision yet").WithAdvice("attach the file to one that is decided or in review")
+	case !file.info.Internal && !file.info.Disclose:
+		file.info.Internal, err = s.IsInternalByDefault(c.Tenant, row.Id)
+	}
+	return err
+}
+
+// liveSession returns a session as the cluster has it now. It returns an erased one together with an error.
+func (s *Service) liveSession(ctx context.Context, tenant, session string) (*command.Session, error) {
+	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	kind, ok := format.Detect(head)
-	if !ok {
-		return nil, problem.New(problem.NotAPicture, "the file is empty, or not in one of the formats %s", format.Names()).WithField("file").
-			WithAdvice("save or print it as a PDF")
+	row, err := s.store.Session(tenant, session)
+	if err == nil && row.State == state.Erased {
+		err = records.ErasedError(row)
 	}
-	e := &command.Evidence{Id: s.store.NewID(id.Evidence), Class: kind.MediaType(), AddedNs: s.store.Now().UnixNano(), By: &command.Actor{Id: c.Client}}
-	if e.About, err = records.SealJSON(u, attachmentPlace(e.Id), info); err != nil {
-		return nil, err
-	}
-	// If the command is refused, the sweep collects the blob.
-	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), in, MaxAttachmentBytes)
-	if errors.Is(err, blob.ErrTooLarge) {
-		return nil, problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", MaxAttachmentBytes))
-	}
-	if err != nil {
-		return nil, records.BlobProblem(err, "the attachment")
-	}
-	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
-	added := attachmentEvent(c, audit.SessionAttach, row, e)
-	added.Reason = "added"
-	idem, err := file.idempotency()
-	if err != nil {
-		return nil, err
-	}
-	answer, err := s.store.Propose(ctx, c, command.Type_ATTACH, &command.Attach{Session: row.Id, Evidence: e}, idem, added)
-	if err != nil {
-		return nil, err
-	}
-	// If a repetition has overtaken this request, the id is that of its attachment.
-	return s.findAttachment(ctx, c, row.Id, answer.Id)
+	return row, err
 }
 
 // IsInternalByDefault reports whether a session's files might tell the customer of a finding: one stands under their reference, or the
@@ -170,6 +162,9 @@ func (s *Service) IsInternalByDefault(tenant, session string) (bool, error) {
 func attachmentEvent(c access.Caller, action audit.Action, row *command.Session, e *command.Evidence) *command.Event {
 	event := proposal.Event(c, action, "evidence", e.Id)
 	event.Subject, event.Facts = row.Subject, map[string]string{"session": row.Id, "slot": "attachment"}
+	if strings.HasPrefix(e.Class, "video/") {
+		event.Facts["slot"] = "recording"
+	}
 	event.ObjectSha256, _ = hex.DecodeString(e.Blob) // a blob's name is its hash
 	return event
 }
@@ -202,16 +197,10 @@ func (s *Service) attachments(row *command.Session) (all []*Attachment, err erro
 	return all, nil
 }
 
-func (s *Service) findAttachment(ctx context.Context, c access.Caller, session, attachment string) (*Attachment, error) {
-	if err := cmp.Or(requireStaff(c), s.store.Cluster.Read(ctx)); err != nil {
-		return nil, err
-	}
-	row, err := s.store.Session(c.Tenant, session)
+func (s *Service) findAttachment(ctx context.Context, tenant, session, attachment string) (*Attachment, error) {
+	row, err := s.liveSession(ctx, tenant, session)
 	if err != nil {
 		return nil, err
-	}
-	if row.State == state.Erased {
-		return nil, records.ErasedError(row)
 	}
 	all, err := s.attachments(row)
 	if i := slices.IndexFunc(all, func(a *Attachment) bool { return a.Id == attachment }); i >= 0 {
@@ -222,32 +211,49 @@ func (s *Service) findAttachment(ctx context.Context, c access.Caller, session, 
 
 // FileName returns the attachment's name with the ending of its real format, so that no system runs it as something else.
 func (a *Attachment) FileName() string {
-	_, ending, _ := strings.Cut(a.Class, "/")
+	ending := records.FileEnding(a.Class)
 	if has := strings.ToLower(path.Ext(a.Name)); has == "."+ending || has == ".jpg" && ending == "jpeg" || has == ".tif" && ending == "tiff" {
 		return a.Name
 	}
 	return a.Name + "." + ending
 }
 
-// OpenAttachment opens an attachment. It records the access in the audit log before it returns.
-func (s *Service) OpenAttachment(ctx context.Context, c access.Caller, session, attachment string) (*Attachment, *replica.Reader, error) {
-	a, err := s.findAttachment(ctx, c, session, attachment)
+// OpenAttachment opens an attachment at a position. It records the access in the audit log before it returns; that of a recording
+// only once for a viewing.
+func (s *Service) OpenAttachment(ctx context.Context, c access.Caller, session, attachment string, at int64) (*Attachment, *records.File, error) {
+	if err := requireStaff(c); err != nil {
+		return nil, nil, err
+	}
+	a, err := s.findAttachment(ctx, c.Tenant, session, attachment)
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := s.store.OpenEvidence(ctx, a.Session, a.Evidence)
-	if err != nil {
+	f := s.store.File(ctx, a.Session, a.Evidence)
+	if _, err := f.Seek(at, io.SeekStart); err != nil {
 		return nil, nil, err
 	}
-	if err := s.store.AuditAccess(ctx, c, a.Session.Subject, attachmentEvent(c, audit.AccessEvidence, a.Session, a.Evidence)); err != nil {
-		return nil, nil, errors.Join(err, r.Close())
+	if err := f.Open(); err != nil {
+		return nil, nil, err
 	}
-	return a, r, nil
+
+	seen := attachmentEvent(c, audit.AccessEvidence, a.Session, a.Evidence)
+	if a.IsRecording() {
+		err = s.auditViewing(ctx, c, seen)
+	} else {
+		err = s.store.AuditAccess(ctx, c, a.Session.Subject, seen)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	return a, f, nil
 }
 
 // RemoveAttachment deletes a file that was attached by mistake, unless it is under a legal hold.
 func (s *Service) RemoveAttachment(ctx context.Context, c access.Caller, session, attachment string) (*Attachment, error) {
-	a, err := s.findAttachment(ctx, c, session, attachment)
+	if err := requireStaff(c); err != nil {
+		return nil, err
+	}
+	a, err := s.findAttachment(ctx, c.Tenant, session, attachment)
 	if err != nil {
 		return nil, err
 	}
@@ -258,4 +264,15 @@ func (s *Service) RemoveAttachment(ctx context.Context, c access.Caller, session
 		_, err = s.store.RemoveBlobs(answer.Blobs)
 	}
 	return a, err
+}
+
+// SharedAttachments returns a session's attachments that are not internal.
+func (s *Service) SharedAttachments(row *command.Session) (shared []*command.Evidence, err error) {
+	all, err := s.attachments(row)
+	for _, a := range all {
+		if !a.Internal {
+			shared = append(shared, a.Evidence)
+		}
+	}
+	return shared, err
 }

@@ -1,6 +1,8 @@
 package customers
 
 import (
+	"bufio"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -10,17 +12,32 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/cluster/replica"
+	"gatehouse/engine/picture/format"
+	"gatehouse/store/audit"
+	"gatehouse/store/blob"
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
+// sniffBytes is enough to recognise every format.
+const sniffBytes = 4096
+
 // attachmentUpload hashes a file while it is read, because only the whole file tells a repeated request from a reused key.
 type attachmentUpload struct {
 	io.Reader
+	content hash.Hash
+	// request hashes what identifies the request. It gets the file too, as in earlier releases, unless that is a recording.
 	request hash.Hash
 	tenant  *keys.Tenant
-	key     string
+	info    AttachmentInfo
+
+	class       string
+	isRecording bool
 }
 
 func (s *Service) newAttachmentUpload(c access.Caller, session string, info AttachmentInfo, file io.Reader) (*attachmentUpload, error) {
@@ -28,17 +45,52 @@ func (s *Service) newAttachmentUpload(c access.Caller, session string, info Atta
 	if err != nil {
 		return nil, err
 	}
-	request := sha256.New()
-	fmt.Fprintf(request, "attach %s %q %t %t\n", session, info.Name, info.Internal, info.Disclose)
-	return &attachmentUpload{io.TeeReader(file, request), request, tenant, info.IdempotencyKey}, nil
+	u := &attachmentUpload{Reader: file, content: sha256.New(), request: sha256.New(), tenant: tenant, info: info}
+	fmt.Fprintf(u.request, "attach %s %q %t %t\n", session, info.Name, info.Internal, info.Disclose)
+	return u, nil
+}
+
+// begin reads the start of the file, and recognises its format. It must precede any other read.
+func (u *attachmentUpload) begin() error {
+	in := bufio.NewReaderSize(u.Reader, sniffBytes)
+	head, err := in.Peek(sniffBytes)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+
+	u.Reader = io.TeeReader(in, u.content)
+	if kind, isPicture := format.Detect(head); isPicture {
+		u.Reader, u.class = io.TeeReader(u.Reader, u.request), kind.MediaType()
+		return nil
+	}
+	if u.class = recordingType(head); u.class == "" {
+		return problem.New(problem.NotAPicture, "the file is empty, or neither a recording (MP4, MOV or WebM) nor in one of the formats %s",
+			format.Names()).WithField("file").WithAdvice("save or print a document as a PDF, and convert a recording to MP4")
+	}
+	u.isRecording = true
+	return nil
+}
+
+func (u *attachmentUpload) limit() int64 {
+	if u.isRecording {
+		return state.MaxRecordingBytes
+	}
+	return MaxAttachmentBytes
 }
 
 // idempotency identifies the request by what has been read so far. It is nil without a key.
 func (u *attachmentUpload) idempotency() (*proposal.Idempotency, error) {
-	if u.key == "" {
+	if u.info.IdempotencyKey == "" {
 		return nil, nil
 	}
-	return proposal.NewIdempotency(u.tenant, u.key, [sha256.Size]byte(u.request.Sum(nil)))
+	key, request := u.info.IdempotencyKey, [sha256.Size]byte(u.request.Sum(nil))
+	if u.isRecording {
+		request = sha256.Sum256(u.content.Sum(request[:]))
+	}
+	if u.info.IsOfForm {
+		key = fmt.Sprintf("%s %x", key, request)
+	}
+	return proposal.NewIdempotency(u.tenant, key, request)
 }
 
 // findReplay returns the result of the same request, or nil if the key is new. It reads the file only if the key was used
@@ -55,7 +107,10 @@ func (u *attachmentUpload) findReplay(s *state.State, client string) (*command.R
 	if err != nil {
 		return nil, err
 	}
-	if _, err := io.Copy(io.Discard, io.LimitReader(u, MaxAttachmentBytes+1)); err != nil {
+	if err := u.begin(); err != nil {
+		return nil, err
+	}
+	if _, err := io.Copy(io.Discard, io.LimitReader(u, u.limit()+1)); err != nil {
 		return nil, err
 	}
 	if idem, err = u.idempotency(); err != nil {
@@ -66,4 +121,61 @@ func (u *attachmentUpload) findReplay(s *state.State, client string) (*command.R
 		return nil, problem.New(problem.Busy, "the idempotency key expired during the upload").WithAdvice("check whether the file is attached already")
 	}
 	return replay, err
+}
+
+// storeAttachment receives a file that the session has room for, and commits it. It returns the attachment's id.
+func (s *Service) storeAttachment(ctx context.Context, c access.Caller, row *command.Session, file *attachmentUpload) (string, error) {
+	u, err := s.store.SubjectKey(c.Tenant, row.Subject)
+	if err != nil {
+		return "", err
+	}
+	e := &command.Evidence{Id: s.store.NewID(id.Evidence), Class: file.class, AddedNs: s.store.Now().UnixNano(), By: &command.Actor{Id: c.Client}}
+	refs, err := s.putAttachment(ctx, u, row, e, file)
+	if errors.Is(err, blob.ErrTooLarge) {
+		return "", problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", file.limit()))
+	}
+	if err != nil {
+		return "", records.BlobProblem(err, "the attachment")
+	}
+
+	p := &command.Attach{Session: row.Id, Evidence: e}
+	e.Blob = refs[0].Name
+	e.Stored, e.Size = refs[0].Stored, refs[0].Size
+	for _, ref := range refs[1:] {
+		p.Parts = append(p.Parts, &command.Evidence{Blob: ref.Name, Stored: ref.Stored, Size: ref.Size})
+	}
+	added := attachmentEvent(c, audit.SessionAttach, row, e)
+	added.Reason, added.Facts["media_type"] = "added", e.Class
+	if file.info.Internal { // so that an auditor's sample may leave it out, and nothing else
+		added.Facts["internal"] = "true"
+	}
+	idem, err1 := file.idempotency()
+	about, err2 := records.SealJSON(u, attachmentPlace(e.Id), file.info)
+	if err := errors.Join(err1, err2, records.CommitToFile(added, u, c.Tenant, file.content.Sum(nil))); err != nil {
+		return "", errors.Join(err, s.store.Copies.Discard(refs...))
+	}
+	e.About = about
+
+	answer, err := s.store.Propose(ctx, c, command.Type_ATTACH, p, idem, added)
+	if _, isRefused := errors.AsType[proposal.RefusalError](err); isRefused || (err == nil && answer.Id != e.Id) { // or a repetition came first
+		err = errors.Join(err, s.store.Copies.Discard(refs...))
+	}
+	return answer.GetId(), err
+}
+
+func (s *Service) putAttachment(ctx context.Context, u *keys.Subject, row *command.Session, e *command.Evidence, file *attachmentUpload) ([]blob.Ref, error) {
+	if !file.isRecording {
+		ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), file, file.limit())
+		return []blob.Ref{ref}, err
+	}
+	return s.store.Copies.PutParts(ctx, replica.Parts{
+		Key: u,
+		Header: func(n int) blob.Header {
+			return records.BlobHeader(row, &command.Evidence{Id: state.PartID(e.Id, n), Class: e.Class})
+		},
+		Size:     state.PartBytes,
+		Limit:    file.limit(),
+		Received: func() error { _, err := s.liveSession(ctx, row.Tenant, row.Id); return err }, // an erasure may have come meanwhile
+		Copied:   func() { task.NoteProgress(ctx) },
+	}, file)
 }

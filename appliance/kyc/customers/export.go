@@ -224,8 +224,7 @@ func (s *Service) exportSession(v *visit) (r *sessionExport, err error) {
 // listFiles names the pictures, the chip, the presentation and the attachments of a session.
 func (s *Service) listFiles(r *sessionExport, v *visit) error {
 	add := func(e *command.Evidence, name string) string {
-		_, kind, _ := strings.Cut(e.Class, "/")
-		name = path.Join(r.Session, name+"."+cmp.Or(kind, "bin"))
+		name = path.Join(r.Session, name+"."+records.FileEnding(e.Class))
 		r.evidence[name] = e
 		return name
 	}
@@ -248,7 +247,7 @@ func (s *Service) listFiles(r *sessionExport, v *visit) error {
 	}
 	attached, err := s.attachments(v.Session)
 	for _, a := range attached {
-		if !a.Internal { // its name is the staff's, and may say what they suspect
+		if !a.Internal && !(a.IsRecording() && v.picturesWithheld) { // its name is the staff's, and may say what they suspect
 			r.Attachments = append(r.Attachments, add(a.Evidence, fmt.Sprintf("attachment-%d", len(r.Attachments)+1)))
 		}
 	}
@@ -256,10 +255,7 @@ func (s *Service) listFiles(r *sessionExport, v *visit) error {
 }
 
 func (s *Service) exportEvidence(ctx context.Context, z *zip.Writer, name string, of *sessionExport) error {
-	from, err := s.store.OpenEvidence(ctx, of.row, of.evidence[name])
-	if err != nil {
-		return err
-	}
+	from := s.store.File(ctx, of.row, of.evidence[name])
 	defer from.Close()
 	to, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Store}) // pictures are already compressed
 	if err != nil {

@@ -82,8 +82,12 @@ func retention(p *command.Periods) []document.Block {
 		return []document.Block{document.Paragraph("No fixed period is set. The data is kept for as long as the law requires, and is then erased.")}
 	}
 	months := func(n uint32) string { return fmt.Sprintf("%d months", n) }
+	recordings := ""
+	if p.Recordings != 0 {
+		recordings = months(p.Recordings)
+	}
 	return []document.Block{document.Paragraph("These periods begin when your relationship ends, or otherwise with your last verification."),
-		factsOf("Pictures and documents", months(p.Pictures), "Face template", months(p.Templates), "All other data", months(p.Results))}
+		factsOf("Pictures and documents", months(p.Pictures), "Video recordings", recordings, "Face template", months(p.Templates), "All other data", months(p.Results))}
 }
 
 func inWords(code string) string { return strings.ReplaceAll(code, "_", " ") }

@@ -47,7 +47,7 @@ func validatePeriods(p *command.Periods) error {
 	for _, one := range []struct {
 		name          string
 		months, least uint32
-	}{{"results", p.Results, state.MinResultMonths}, {"pictures", p.Pictures, 1}, {"templates", p.Templates, 1}} {
+	}{{"results", p.Results, state.MinResultMonths}, {"pictures", p.Pictures, 1}, {"templates", p.Templates, 1}, {"recordings", state.RecordingMonths(p), 1}} {
 		switch {
 		case one.months < one.least || one.months > state.MaxMonths:
 			return problem.New(problem.BadValue, "%s must be kept for %d to %d months", one.name, one.least, state.MaxMonths).WithField(one.name)
@@ -98,6 +98,11 @@ func (s *Retention) proposeChange(ctx context.Context, c access.Caller, what aud
 		}
 		if err := validatePeriods(p.Periods); err != nil {
 			return nil, err
+		}
+		if p.Periods.Recordings != 0 {
+			if err := s.store.RequireRecordings("recordings cannot have a retention period"); err != nil {
+				return nil, err
+			}
 		}
 		e.Facts = state.PeriodFacts(p.Periods)
 	}

@@ -3,6 +3,7 @@ package imports
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"maps"
 	"slices"
 
@@ -120,7 +121,7 @@ func (a *attempt) storePictures(ctx context.Context, u *keys.Subject, p *command
 		if e.Request, err = a.pictureIndex(record.Id, slot); err != nil {
 			return nil, err
 		}
-		added, err := records.EvidenceEvent(a.caller, record, e)
+		added, err := records.EvidenceEvent(a.caller, u, record, e, new(sha256.Sum256(file))[:])
 		if err != nil {
 			return nil, err
 		}

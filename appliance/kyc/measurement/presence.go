@@ -16,6 +16,8 @@ type Presence struct {
 	ruleset.Origin
 	Attended bool
 	Tries    []ChallengeTry
+	// HasRecording is only told to the rules, and shows no presence.
+	HasRecording bool
 }
 
 // WithPresence returns a copy of m that is decided with what is known of the customer's presence.

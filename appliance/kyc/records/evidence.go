@@ -17,6 +17,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -44,12 +45,14 @@ func BlockedOwner(b *command.Blocked) *command.Session {
 	return &command.Session{Id: b.Id, Tenant: b.Tenant, Subject: b.Subject}
 }
 
-// EvidenceEvent returns the audit event for evidence that was stored.
-func EvidenceEvent(c access.Caller, row *command.Session, e *command.Evidence) (added *command.Event, err error) {
+// EvidenceEvent returns the audit event for evidence that was stored. It commits to digest, the SHA-256 of the file as it came.
+func EvidenceEvent(c access.Caller, u *keys.Subject, row *command.Session, e *command.Evidence, digest []byte) (added *command.Event, err error) {
 	added = proposal.Event(c, audit.SessionEvidenceAdd, "evidence", e.Id)
 	added.Subject, added.Facts = row.Subject, map[string]string{"session": row.Id, "slot": e.Slot, "media_type": e.Class}
-	added.ObjectSha256, err = hex.DecodeString(e.Blob)
-	return added, err
+	if added.ObjectSha256, err = hex.DecodeString(e.Blob); err != nil {
+		return nil, err
+	}
+	return added, CommitToFile(added, u, row.Tenant, digest)
 }
 
 // SortedEvidence returns the evidence that a decision rests on, sorted by slot.

@@ -59,6 +59,8 @@ func (s *Store) ForOnePerson() *Store {
 // ReplicatedBlobs stores and reads blobs that are replicated across the cluster's nodes.
 type ReplicatedBlobs interface {
 	Put(ctx context.Context, key blob.Key, h blob.Header, r io.Reader, limit int64) (blob.Ref, error)
+	PutParts(ctx context.Context, p replica.Parts, r io.Reader) ([]blob.Ref, error)
+	Discard(refs ...blob.Ref) error
 	Open(ctx context.Context, key blob.Key, h blob.Header, name string) (*replica.Reader, error)
 }
 

@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 
 	"gatehouse/appliance/base/problem"
@@ -22,13 +23,14 @@ func UnpackWallet(data []byte) (*wallet.Presentation, error) {
 	return p, nil
 }
 
-// ReadWalletResponse reads a presentation that waits for its browser.
-func (s *Store) ReadWalletResponse(ctx context.Context, row *command.Session, e *command.Evidence) (*wallet.Presentation, error) {
+// ReadWalletResponse reads a presentation that waits for its browser, and returns the SHA-256 of its file too.
+func (s *Store) ReadWalletResponse(ctx context.Context, row *command.Session, e *command.Evidence) (_ *wallet.Presentation, digest []byte, err error) {
 	data, err := s.ReadEvidence(ctx, row, &command.Evidence{Id: e.Id, Slot: state.SlotWallet, Class: e.Class, Blob: e.Blob, Size: e.Size})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return UnpackWallet(data)
+	p, err := UnpackWallet(data)
+	return p, new(sha256.Sum256(data))[:], err
 }
 
 // PictureIn returns the picture file in the data of some evidence: a presentation's portrait, and otherwise the data itself.

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/statistics"
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -137,6 +138,10 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	}
 	events, err := p.auditEvents(v, u, came, cmd.Reasons)
 	if err != nil {
+		return err
+	}
+	made := events[slices.IndexFunc(events, func(e *command.Event) bool { return e.Action == string(audit.DecisionMake) })]
+	if err := records.CommitToResult(made, u, row.Tenant, cmd.Result); err != nil {
 		return err
 	}
 	for _, code := range before.Reasons {

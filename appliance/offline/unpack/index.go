@@ -17,6 +17,7 @@ const (
 	blobFiles                    // blob → path in the output
 	blobSubjects                 // blob → subject
 	openings                     // log and sequence number → sealed openings
+	blobOffsets                  // part of a recording → its position in the file
 )
 
 const (

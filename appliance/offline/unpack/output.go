@@ -75,6 +75,15 @@ func (o *output) writeFile(name string, write func(io.Writer) error) error {
 	return nil
 }
 
+// writeAt writes a part of a file, because the parts of a recording come in any order.
+func (o *output) writeAt(name string, at int64, write func(io.Writer) error) error {
+	f, err := o.create(name, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(write(io.NewOffsetWriter(f, at)), f.Close())
+}
+
 func (o *output) writeJSON(name string, v any) error {
 	return o.writeFile(name, func(w io.Writer) error {
 		e := newEncoder(w)

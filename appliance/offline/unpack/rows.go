@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/tenantfile"
@@ -198,13 +200,20 @@ func (u *unpacker) rememberSubject(row *command.Subject, subject string, secret 
 }
 
 func (u *unpacker) expectEvidence(r *record, all []*command.Evidence, replaced bool) error {
+	written := map[string]int64{} // of each recording
 	for _, e := range all {
-		_, kind, _ := strings.Cut(e.Class, "/")
 		name := e.Slot
+		if state.IsRecording(e) {
+			name = state.AttachmentSlot(state.FileID(e))
+			if err := u.index.put(blobOffsets, e.Blob, strconv.FormatInt(written[name], 10)); err != nil {
+				return err
+			}
+			written[name] += e.Size
+		}
 		if replaced {
 			name += "-" + e.Id
 		}
-		if err := u.expectBlob(e.Blob, r.subject, path.Join(path.Dir(r.file), safeName(name+"."+cmp.Or(kind, "bin")))); err != nil {
+		if err := u.expectBlob(e.Blob, r.subject, path.Join(path.Dir(r.file), safeName(name+"."+records.FileEnding(e.Class)))); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strconv"
 
 	"gatehouse/store/blob"
 	"gatehouse/store/keys"
@@ -139,11 +140,19 @@ func (u *unpacker) addBlob(b *tenantfile.Blob) error {
 	if err != nil || key == nil { // an erasure had not reached it yet
 		return err
 	}
-	err = u.out.writeFile(file, func(w io.Writer) error { return blob.Decrypt(w, key, b, b.Size) })
+	decrypt := func(w io.Writer) error { return blob.Decrypt(w, key, b, b.Size) }
+	at, notPart := strconv.ParseInt(u.index.get(blobOffsets, b.Name), 10, 64)
+	if notPart == nil {
+		err = u.out.writeAt(file, at, decrypt)
+	} else {
+		err = u.out.writeFile(file, decrypt)
+	}
 	if errors.Is(err, blob.ErrDamaged) || errors.Is(err, blob.ErrVersion) {
 		return u.reportUnreadable(file, err)
 	}
-	u.Files++
+	if at == 0 {
+		u.Files++
+	}
 	return err
 }
 

@@ -19,6 +19,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/index"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/command"
@@ -33,12 +34,18 @@ type Range struct {
 	Nonce         string
 	Recipient     *bundle.Recipient // who may read the personal values; nil discloses none
 	Names         bool              // include the names of the caller's tenant's staff and API clients that act in the range
+	// Sample asks for an auditor's sample, from Files, instead of the personal values. It then sets the range and the nonce.
+	Sample *sample.Request
+	Files  SampleSource
 }
 
 // Export prepares a bundle. It records the export in the audit log before it returns.
 func (s *Service) Export(ctx context.Context, c access.Caller, name string, r Range, idem *proposal.Idempotency) (*bundle.PreparedBundle, error) {
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
+	}
+	if r.Sample != nil && !isClosed(name) {
+		r.Nonce = r.Sample.Nonce
 	}
 	e, err := s.buildExport(ctx, c, name, r)
 	if err != nil {
@@ -63,6 +70,12 @@ func (s *Service) Export(ctx context.Context, c access.Caller, name string, r Ra
 	if err != nil {
 		return nil, damagedError(err, e.Origin)
 	}
+	if e.Sample != nil {
+		addSampleFacts(done, e.Sample)
+		if err := s.recordSample(ctx, c, e.Sample); err != nil {
+			return nil, err
+		}
+	}
 	return prepared, s.RecordIdempotent(ctx, c, idem, done)
 }
 
@@ -75,6 +88,16 @@ func (s *Service) buildExport(ctx context.Context, c access.Caller, name string,
 	from, to, err := s.resolveRange(ctx, name, h, r)
 	if err != nil {
 		return nil, err
+	}
+	var drawn *bundle.Sample
+	if r.Sample != nil {
+		if drawn, from, err = s.drawSample(ctx, c, name, h, r, to); err != nil {
+			return nil, err
+		}
+		if challenge >= 0 && challenge < r.Sample.Events {
+			return nil, problem.New(problem.BadValue, "the bank had the nonce before the request's checkpoint, so the draw would prove nothing").
+				WithField("sample").WithAdvice("have the auditor make up a new nonce")
+		}
 	}
 	if challenge >= to || challenge >= 0 && challenge < from {
 		return nil, problem.New(problem.BadValue, "the nonce is in the log as event %d, which is outside the range from %d to %d",
@@ -89,7 +112,8 @@ func (s *Service) buildExport(ctx context.Context, c access.Caller, name string,
 			return s.signer.SignText(h.Origin, text)
 		},
 	}
-	if r.Recipient != nil {
+	e.Sample = drawn
+	if r.Recipient != nil && drawn == nil {
 		e.Openings = func(leaf *audit.Leaf) ([]audit.Opening, error) { return s.decryptOpenings(c.Tenant, name, leaf) }
 	}
 	if r.Names {

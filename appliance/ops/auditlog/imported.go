@@ -70,6 +70,23 @@ func (s *Service) SelectEpoch(log, cluster string, epoch *int64) (string, error)
 	return name, nil
 }
 
+// SelectOrigin returns the name of the epoch of a tenant's log that has an origin.
+func (s *Service) SelectOrigin(log, origin string) (string, error) {
+	current, err := s.State.Log(log).Head()
+	if err != nil {
+		return "", err
+	}
+	own, _, _, err1 := audit.ParseOrigin(current.Origin)
+	cluster, tenant, epoch, err2 := audit.ParseOrigin(origin)
+	if err1 != nil || err2 != nil || tenant != log {
+		return "", problem.New(problem.BadValue, "%s is no log of this tenant, whose log is %s", origin, current.Origin).WithField("sample")
+	}
+	if cluster == own {
+		cluster = ""
+	}
+	return s.SelectEpoch(log, cluster, &epoch)
+}
+
 // pinImportedLogs pins the keys of a tenant's imported logs, up to the size at which each was closed: those of the cluster
 // that wrote it, for the bundles that were made there, and this cluster's. Those bundles are anchored in the other
 // cluster's system log, which has the same keys under another name.

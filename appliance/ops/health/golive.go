@@ -261,7 +261,7 @@ func checkRetention(v *state.View, tenant string, clients []*command.Client, off
 	}
 	periods := " --pictures 5y --templates 5y --results 5y"
 	if next := r.GetNext(); next != nil {
-		periods = fmt.Sprintf(" --pictures %dm --templates %dm --results %dm", next.Pictures, next.Templates, next.Results)
+		periods = " " + state.PeriodFlags(next)
 	}
 	approve := "gatehouse retention approve" + periods
 	both := officer + "gatehouse retention set" + periods + " --profile second-admin.json && " + approve + asOfficer

@@ -19,7 +19,7 @@ const (
 	sweepWithin = 24 * time.Hour
 	// sweepStep is the number of blobs of one turn, which then takes some milliseconds.
 	sweepStep = 500
-	// An unreferenced blob is deleted after this much Raft time. An upload takes a minute at most.
+	// An unreferenced blob is deleted after this much Raft time. The slowest upload of the largest recording takes 51 minutes.
 	orphanGrace = time.Hour
 )
 

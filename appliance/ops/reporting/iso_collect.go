@@ -83,6 +83,9 @@ func (s *Service) addSettings(_ context.Context, c access.Caller, r *ISO) (err e
 		retention, err := v.Retention(c.Tenant)
 		if p := retention.GetPeriods(); p != nil {
 			r.Settings.Retention = map[string]uint32{"pictures": p.Pictures, "templates": p.Templates, "results": p.Results}
+			if p.Recordings != 0 {
+				r.Settings.Retention["recordings"] = p.Recordings
+			}
 		}
 		return err
 	})

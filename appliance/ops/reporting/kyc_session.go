@@ -77,7 +77,8 @@ func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (e
 	}
 	x.Pictures, x.SelfieDiscarded = listPictures(row.Evidence, false), records.IsSelfieDiscarded(row)
 	x.Pictures = append(x.Pictures, listPictures(records.SetAsideEvidence(row), true)...)
-	x.PicturesDeleted = len(row.Evidence) == 0 && row.SubmittedNs != 0 && (state.NeedsDocument(row.Kind) || !x.SelfieDiscarded)
+	hasNone := !slices.ContainsFunc(row.Evidence, func(e *command.Evidence) bool { return !state.IsRecording(e) })
+	x.PicturesDeleted = hasNone && row.SubmittedNs != 0 && (state.NeedsDocument(row.Kind) || !x.SelfieDiscarded)
 	if len(row.Metadata) > 0 {
 		if x.Metadata, err = records.OpenMetadata(u, row); err != nil {
 			return err

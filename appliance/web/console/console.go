@@ -142,8 +142,8 @@ func (v *requestContext) serveAsset() error {
 // own script, and forbids inline code and turning strings into HTML. Violations are reported.
 func contentSecurityPolicy(nonce string) string {
 	return strings.Join([]string{
-		"default-src 'none'", "script-src 'nonce-" + nonce + "'", "style-src 'self'", "img-src 'self'", "connect-src 'self'", "form-action 'self'",
-		"base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'", "report-uri " + reportsPath,
+		"default-src 'none'", "script-src 'nonce-" + nonce + "'", "style-src 'self'", "img-src 'self'", "media-src 'self'", "connect-src 'self'",
+		"form-action 'self'", "base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'", "report-uri " + reportsPath,
 	}, "; ")
 }
 

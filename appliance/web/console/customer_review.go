@@ -1,9 +1,7 @@
 package console
 
 import (
-	"bytes"
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"slices"
 
@@ -11,7 +9,6 @@ import (
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/session"
-	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -136,66 +133,4 @@ func (v *requestContext) withdrawConsent() error {
 		return err
 	}
 	return v.backToCustomer(of, "consent-withdrawn", v.Subjects.WithdrawConsent(v.ctx(), v.who, of, v.idem))
-}
-
-// attachments returns the card of a person's attachments. New ones go to the session to, and the forms lead back to a
-// case, or else to the profile.
-func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*ui.Attachments, error) {
-	card := &ui.Attachments{Session: to, Case: ofCase, Purpose: cmp.Or(v.who.Purpose, "review"), MayRemove: v.mayOpen("removeAttachment"), Key: rand.Text()}
-	if v.who.Test != "" || !v.mayOpen("addAttachment") {
-		card.Session = ""
-	}
-	all, err := v.Subjects.AttachmentsOf(r)
-	for _, a := range all {
-		card.Files = append(card.Files, ui.Attachment{Path: "/console/sessions/" + a.Session.Id + "/attachments/" + a.Id, Name: a.Name, Bytes: a.Size,
-			Internal: a.Internal, By: v.actorLabel(a.By.GetId()), At: timeFromNs(a.AddedNs)})
-	}
-	if err == nil && card.Session != "" {
-		card.Internal, err = v.Subjects.IsInternalByDefault(v.who.Tenant, to)
-	}
-	return card, err
-}
-
-func (v *requestContext) addAttachment() error {
-	u := v.receiveUpload([]string{"name", "internal", "disclose", "purpose", "case"}, []string{"file"})
-	defer u.release()
-	if mistake := u.mistakes["file"]; mistake != "" {
-		return problem.New(problem.TooLarge, "%s", mistake).WithAdvice("save it with a lower resolution, or in parts")
-	}
-	if err := cmp.Or(u.err(), v.requirePurpose(u.text("purpose"))); err != nil {
-		return err
-	}
-	idem, err := v.uploadKey(u)
-	if err != nil {
-		return err
-	}
-	info := customers.AttachmentInfo{Name: u.text("name"), Internal: u.text("internal") != "", Disclose: u.text("disclose") != ""}
-	info.IdempotencyKey = string(idem.Key)
-	a, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), info, bytes.NewReader(u.parts["file"]))
-	return v.afterAttachment(a, u.text("case"), "attached", err)
-}
-
-func (v *requestContext) removeAttachment() error {
-	if err := cmp.Or(v.checkConfirmed(), v.requirePurpose(v.r.PostForm.Get("purpose"))); err != nil {
-		return err
-	}
-	a, err := v.Subjects.RemoveAttachment(v.ctx(), v.who, v.r.PathValue("session"), v.r.PathValue("attachment"))
-	return v.afterAttachment(a, v.r.PostForm.Get("case"), "attachment-removed", err)
-}
-
-func (v *requestContext) afterAttachment(a *customers.Attachment, ofCase, done string, err error) error {
-	switch {
-	case err != nil:
-		return err
-	case id.Check(id.Case, ofCase) == nil:
-		return v.redirect("/console/cases/"+ofCase, "done", done)
-	}
-	return v.backToCustomer(a.Session.Subject, done, nil)
-}
-
-func (v *requestContext) downloadAttachment() error {
-	if err := v.requirePurpose(v.r.URL.Query().Get("purpose")); err != nil {
-		return err
-	}
-	return v.SendAttachment(v.w, v.r, v.who, v.r.PathValue("session"), v.r.PathValue("attachment"))
 }

@@ -28,6 +28,7 @@ const maxReason = 1000
 
 func periodViews(p *command.Periods) []ui.Period {
 	return []ui.Period{{Field: "pictures", Name: "Pictures", Months: int(p.Pictures), Least: 1},
+		{Field: "recordings", Name: "Recordings", Months: int(p.Recordings), Least: 1, Otherwise: "as pictures"},
 		{Field: "templates", Name: "Faces", Months: int(p.Templates), Least: 1},
 		{Field: "results", Name: "Results", Months: int(p.Results), Least: state.MinResultMonths}}
 }
@@ -35,6 +36,9 @@ func periodViews(p *command.Periods) []ui.Period {
 func periodsText(p *command.Periods) string {
 	var all []string
 	for _, one := range periodViews(p) {
+		if one.Months == 0 && one.Otherwise != "" {
+			continue
+		}
 		n, unit := one.Months, "month"
 		if n%12 == 0 {
 			n, unit = n/12, "year"
@@ -132,6 +136,9 @@ func expiringData(u *state.ExpiringSubject, until time.Time) string {
 	if u.PicturesNs <= until.UnixNano() && u.Pictures > 0 {
 		all = append(all, "pictures")
 	}
+	if u.RecordingsNs <= until.UnixNano() && u.Recordings > 0 {
+		all = append(all, "recordings")
+	}
 	if u.TemplatesNs <= until.UnixNano() && u.Templates > 0 {
 		all = append(all, "face")
 	}
@@ -145,7 +152,7 @@ func (v *requestContext) formPeriods() *command.Periods {
 		n, _ := strconv.ParseUint(v.r.PostForm.Get(name), 10, 16)
 		return uint32(n)
 	}
-	return &command.Periods{Pictures: of("pictures"), Templates: of("templates"), Results: of("results")}
+	return &command.Periods{Pictures: of("pictures"), Templates: of("templates"), Results: of("results"), Recordings: of("recordings")}
 }
 
 // finishRetentionForm redirects to the retention page or, if err is not nil, shows the form again with the

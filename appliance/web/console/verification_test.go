@@ -25,6 +25,9 @@ func uploadForm(t testing.TB, fields map[string]string) *appliancetest.Body {
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		parts = append(parts, appliancetest.Part{Name: name, Bytes: []byte(fields[name])})
 	}
+	if i := slices.IndexFunc(parts, func(p appliancetest.Part) bool { return p.Name == "file" }); i >= 0 { // as on the pages, it comes last
+		parts = slices.Concat(parts[:i], parts[i+1:], parts[i:i+1])
+	}
 	return appliancetest.Form(t, parts...)
 }
 

@@ -18,6 +18,8 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/sample"
+	"gatehouse/store/audit/trust"
 )
 
 func (s *Server) searchAudit(r *request, in api.AuditQuery) (*api.AuditFound, error) {
@@ -106,10 +108,16 @@ func (s *Server) exportAudit(r *request, params api.ExportAuditParams, in api.Au
 	if err != nil {
 		return err
 	}
-	if log, err = s.AuditLog.SelectEpoch(log, opt.Value(in.Cluster), in.Epoch); err != nil {
+	want, err := parseAuditRange(&in)
+	if err != nil {
 		return err
 	}
-	want, err := parseAuditRange(&in)
+	if want.Sample != nil {
+		want.Files = s.Reporting
+		log, err = s.AuditLog.SelectOrigin(log, want.Sample.Log)
+	} else {
+		log, err = s.AuditLog.SelectEpoch(log, opt.Value(in.Cluster), in.Epoch)
+	}
 	if err != nil {
 		return err
 	}
@@ -186,7 +194,25 @@ func parseAuditRange(in *api.AuditRange) (out auditlog.Range, err error) {
 			return out, problem.New(problem.BadValue, "%v", err).WithField("recipient")
 		}
 	}
-	return out, nil
+	if in.Sample != nil {
+		out.Sample, err = parseSampleRequest(in)
+	}
+	return out, err
+}
+
+func parseSampleRequest(in *api.AuditRange) (*sample.Request, error) {
+	hasRange := opt.Value(in.From) != 0 || in.To != nil || in.After != nil || in.Before != nil || in.Epoch != nil || in.Cluster != nil
+	switch {
+	case in.Recipient == nil:
+		return nil, problem.New(problem.BadValue, "a sample needs the auditor's key as its recipient").WithField("recipient")
+	case hasRange || in.Nonce != nil || in.DeletedTenant != nil:
+		return nil, problem.New(problem.BadValue, "the request for a sample sets the log, the range and the nonce, so leave those out").WithField("sample")
+	}
+	r, err := sample.ParseRequest(trust.PlainText([]byte(*in.Sample)))
+	if err != nil {
+		return nil, problem.New(problem.BadValue, "%v", err).WithField("sample").WithAdvice("ask the auditor to correct it")
+	}
+	return r, nil
 }
 
 func (s *Server) cosignAudit(r *request, in api.CosignRequest) (*api.Cosigned, error) {

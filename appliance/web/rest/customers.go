@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"mime"
 	"net/http"
 	"net/url"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/customers/directory"
+	"gatehouse/store/state"
 )
 
 func customerQuery(p api.ExportCustomersParams) customers.Query {
@@ -145,7 +145,7 @@ func (s *Server) detachSession(r *request, id string, in api.DeletionStep) (*api
 }
 
 func attachmentResponse(a *customers.Attachment) api.Attachment {
-	return api.Attachment{Id: a.Id, Session: a.Session.Id, Name: a.Name, MediaType: a.Class, Bytes: a.Size, Internal: opt.Of(a.Internal),
+	return api.Attachment{Id: a.Id, Session: a.Session.Id, Name: a.Name, MediaType: a.Class, Bytes: a.Bytes(), Internal: opt.Of(a.Internal),
 		AddedAt: timeFromNs(a.AddedNs), AddedBy: a.By.GetId()}
 }
 
@@ -160,7 +160,7 @@ func (s *Server) addAttachment(r *request, id string, p api.AddAttachmentParams)
 	if err := checkIdempotencyKey(r.key); err != nil {
 		return nil, err
 	}
-	limitBody(r.w, r.Request, customers.MaxAttachmentBytes)
+	limitBody(r.w, r.Request, state.MaxRecordingBytes)
 	name, err := url.PathUnescape(p.FileName)
 	if err != nil { // the name has a percent sign of its own
 		name = p.FileName
@@ -172,18 +172,6 @@ func (s *Server) addAttachment(r *request, id string, p api.AddAttachmentParams)
 
 func (s *Server) getAttachment(r *request, id, attachment string) error {
 	return s.SendAttachment(r.w, r.Request, r.who, id, attachment)
-}
-
-// SendAttachment responds with an attachment as a download, of a type that no browser shows or runs.
-func (s *Server) SendAttachment(w http.ResponseWriter, r *http.Request, c access.Caller, session, attachment string) error {
-	a, data, err := s.Subjects.OpenAttachment(r.Context(), c, session, attachment)
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": a.FileName()}))
-	w.Header().Set("Content-Security-Policy", "default-src 'none'; sandbox")
-	s.sendEvidence(w, c, "application/octet-stream", data)
-	return nil
 }
 
 func (s *Server) removeAttachment(r *request, id, attachment string) (*api.Attachment, error) {

@@ -29,6 +29,7 @@ func operatorFields() map[string]string {
 		"Detachment":      "session step",
 		"SubjectChange":   "subject",
 		"Relationship":    "state since",
+		"Attachment":      "id session name media_type bytes added_at added_by",
 
 		// Decisions and results. Package session chooses the signals, reasons and votes.
 		"Decision":         "outcome score reasons signals rules models timings_ms evidence settings not_screened location assurance",

@@ -19,6 +19,7 @@ import (
 func TestEveryMemberIsListedOrWithheld(t *testing.T) {
 	withheld := map[string]string{
 		"Session":          "alerts_of",
+		"Attachment":       "internal",
 		"Detachment":       "alerts_kept_in",
 		"Decision":         "nearest",
 		"CaseStep":         "note due_diligence earlier_holder withdrawn_at",

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"mime"
 	"net/http"
 	"slices"
@@ -22,7 +23,7 @@ func periodsResponse(p *command.Periods) *api.RetentionPeriods {
 	if p == nil {
 		return nil
 	}
-	return &api.RetentionPeriods{Pictures: int(p.Pictures), Templates: int(p.Templates), Results: int(p.Results)}
+	return &api.RetentionPeriods{Pictures: int(p.Pictures), Templates: int(p.Templates), Results: int(p.Results), Recordings: opt.Of(int(p.Recordings))}
 }
 
 // clampMonths converts a number of months. A value that does not fit stays invalid, like zero, and is refused
@@ -30,7 +31,11 @@ func periodsResponse(p *command.Periods) *api.RetentionPeriods {
 func clampMonths(n int) uint32 { return uint32(max(0, min(n, 1<<16))) }
 
 func periodsFromRequest(p api.RetentionPeriods) *command.Periods {
-	return &command.Periods{Pictures: clampMonths(p.Pictures), Templates: clampMonths(p.Templates), Results: clampMonths(p.Results)}
+	periods := &command.Periods{Pictures: clampMonths(p.Pictures), Templates: clampMonths(p.Templates), Results: clampMonths(p.Results)}
+	if p.Recordings != nil {
+		periods.Recordings = cmp.Or(clampMonths(*p.Recordings), state.MaxMonths+1) // zero would mean that it was left out
+	}
+	return periods
 }
 
 func retentionResult(r *command.Retention, err error) (*api.Retention, error) {
@@ -84,8 +89,8 @@ func (s *Server) previewRetention(r *request, params api.PreviewRetentionParams)
 	q := customers.RetentionQuery{After: after, Until: opt.Value(params.Until)}
 	switch given := []*int{params.Pictures, params.Templates, params.Results}; {
 	case given[0] != nil && given[1] != nil && given[2] != nil:
-		q.Periods = &command.Periods{Pictures: clampMonths(*given[0]), Templates: clampMonths(*given[1]), Results: clampMonths(*given[2])}
-	case given[0] != nil || given[1] != nil || given[2] != nil:
+		q.Periods = periodsFromRequest(api.RetentionPeriods{Pictures: *given[0], Templates: *given[1], Results: *given[2], Recordings: params.Recordings})
+	case given[0] != nil || given[1] != nil || given[2] != nil || params.Recordings != nil:
 		return nil, problem.New(problem.BadValue, "pictures, templates and results must be given together")
 	}
 	if err := checkTime("until", params.Until); err != nil {
@@ -99,7 +104,8 @@ func (s *Server) previewRetention(r *request, params api.PreviewRetentionParams)
 	for _, u := range p.Subjects {
 		out.Subjects = append(out.Subjects, api.SubjectDue{Subject: u.Subject, EndedAt: timeFromNs(u.EndedNs),
 			PicturesAt: timeFromNs(u.PicturesNs), TemplatesAt: timeFromNs(u.TemplatesNs), ResultsAt: timeFromNs(u.ResultsNs),
-			Sessions: u.Sessions, Pictures: u.Pictures, Bytes: u.Bytes, Templates: u.Templates, OnHold: opt.Of(u.Held)})
+			Sessions: u.Sessions, Pictures: u.Pictures, Bytes: u.Bytes, Templates: u.Templates, OnHold: opt.Of(u.Held),
+			Recordings: opt.Of(u.Recordings), RecordingsAt: opt.If(timeFromNs(u.RecordingsNs), u.Recordings > 0)})
 	}
 	out.Next = opt.Of(encodeCursor(p.Next))
 	return &out, nil

@@ -440,7 +440,7 @@ type ServerInterface interface {
 	// GetSession State, signals and decision
 	// (GET /v1/sessions/{session})
 	GetSession(w http.ResponseWriter, r *http.Request, session SessionID, params GetSessionParams)
-	// AddAttachment Attach a file of due diligence
+	// AddAttachment Attach a recording, or a file of due diligence
 	// (POST /v1/sessions/{session}/attachments)
 	AddAttachment(w http.ResponseWriter, r *http.Request, session SessionID, params AddAttachmentParams)
 	// RemoveAttachment Remove an attachment
@@ -5214,6 +5214,19 @@ func (siw *ServerInterfaceWrapper) PreviewRetention(w http.ResponseWriter, r *ht
 			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "results"})
 		} else {
 			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "results", Err: err})
+		}
+		return
+	}
+
+	// ------------- Optional query parameter "recordings" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "recordings", r.URL.Query(), &params.Recordings, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "recordings"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "recordings", Err: err})
 		}
 		return
 	}

@@ -193,7 +193,7 @@ func (s *Server) storeEvidence(r *request, id string, repeated bool, early []for
 		return err
 	}
 	for _, e := range found.Evidence {
-		if !parts.seen[e.Slot] { // the earlier request had this evidence
+		if !parts.seen[e.Slot] && !state.IsAttachment(e) { // the earlier request had this evidence
 			return proposal.Refusal(state.KeyReused)
 		}
 	}

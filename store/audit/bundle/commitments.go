@@ -42,6 +42,9 @@ func (s *commitmentStore) add(seq int64, pii map[string]audit.Commitment) bool {
 		return false
 	}
 	for field, c := range pii {
+		if field == audit.FileField || field == audit.ResultField { // only a sample opens them
+			continue
+		}
 		if s.n%commitmentBlock == 0 {
 			s.blocks = append(s.blocks, make([]commitmentEntry, 0, commitmentBlock))
 		}

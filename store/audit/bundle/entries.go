@@ -85,6 +85,7 @@ func (v *verifier) checkLeaf(seq int64, b []byte) {
 	}
 	v.checkTime(seq, l)
 	v.v.countDecision(l)
+	v.addToSample(l)
 	if v.observe != nil {
 		v.observe(l)
 	}
@@ -123,7 +124,7 @@ func (v *verifier) runFinalChecks() {
 	if v.disclosures && v.v.Disclosed < v.commitments.n {
 		v.addNote("%d of the %d personal values in its records are disclosed: the others were erased or withheld", v.v.Disclosed, v.commitments.n)
 	}
-	if !v.disclosures && v.o.Secret != nil {
+	if !v.disclosures && v.o.Secret != nil && !v.v.HasSample {
 		v.addNote("the bundle contains no disclosures, although you gave a key")
 	}
 	if v.next < v.m.To {

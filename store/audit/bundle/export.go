@@ -31,6 +31,7 @@ type Export struct {
 	// nil to disclose nothing; otherwise Recipient is required.
 	Openings  func(l *audit.Leaf) ([]audit.Opening, error)
 	Recipient *Recipient
+	Sample    *Sample // nil for an ordinary bundle
 	// ActorName returns the name behind an actor's id, or "" if there is none. Leave it nil for a bundle without names.
 	ActorName func(id string) string
 	Report    Report // nil for a bundle without report.html
@@ -85,7 +86,7 @@ func (e *Export) buildManifest() (*manifest, error) {
 	if err := m.validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrExport, err)
 	}
-	if e.Openings != nil && e.Recipient == nil {
+	if (e.Openings != nil || e.Sample != nil) && e.Recipient == nil {
 		return nil, fmt.Errorf("%w: disclosures need a recipient", ErrExport)
 	}
 	return m, nil

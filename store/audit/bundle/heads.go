@@ -96,6 +96,7 @@ func (v *verifier) checkContinuity(origin string, from int64, start *trustedChec
 		v.addFinding(stepStart, CodeStart, nil,
 			"the bundle begins at size %d of %s, which you have not verified before: accept this as a first use, or ask for a bundle from the start",
 			from, origin)
+	case v.v.HasSample:
 	case !known && from > 0:
 		if origin == v.m.Origin {
 			v.v.Unverified += from

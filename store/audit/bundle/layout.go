@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"fmt"
+	"strings"
 
 	"gatehouse/store/audit"
 )
@@ -73,6 +74,7 @@ func (m *manifest) layout() []memberSpec {
 		all = append(all, memberSpec{name: beyondName, max: maxHashes * hashLine, optional: true})
 	}
 	add(keysName, maxKeys)
+	all = append(all, memberSpec{name: drawName, max: maxDraw, optional: true})
 	for first := m.From; first < m.To; {
 		end := min(m.To, (first/chunk+1)*chunk)
 		// Entries are optional here so that missing leaves are reported later, with their numbers.
@@ -80,6 +82,15 @@ func (m *manifest) layout() []memberSpec {
 		first = end
 	}
 	add(erasuresName, maxBuffered)
+	if m.hasSample() {
+		pieces := 0
+		for _, f := range m.Files {
+			if strings.HasPrefix(f.Name, piecePrefix) && pieces < maxPieces {
+				add(pieceName(pieces), maxPiece)
+				pieces++
+			}
+		}
+	}
 	return append(all, memberSpec{name: disclosuresName, max: maxBuffered, optional: true}, memberSpec{name: namesName, max: maxNames, optional: true},
 		memberSpec{name: reportName, max: maxReport, optional: true})
 }

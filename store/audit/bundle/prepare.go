@@ -2,10 +2,12 @@ package bundle
 
 import (
 	"context"
+	"crypto/hpke"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"hash"
+	"io"
 	"time"
 
 	"gatehouse/store/audit"
@@ -24,13 +26,16 @@ type PreparedBundle struct {
 	members []preparedMember
 }
 
-// preparedMember is a member of a PreparedBundle. body is nil for entries, which are read again.
+// preparedMember is a member of a PreparedBundle. body is nil for entries and pieces, which are read again.
 type preparedMember struct {
 	manifestEntry
 	body  []byte
 	first int64
 	end   int64
+	write func(context.Context, io.Writer) (manifestEntry, error) // of a piece
 }
+
+func (m *preparedMember) isEntries() bool { return m.body == nil && m.write == nil }
 
 // Prepare reads the leaves once to compute the size and hash of each member.
 func (e *Export) Prepare(ctx context.Context) (*PreparedBundle, error) {
@@ -187,6 +192,12 @@ func (p *PreparedBundle) addEntries(ctx context.Context, m *manifest) error {
 	if err != nil {
 		return err
 	}
+	var ofSample *hpke.Sender
+	if e.Sample != nil {
+		if ofSample, err = p.addDraw(); err != nil {
+			return err
+		}
+	}
 	erasures := memberBuffer{name: erasuresName, max: maxBuffered}
 	var sealed *disclosureEncrypter
 	if e.Openings != nil {
@@ -240,6 +251,11 @@ func (p *PreparedBundle) addEntries(ctx context.Context, m *manifest) error {
 		return fmt.Errorf("%w: the leaves hash to %v at size %d, but the checkpoint has %v", ErrLogChanged, tree.root(), e.To, end.Root)
 	}
 	p.add(erasuresName, erasures.b)
+	if ofSample != nil {
+		if err := p.addPieces(ctx, ofSample); err != nil {
+			return err
+		}
+	}
 	if sealed != nil {
 		p.add(disclosuresName, sealed.out.b)
 	}

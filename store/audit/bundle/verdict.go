@@ -8,6 +8,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/audit/trust"
 )
 
@@ -25,6 +26,8 @@ const (
 	CodeAltered    = 41
 	CodeTime       = 50
 	CodeDisclosure = 60
+	CodeDraw       = 61 // the sample is not the one that follows from the request
+	CodeFile       = 62 // the log and the draw are good, but a file of the sample differs from the log
 	CodeStale      = 70 // the bundle does not contain the auditor's nonce
 )
 
@@ -67,6 +70,11 @@ type Verdict struct {
 	LinkedSubjects int64           `json:"linked_subjects,omitempty"`
 	LinkedErasures []LinkedErasure `json:"linked_erasures,omitempty"`
 
+	// HasSample means that the bundle has a sample, and so does not continue the auditor's state. Sample is set if its draw is good,
+	// and so only with the codes CodeGood and CodeFile.
+	HasSample bool           `json:"-"`
+	Sample    *sample.Sample `json:"-"`
+
 	// Names holds the actors' names by id, if the bundle is good and has them.
 	Names map[string]string `json:"names,omitempty"`
 	// Unverified counts the events before the range that the auditor is known to have skipped.
@@ -97,6 +105,9 @@ type Finding struct {
 func (v *Verdict) UpdateState(m *trust.AuditorState, at time.Time) error {
 	if !v.Good {
 		return fmt.Errorf("%w: code %d", ErrNotVerified, v.Code)
+	}
+	if v.HasSample {
+		return nil
 	}
 	if v.To == 0 { // the next bundle also begins at 0
 		return nil
@@ -136,10 +147,12 @@ const (
 	stepDisclosures
 	stepFreshness
 	stepEpochs
+	stepDraw
+	stepFiles
 )
 
 var stepNames = [...]string{"manifest", "signature", "quorum", "start", "consistency", "order", "root", "form", "time",
-	"system", "erasures", "disclosures", "freshness", "epochs"}
+	"system", "erasures", "disclosures", "freshness", "epochs", "draw", "files"}
 
 func (s step) String() string { return stepNames[s] }
 
@@ -171,6 +184,10 @@ func explainCode(code int) string {
 		return "The records' times contradict each other or the clock: a clock was wrong or was set back."
 	case CodeDisclosure:
 		return "The disclosed data differs from what was logged, or was encrypted for another key."
+	case CodeDraw:
+		return "The sample is not the one that follows from your request and the log, so the bank may have chosen it."
+	case CodeFile:
+		return "The log and the draw are good, but a customer's file is not what the log has recorded."
 	case CodeStale:
 		return "The bundle was not created in answer to your nonce: it may be an old one that lacks recent events."
 	}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/audit/trust"
 )
 
@@ -32,6 +33,10 @@ type Options struct {
 	// Opened is called for each disclosed value that opens its commitment. The values are valid only if the
 	// verdict is good.
 	Opened func(seq int64, o audit.Opening)
+	// Request is the auditor's request for a sample, or nil. Save, which may be nil, is as in sample.Checker; what it gets is valid
+	// only if the verdict has a sample.
+	Request *sample.Request
+	Save    func(mediaType string) (name string, w io.WriteCloser, err error)
 	// Observe is called once with the range that the manifest states, and returns a function that receives each
 	// leaf. The leaves are valid only if the verdict is good.
 	Observe func(origin string, from, to int64) func(*audit.Leaf)
@@ -69,6 +74,7 @@ type verifier struct {
 	}
 	disclosures bool // the bundle has disclosures and a key was given
 	commitments commitmentStore
+	sample      sampleState
 }
 
 // Verify reads and verifies a bundle in one pass. It returns an error only if r fails, ctx ends or o is
@@ -89,6 +95,9 @@ func Verify(ctx context.Context, r io.Reader, o Options) (*Verdict, error) {
 	err := c.verifyMembers(&tarReader{in})
 	if in.err != nil {
 		return nil, in.err
+	}
+	if errors.Is(err, sample.ErrSave) {
+		return nil, err
 	}
 	if err != nil {
 		c.reportMalformed(in.head, err)
@@ -135,6 +144,7 @@ func (v *verifier) verifyMembers(a *tarReader) error {
 	}
 	v.v.Origin, v.v.Tenant, v.v.From, v.v.To, v.v.Nonce = v.m.Origin, v.m.Tenant, v.m.From, v.m.To, v.m.Nonce
 	v.next, v.tree.size = v.m.From, v.m.From
+	v.beginSample()
 	if v.o.Observe != nil {
 		v.observe = v.o.Observe(v.m.Origin, v.m.From, v.m.To)
 	}
@@ -158,6 +168,7 @@ func (v *verifier) verifyMembers(a *tarReader) error {
 		return err
 	}
 	v.runFinalChecks()
+	v.finishSample()
 	return nil
 }
 
@@ -215,11 +226,16 @@ func (v *verifier) checkMember(s memberSpec, f manifestEntry, r io.Reader) error
 	if s.leaves > 0 {
 		return v.checkEntries(s, r)
 	}
+	if strings.HasPrefix(s.name, piecePrefix) {
+		return v.checkPiece(s.name, r)
+	}
 	b, err := io.ReadAll(r)
 	if err != nil {
 		return err
 	}
 	switch s.name {
+	case drawName:
+		err = v.readDraw(b)
 	case startName:
 		v.start, err = v.verifyCheckpoint(s.name, b, v.m.Origin, v.m.From)
 	case endName:

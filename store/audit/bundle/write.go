@@ -27,6 +27,8 @@ func (p *PreparedBundle) Write(ctx context.Context, w io.Writer) error {
 		switch {
 		case m.body != nil:
 			err = writeMember(w, m)
+		case m.write != nil:
+			err = writePiece(ctx, w, m)
 		case !entries: // one pass over the leaves writes them all
 			entries = true
 			err = p.writeEntries(ctx, w)
@@ -57,7 +59,7 @@ func (p *PreparedBundle) writeEntries(ctx context.Context, w io.Writer) error {
 	e := p.export
 	var left []preparedMember
 	for _, m := range p.members {
-		if m.body == nil {
+		if m.isEntries() {
 			left = append(left, m)
 		}
 	}

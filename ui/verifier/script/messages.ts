@@ -6,6 +6,7 @@ export interface Request {
   trust: File;
   state?: File;
   secret?: File;
+  "sample-request"?: File;
   nonce: string;
   firstUse: boolean;
   acceptLoss: string;
@@ -18,7 +19,7 @@ export interface Job {
   request: Request;
 }
 
-export type FileKind = "state" | "report" | "disclosed" | "evidence" | "verdict";
+export type FileKind = "state" | "report" | "disclosed" | "evidence" | "verdict" | "sample";
 
 /** Outcome carries a verdict, and the files that the auditor can save. */
 export interface Outcome {
@@ -26,6 +27,8 @@ export interface Outcome {
   /** An Explained, as JSON. */
   explained: string;
   files: Partial<Record<FileKind, Uint8Array<ArrayBuffer>>>;
+  /** The pictures and recordings of a sample, by the names that its page gives them. */
+  evidence: Record<string, Blob>;
 }
 
 /** Explained has the parts of a verdict that the page shows. */

@@ -7,7 +7,7 @@ const part = (id: string): HTMLElement => byId(id, HTMLElement);
 /** Removes the verdict, so that it is never shown next to other inputs than it was reached with. */
 export function clearOutcome(): void {
   part("outcome").hidden = true;
-  for (const link of part("downloads").querySelectorAll("a")) URL.revokeObjectURL(link.href);
+  for (const link of document.querySelectorAll<HTMLAnchorElement>("a[download]")) URL.revokeObjectURL(link.href);
   for (const id of ["explanation", "facts", "claims", "downloads", "report"]) part(id).replaceChildren();
 }
 
@@ -20,13 +20,16 @@ export function showOutcome(outcome: Outcome, request: Request): void {
   if (verdict.good) {
     addClaims("What this proves", verdict.proved ?? []);
     addClaims("What this does not prove", [...(verdict.notes ?? []), "no bundle shows that everything that happened was logged, and logged truthfully"]);
-    part("claims").append(create("p", create("strong", "Save the state file now."), " You need it for the next bundle, and this page keeps nothing."));
+    if (outcome.files.state) {
+      part("claims").append(create("p", create("strong", "Save the state file now."), " You need it for the next bundle, and this page keeps nothing."));
+    }
   } else {
     part("explanation").append(create("p", verdict.finding?.meaning ?? ""), create("p", create("strong", "What to do: "), verdict.next ?? ""));
-    part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
+    if (!outcome.files.sample) part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
   }
   addDownloads(outcome.files, request);
-  if (outcome.files.report) addReport(outcome.files.report);
+  if (outcome.files.report) addReport(outcome.files.report, {});
+  if (outcome.files.sample) addReport(outcome.files.sample, outcome.evidence);
   part("outcome").className = verdict.good ? "good" : "bad";
   part("outcome").hidden = false;
   part("headline").focus();
@@ -58,8 +61,12 @@ function addDownloads(files: Outcome["files"], { bundle }: Request): void {
   }
 }
 
-/** Shows the report that the verifier has counted. Its template escapes all text, and the bundle's own report is never parsed. */
-function addReport(html: Uint8Array): void {
+/** Shows a page that the verifier has written, with the files that it names. Its template escapes all text, and the bundle's own report is never parsed. */
+function addReport(html: Uint8Array, files: Record<string, Blob>): void {
   const report = new DOMParser().parseFromString(new TextDecoder().decode(html), "text/html");
+  for (const link of report.querySelectorAll<HTMLAnchorElement>("a[download]")) {
+    link.href = URL.createObjectURL(files[link.download]);
+    link.closest("figure")?.querySelector("img, video")?.setAttribute("src", link.href);
+  }
   part("report").append(...report.querySelectorAll("header > .warning, main > *"));
 }

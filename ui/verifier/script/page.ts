@@ -15,11 +15,11 @@ const status = byId("status", HTMLElement);
 const runner = new Runner();
 
 function readForm(): Request | Failure {
-  const [bundle, trust, state, secret] = ["bundle", "trust", "state", "secret"].map((id) => input(id).files?.[0]);
+  const [bundle, trust, state, secret, sample] = ["bundle", "trust", "state", "secret", "sample-request"].map((id) => input(id).files?.[0]);
   if (!bundle) return { kind: "error", field: "bundle", message: "Choose the bundle that you want to verify." };
   if (!trust) return { kind: "error", field: "trust", message: "Choose your trust policy: without it, no signature can be checked." };
   const text = (id: string): string => input(id).value.trim();
-  return { bundle, trust, state, secret, nonce: text("nonce"), firstUse: input("first-use").checked,
+  return { bundle, trust, state, secret, "sample-request": sample, nonce: text("nonce"), firstUse: input("first-use").checked,
     acceptLoss: text("accept-loss"), clockTolerance: text("clock-tolerance") };
 }
 

@@ -3,6 +3,7 @@ package liveness
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"slices"
 	"strconv"
@@ -220,7 +221,7 @@ func (s *Service) storeFrame(ctx context.Context, p *progress, f keptFrame) (*co
 		return nil, records.BlobProblem(err, f.slot)
 	}
 	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
-	added, err := records.EvidenceEvent(p.caller, p.row, e)
+	added, err := records.EvidenceEvent(p.caller, p.key, p.row, e, new(sha256.Sum256(f.data))[:])
 	p.events = append(p.events, added)
 	return e, err
 }

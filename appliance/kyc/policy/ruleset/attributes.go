@@ -18,6 +18,8 @@ type Attributes struct {
 	Issuer       string `json:"issuer"`      // three letters
 	DocumentType string `json:"document_type"`
 	CodeAge      *int   `json:"code_age"` // full days since the issuer made a signed code
+	// HasRecording is about the session. It is no signal, so that it never counts as a passed check.
+	HasRecording bool `json:"has_recording"`
 }
 
 // These are the names of the attributes in a condition.
@@ -27,6 +29,7 @@ const (
 	varIssuer       = "issuer"
 	varDocumentType = "document_type"
 	varCodeAge      = "code_age"
+	varHasRecording = "has_recording"
 )
 
 // maxAge is above the age of anyone who has lived.
@@ -50,6 +53,7 @@ func (r *Rules) WithAttributes(a Attributes) *Rules {
 // variables returns the attributes that are known, by their names in a condition.
 func (a Attributes) variables() map[string]any {
 	known := map[string]any{}
+	known[varHasRecording] = a.HasRecording
 	if a.Age != nil {
 		known[varAge] = *a.Age
 	}

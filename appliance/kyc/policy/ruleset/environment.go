@@ -63,6 +63,7 @@ func newCELEnv() (*cel.Env, error) {
 		cel.Variable(varScore, cel.DoubleType),
 		cel.Variable(varAge, cel.IntType),
 		cel.Variable(varCodeAge, cel.IntType),
+		cel.Variable(varHasRecording, cel.BoolType),
 		cel.Variable(varAvailable, cel.ListType(cel.StringType)),
 		cel.Variable(varPassed, cel.MapType(cel.StringType, cel.BoolType)),
 		cel.Variable(varFailed, cel.MapType(cel.StringType, cel.BoolType)),

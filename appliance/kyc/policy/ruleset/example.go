@@ -119,6 +119,7 @@ func (e Example) attributes() Attributes {
 		Issuer:       cmp.Or(e.Issuer, "UTO"),
 		DocumentType: cmp.Or(e.DocumentType, document.Passport),
 		CodeAge:      cmp.Or(e.CodeAge, new(0)),
+		HasRecording: e.HasRecording,
 	}
 }
 

@@ -22,7 +22,7 @@ func (r *Rules) FindRecentFeature(document []byte) Feature {
 	if !r.isReleasedFormat {
 		return Feature{"format 2", 8}
 	}
-	for _, name := range []string{walletPrefix, BeyondPrint, ProofFace, varCodeAge} {
+	for _, name := range []string{walletPrefix, BeyondPrint, ProofFace, varCodeAge, varHasRecording} {
 		if bytes.Contains(document, []byte(name)) {
 			return Feature{name, 8}
 		}

@@ -23,6 +23,7 @@ func Terms() []Term {
 		{varIssuer, "The state that issued the document", countries},
 		{varDocumentType, "The type of the document", `"` + strings.Join(ruleTypes(), `", "`) + `"`},
 		{varCodeAge, "The age of Aadhaar's signed code; ask `passed(\"document.code.authentic\")` first", "full days"},
+		{varHasRecording, "The session had a recording when it was submitted. Nothing has checked what that shows", "true or false"},
 		{varAvailable, "The signals that were measured", "a list of names"},
 	}
 }

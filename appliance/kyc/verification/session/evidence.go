@@ -112,7 +112,7 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	if e.Request, err = t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...)); err != nil {
 		return nil, err
 	}
-	added, err := records.EvidenceEvent(c, row, e)
+	added, err := records.EvidenceEvent(c, u, row, e, digest)
 	if err != nil {
 		return nil, err
 	}

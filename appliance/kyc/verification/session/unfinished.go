@@ -168,7 +168,9 @@ func (c *checkedSessions) put(row *command.Session, hasFinding bool, now time.Ti
 // evidenceKey returns a value that changes whenever a session gets or loses evidence.
 func evidenceKey(row *command.Session) (key string) {
 	for _, e := range row.Evidence {
-		key += e.Id + e.Slot
+		if !state.IsAttachment(e) {
+			key += e.Id + e.Slot
+		}
 	}
 	return key
 }

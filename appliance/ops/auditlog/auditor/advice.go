@@ -65,6 +65,10 @@ func advise(v *bundle.Verdict, state *trust.AuditorState) string {
 			"To accept a clock that was behind, use --clock-tolerance."
 	case bundle.CodeDisclosure:
 		return "check that --secret is the key the bank used for the disclosure, then ask for the bundle again."
+	case bundle.CodeDraw:
+		return "verify with the request that you gave the bank (--sample). If you did, keep the bundle, and ask for that sample again."
+	case bundle.CodeFile:
+		return "keep the bundle, read the marked files, and ask the bank what has happened to them."
 	case bundle.CodeStale:
 		return "ask for an export that starts at the same size and includes your nonce."
 	}
@@ -78,7 +82,7 @@ func isKnown(state *trust.AuditorState, origin string) bool {
 
 // caveats returns what a good verdict does not prove, given what the auditor supplied.
 func caveats(v *bundle.Verdict, o *bundle.Options) (all []string) {
-	if o.State == nil {
+	if o.State == nil && !v.HasSample {
 		all = append(all, "it was not compared with what you verified before: use --state FILE to keep a record")
 	}
 	if o.Nonce == "" {
@@ -107,7 +111,11 @@ func proved(v *bundle.Verdict, o *bundle.Options) []string {
 	if v.Anchors > 0 {
 		all = append(all, "the cluster's system log has recorded this history")
 	}
-	if o.Nonce != "" {
+	if v.HasSample {
+		all = append(all, "the customers follow from your request and the log at your checkpoint",
+			"each file is the one that was logged, or the log shows why it is gone")
+	}
+	if o.Nonce != "" && v.Nonce != "" {
 		all = append(all, "the bundle was exported after the bank received your nonce")
 	}
 	for _, w := range v.End.Cosigned {

@@ -24,6 +24,10 @@ type Outcome struct {
 	End       *Checkpoint `json:"end,omitempty"`
 	SystemEnd *Checkpoint `json:"system_end,omitempty"`
 
+	Sample *SampleSummary `json:"sample,omitempty"`
+	// Files is an HTML page that shows the sample. It is set on request, also if some of its files differ from the log.
+	Files []byte `json:"-"`
+
 	// These are set only for a good bundle, on request.
 	Values []byte `json:"-"` // the disclosed personal data, as JSON lines
 	Report []byte `json:"-"` // an HTML page, counted from the verified events
@@ -41,7 +45,7 @@ type Checkpoint struct {
 
 // NewOutcome explains a verdict that was reached with the given state, which may be nil.
 func NewOutcome(v *bundle.Verdict, state *trust.AuditorState) *Outcome {
-	return &Outcome{Verdict: v, Next: advise(v, state), End: newCheckpoint(v.End), SystemEnd: newCheckpoint(v.SystemEnd)}
+	return &Outcome{Verdict: v, Next: advise(v, state), End: newCheckpoint(v.End), SystemEnd: newCheckpoint(v.SystemEnd), Sample: summarise(v.Sample)}
 }
 
 func newCheckpoint(v *trust.VerifiedCheckpoint) *Checkpoint {
@@ -53,6 +57,9 @@ func newCheckpoint(v *trust.VerifiedCheckpoint) *Checkpoint {
 
 // Headline returns the verdict in one line.
 func (o *Outcome) Headline() string {
+	if o.Good && o.Sample != nil {
+		return "Good: the sample is your draw, and its files are what the log has recorded"
+	}
 	if o.Good {
 		return fmt.Sprintf("Good: %s of the log, none missing, none altered, in order", plural(o.Leaves, "record"))
 	}
@@ -77,6 +84,7 @@ func (o *Outcome) Facts() (all []Fact) {
 			add("record", "%d", *f.Leaf)
 		}
 	}
+	all = append(all, o.Sample.facts()...)
 	if o.Origin != "" {
 		add("log", "%s", o.Origin)
 		add("range", "from size %d to %d", o.From, o.To)

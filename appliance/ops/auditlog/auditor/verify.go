@@ -22,6 +22,7 @@ type Options struct {
 	bundle.Options
 	Values  bool   // fill Outcome.Values, for which the bundle is read twice
 	Report  bool   // fill Outcome.Report
+	Folder  Folder // takes the files of a sample, and asks for Outcome.Files; may be nil
 	Version string // of the verifier, for the report
 }
 
@@ -35,17 +36,29 @@ func Verify(ctx context.Context, in io.ReadSeeker, o Options) (*Outcome, error) 
 	if o.Report {
 		o.Observe = counted.begin
 	}
+	if o.Folder != nil {
+		o.Save = saveIn(o.Folder)
+	}
 	v, err := bundle.Verify(ctx, bufio.NewReaderSize(r, readBuffer), o.Options)
 	if err != nil {
 		return nil, err
 	}
 	out := NewOutcome(v, o.State)
+	if v.Sample != nil && o.Folder != nil {
+		if out.Files, err = renderSample(v); err != nil {
+			return nil, fmt.Errorf("writing the sample's page: %w", err)
+		}
+	}
 	if !v.Good {
 		return out, nil
 	}
+	if v.HasSample { // the request's checkpoint and nonce take their places
+		o.State, o.Nonce = nil, v.Sample.Request.Nonce
+		v.Notes = append(v.Notes, sampleCaveats(v, out.Sample)...)
+	}
 	v.Notes = append(v.Notes, caveats(v, &o.Options)...)
 	out.Proved = proved(v, &o.Options)
-	if o.Values {
+	if o.Values && !v.HasSample {
 		if out.Values, err = values.encode(ctx, in); err != nil {
 			return nil, err
 		}

@@ -52,6 +52,10 @@ hashes (commitments). The data is encrypted with the auditor's key ('gatehouse
 audit keygen'). It requires the role compliance and --purpose. Erased data is not
 included.
 
+--sample takes an auditor's request for a sample. The bundle then discloses the files of
+the customers whom that draws, and no other personal data. The request sets the log, the
+range and the nonce. See docs/audit/sample.md.
+
 Example:
   gatehouse audit export --from 4711 --nonce 2026-q4-7f3a --out bank-2026-q4.ekab`,
 		Flags: func(fs *flag.FlagSet) {
@@ -61,6 +65,7 @@ Example:
 			fs.StringVar(&o.nonce,
 				"nonce", "", "include this `TEXT` from the auditor, to prove that the bundle is not older: 8 to 128 letters, digits or _.+/=:-")
 			fs.StringVar(&o.recipient, "disclose-to", "", "include personal data, encrypted with the public key in this `FILE`")
+			fs.StringVar(&o.sample, "sample", "", "disclose the sample that the auditor's request in this `FILE` draws")
 			fs.StringVar(&o.purpose, "purpose", "", "`WHY` personal data is disclosed; recorded in the audit log")
 			fs.StringVar(&o.out, "out", "", "write the bundle to this `FILE`")
 			fs.BoolVar(&o.names, "names", false, "include the names of the staff and API clients behind the actors' ids")
@@ -76,7 +81,7 @@ Example:
 type exportOptions struct {
 	tenant, from, to, nonce, recipient, purpose, out string
 	force, names                                     bool
-	cluster                                          string
+	cluster, sample                                  string
 	epoch                                            int
 	log                                              api.Log
 }
@@ -111,7 +116,11 @@ func (e *exportOptions) run(ctx context.Context, c *cli.Call, _ []string) error 
 	if err != nil {
 		return err
 	}
-	c.Showf(out, "%[1]s: %d bytes, SHA-256 %s\nverify it: gatehouse audit verify %[1]s --trust POLICY\n", cli.OneLine(out.File), out.Bytes, out.SHA256)
+	flags := "--trust POLICY"
+	if e.sample != "" {
+		flags += " --sample REQUEST --secret KEY --files DIR"
+	}
+	c.Showf(out, "%[1]s: %d bytes, SHA-256 %s\nverify it: gatehouse audit verify %[1]s %[4]s\n", cli.OneLine(out.File), out.Bytes, out.SHA256, flags)
 	return nil
 }
 
@@ -130,6 +139,16 @@ func (e *exportOptions) auditRange() (part api.AuditRange, err error) {
 	}
 	if (e.recipient == "") != (e.purpose == "") {
 		return part, cli.Usagef("--disclose-to and --purpose must be used together")
+	}
+	if e.sample != "" {
+		if e.recipient == "" {
+			return part, cli.Usagef("--sample needs --disclose-to FILE and --purpose WHY")
+		}
+		request, err := readSampleRequest(e.sample)
+		if err != nil {
+			return part, err
+		}
+		part.Sample = new(request.String())
 	}
 	if e.recipient == "" {
 		return part, nil

@@ -15,6 +15,7 @@ type verdictOutput struct {
 	DisclosedFile string `json:"disclosed_file,omitempty"` // disclosure file that was written
 	EvidenceFile  string `json:"evidence_file,omitempty"`  // fork evidence file that was written
 	ReportFile    string `json:"report_file,omitempty"`    // report that was written
+	SampleFile    string `json:"sample_file,omitempty"`    // page of a sample that was written
 }
 
 func (a *verdictOutput) describe() string {
@@ -26,6 +27,7 @@ func (a *verdictOutput) describe() string {
 	w.NonEmpty("evidence", a.EvidenceFile)
 	w.NonEmpty("written to", a.DisclosedFile)
 	w.NonEmpty("report", a.ReportFile)
+	w.NonEmpty("read it in", a.SampleFile)
 	w.FieldIf(a.State != "", "state", "%s: the next bundle begins at %d", a.State, a.To)
 	if a.Good {
 		a.writeList(&w, "What this does not prove:", a.Notes)
@@ -35,7 +37,9 @@ func (a *verdictOutput) describe() string {
 	if a.Next != "" {
 		w.Printf("What to do: %s\n", cli.OneLine(a.Next))
 	}
-	w.WriteString("The state file was not updated.\n")
+	if !a.HasSample {
+		w.WriteString("The state file was not updated.\n")
+	}
 	return w.String()
 }
 

@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/ops/auditlog/auditor"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/disk"
 )
@@ -34,6 +35,10 @@ Confirm the keys in --trust with the bank over another channel than the bundles.
 runs. --disclosed writes JSON lines with seq, action, subject, field and value (mode
 0600). With exit code 31, the evidence is in BUNDLE.fork.json, or the file --evidence.
 
+A bundle with a sample needs your request (--sample) and --secret, and no state file.
+--files writes its customers' files to a folder, with a page that shows them. See
+docs/audit/sample.md.
+
 Exit codes (the checks run in this order, and the first failure sets the code):
    0  good: nothing is missing, altered or out of order
   10  not a bundle, damaged, or its files do not match its manifest
@@ -49,6 +54,8 @@ Exit codes (the checks run in this order, and the first failure sets the code):
       form that this one does not know: verify it with a program as new as the bank's
   50  times contradict each other or the clock
   60  disclosed data differs from what was logged, or is not for this key
+  61  the sample is not the one that follows from your request
+  62  log and draw are good, but a file of the sample is changed or missing (checked last)
   70  the bundle does not contain your nonce
    1  failure; 2 wrong usage; 3 a file of yours was refused
 
@@ -67,6 +74,8 @@ Example:
 			defineNonce(fs, &o.nonce)
 			fs.StringVar(&o.secret, "secret", "", "decrypt the disclosures with the secret key in this `FILE`")
 			fs.StringVar(&o.disclosed, "disclosed", "", "write the disclosed data to this `FILE`, which must not exist yet")
+			fs.StringVar(&o.sample, "sample", "", "the bundle must have the sample that your request in this `FILE` draws")
+			fs.StringVar(&o.folder, "files", "", "write the sample's files to this `DIR`, which must not exist yet")
 			fs.StringVar(&o.report, "report", "", "write a report on the verified events to this HTML `FILE`, which must not exist yet")
 			fs.StringVar(&o.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
 			fs.DurationVar(&o.tolerance, "clock-tolerance", 5*time.Minute, "accept clocks that are behind by up to this `TIME` (default: 5m)")
@@ -79,7 +88,7 @@ type verifyOptions struct {
 	files                              auditorFiles
 	firstUse                           bool
 	nonce, secret, disclosed, evidence string
-	report                             string
+	report, sample, folder             string
 	tolerance                          time.Duration
 	acceptLoss                         int64
 }
@@ -94,6 +103,11 @@ func (v *verifyOptions) run(ctx context.Context, c *cli.Call, args []string) (er
 	}
 	if v.secret != "" {
 		if o.Secret, err = readDisclosureKey(v.secret); err != nil {
+			return err
+		}
+	}
+	if v.sample != "" {
+		if o.Request, err = readSampleRequest(v.sample); err != nil {
 			return err
 		}
 	}
@@ -135,11 +149,29 @@ func (v *verifyOptions) verify(ctx context.Context, c *cli.Call, in *bundleFile,
 		}
 	}
 	o.Progress = in.progress(c)
-	outcome, err := auditor.Verify(ctx, in.File, auditor.Options{Options: o, Values: values != nil, Report: v.report != "", Version: c.Build.Version})
+	wanted := auditor.Options{Options: o, Values: values != nil, Report: v.report != "", Version: c.Build.Version}
+	var folder *sampleFolder
+	if v.folder != "" {
+		var err error
+		if folder, err = newSampleFolder(v.folder); err != nil {
+			return err
+		}
+		defer folder.discard()
+		wanted.Folder = folder
+	}
+	outcome, err := auditor.Verify(ctx, in.File, wanted)
+	if errors.Is(err, sample.ErrSave) {
+		return err
+	}
 	if err != nil {
 		return in.wrapReadError(err)
 	}
 	shown := &verdictOutput{File: in.name, Outcome: outcome}
+	if outcome.Files != nil {
+		if shown.SampleFile, err = folder.commit(outcome.Files); err != nil {
+			return err
+		}
+	}
 	if outcome.Good {
 		err = v.save(shown, values, state)
 	} else {
@@ -201,6 +233,12 @@ func (v *verifyOptions) check(args []string) error {
 		return cli.Usagef("requires --trust FILE")
 	case v.tolerance <= 0:
 		return cli.Usagef("--clock-tolerance must be above 0, not %s", v.tolerance)
+	case v.sample != "" && v.secret == "":
+		return cli.Usagef("--sample needs --secret FILE")
+	case v.folder != "" && v.sample == "":
+		return cli.Usagef("--files needs --sample FILE")
+	case v.sample != "" && (v.files.state != "" || v.disclosed != ""):
+		return cli.Usagef("leave out --state and --disclosed: a sample's checkpoint is in your request, and --files writes its contents")
 	case v.disclosed != "" && v.secret == "":
 		return cli.Usagef("--disclosed needs --secret FILE")
 	case args[0] == "-" && (v.files.trust == "-" || v.secret == "-") || v.files.trust == "-" && v.secret == "-":

@@ -36,7 +36,8 @@ Example:
 		Manual: `
 Each period is a number of months (18m) or years (5y). The period for results must be 5
 to 10 years. When it ends, all of the person's data is erased. Pictures and templates
-can have shorter periods, of at least one month.
+can have shorter periods, of at least one month. Recordings are kept as long as pictures,
+unless --recordings gives them a period of their own.
 
 Setting retention periods for the first time, or shortening a period, requires four-eyes
 approval ('retention approve'). Such a change takes effect a day after it is approved.
@@ -140,7 +141,7 @@ func (o *retentionOptions) runUndo(ctx context.Context, c *cli.Call, n *client.C
 
 func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []string) error {
 	var given *api.RetentionPeriods
-	if c.IsSet("pictures") || c.IsSet("templates") || c.IsSet("results") {
+	if c.IsSet("pictures") || c.IsSet("templates") || c.IsSet("results") || c.IsSet("recordings") {
 		given = &o.periods
 	}
 	n, err := c.Node.Client()
@@ -172,21 +173,22 @@ func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []stri
 
 // definePeriods defines the flags that take a period such as 18m or 5y, in months.
 func definePeriods(fs *flag.FlagSet, p *api.RetentionPeriods) {
-	period := func(months *int, name, usage string) {
-		*months = 60
+	*p = api.RetentionPeriods{Pictures: 60, Templates: 60, Results: 60}
+	period := func(set func(months int), name, usage string) {
 		fs.Func(name, usage, func(text string) error {
 			unit := map[string]int{"m": 1, "y": 12}[text[max(0, len(text)-1):]]
 			n, err := strconv.Atoi(text[:max(0, len(text)-1)])
 			if err != nil || unit == 0 || n < 1 || n > 1200 {
 				return errors.New("expected a number of months or years like 18m or 5y")
 			}
-			*months = n * unit
+			set(n * unit)
 			return nil
 		})
 	}
-	period(&p.Pictures, "pictures", "keep pictures for this `TIME` (default: 5y)")
-	period(&p.Templates, "templates", "keep faces in the gallery for this `TIME` (default: 5y)")
-	period(&p.Results, "results", "keep results for this `TIME`, then erase the person (default: 5y)")
+	period(func(n int) { p.Pictures = n }, "pictures", "keep pictures for this `TIME` (default: 5y)")
+	period(func(n int) { p.Templates = n }, "templates", "keep faces in the gallery for this `TIME` (default: 5y)")
+	period(func(n int) { p.Results = n }, "results", "keep results for this `TIME`, then erase the person (default: 5y)")
+	period(func(n int) { p.Recordings = &n }, "recordings", "keep recordings for this `TIME` (default: as long as pictures)")
 }
 
 func describePeriods(p *api.RetentionPeriods) string {
@@ -196,7 +198,11 @@ func describePeriods(p *api.RetentionPeriods) string {
 		}
 		return cli.Plural(months, "month")
 	}
-	return fmt.Sprintf("pictures %s, templates %s, results %s", name(p.Pictures), name(p.Templates), name(p.Results))
+	text := fmt.Sprintf("pictures %s, templates %s, results %s", name(p.Pictures), name(p.Templates), name(p.Results))
+	if p.Recordings != nil {
+		text += ", recordings " + name(*p.Recordings)
+	}
+	return text
 }
 
 // RetentionSummary formats the retention periods on one line.
@@ -218,8 +224,11 @@ func describeRetention(r *api.Retention) string {
 		w.Field("proposed", describePeriods(&p.Periods))
 		w.Fieldf("by", "%s, %s", p.ProposedBy, cli.FormatTime(p.ProposedAt))
 		if p.ApprovedBy == nil {
-			w.Fieldf("waits for", "another person: 'gatehouse retention approve --pictures %dm --templates %dm --results %dm'",
-				p.Periods.Pictures, p.Periods.Templates, p.Periods.Results)
+			flags := fmt.Sprintf("--pictures %dm --templates %dm --results %dm", p.Periods.Pictures, p.Periods.Templates, p.Periods.Results)
+			if months := p.Periods.Recordings; months != nil {
+				flags += fmt.Sprintf(" --recordings %dm", *months)
+			}
+			w.Fieldf("waits for", "another person: 'gatehouse retention approve %s'", flags)
 		} else {
 			w.Field("approved by", *p.ApprovedBy)
 			w.Field("takes effect", cli.FormatTime(cli.ValueOr(p.EffectiveAt, time.Time{})))
@@ -250,6 +259,9 @@ func describeDueDeletion(u *api.SubjectDue, until time.Time) string {
 		var some []string
 		if !u.PicturesAt.After(until) {
 			some = append(some, cli.Plural(u.Pictures, "picture"))
+		}
+		if u.RecordingsAt != nil && !u.RecordingsAt.After(until) {
+			some = append(some, cli.Plural(cli.ValueOr(u.Recordings, 0), "recording"))
 		}
 		if !u.TemplatesAt.After(until) {
 			some = append(some, cli.Plural(u.Templates, "template"))
