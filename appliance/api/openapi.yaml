@@ -4032,6 +4032,7 @@ paths:
         - {$ref: "#/components/parameters/PurposeHeader"}
       responses:
         "200": {description: The file as it was sent, content: {application/octet-stream: {schema: {type: string, format: binary}}, "video/*": {schema: {type: string, format: binary}}}}
+        "416": {description: The range begins after the end of the file}
         "206": {description: A range of it, content: {application/octet-stream: {schema: {type: string, format: binary}}, "video/*": {schema: {type: string, format: binary}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}

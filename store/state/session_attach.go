@@ -72,8 +72,17 @@ func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts [
 		return refuse(TooManyAttachments)
 	}
 	a.answer.Id = e.Id
-	first := &command.Evidence{Id: e.Id, Slot: AttachmentSlot(e.Id), Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size,
-		AddedNs: a.ProposedAtNs, About: e.About, By: a.Actor}
+	first := &command.Evidence{
+		Id:      e.Id,
+		Slot:    AttachmentSlot(e.Id),
+		Class:   e.Class,
+		Blob:    e.Blob,
+		Stored:  e.Stored,
+		Size:    e.Size,
+		AddedNs: a.ProposedAtNs,
+		About:   e.About,
+		By:      a.Actor,
+	}
 	if err := a.appendEvidence(s, first); err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func Refusal(r state.Refusal) error {
 	case state.CustomerImportState:
 		return problem.New(problem.ImportClosed, "the import awaits a second person, is undone, is older than %d days, or is for other files", state.ImportDays)
 	case state.NoAttachment:
-		return problem.New(problem.NotFound, "the attachment does not exist").WithAdvice("list the customer's attachments again")
+		return problem.New(problem.NotFound, "the attachment does not exist").WithAdvice("list the attachments again, in the customer's record")
 	case state.NotLinked:
 		return problem.New(problem.BadValue, "the subject is not linked to an earlier one").
 			WithAdvice("of two linked subjects, name the one that was joined to the other")

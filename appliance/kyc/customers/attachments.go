@@ -67,7 +67,7 @@ func attachmentPlace(evidence string) keys.FieldLocation {
 // Attach stores a PDF or a picture with a decided session or a monitoring record, or a recording with any session that is kept. The
 // file is never decoded. An operator adds only recordings.
 func (s *Service) Attach(ctx context.Context, c access.Caller, session string, info AttachmentInfo, file io.Reader) (*Attachment, error) {
-	info.Name = strings.TrimSpace(info.Name[strings.LastIndexAny(info.Name, `/\`)+1:]) // some browsers send the whole path
+	info.Name = withoutFolders(info.Name)
 	if info.Name == "" || !utf8.ValidString(info.Name) || utf8.RuneCountInString(info.Name) > maxAttachmentName ||
 		strings.ContainsFunc(info.Name, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }) {
 		return nil, problem.New(problem.BadValue, "the name must have 1 to %d characters, and no control characters", maxAttachmentName).WithField("name")
@@ -103,6 +103,17 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 		}
 	}
 	return s.findAttachment(ctx, c.Tenant, row.Id, attachment)
+}
+
+// withoutFolders returns the last element of a file's path, which some browsers send whole. Any other name keeps its slashes,
+// because people put dates into them.
+func withoutFolders(name string) string {
+	name = strings.TrimSpace(name)
+	last := name[strings.LastIndexAny(name, `/\`)+1:]
+	if ending := path.Ext(last); strings.ContainsFunc(ending, unicode.IsLetter) && !strings.Contains(ending, " ") {
+		return strings.TrimSpace(last)
+	}
+	return name
 }
 
 // admitAttachment refuses a file before it is received, or settles whether it is internal.
@@ -211,11 +222,11 @@ func (s *Service) findAttachment(ctx context.Context, tenant, session, attachmen
 
 // FileName returns the attachment's name with the ending of its real format, so that no system runs it as something else.
 func (a *Attachment) FileName() string {
-	ending := records.FileEnding(a.Class)
-	if has := strings.ToLower(path.Ext(a.Name)); has == "."+ending || has == ".jpg" && ending == "jpeg" || has == ".tif" && ending == "tiff" {
-		return a.Name
+	name, ending := strings.NewReplacer("/", "-", `\`, "-").Replace(a.Name), records.FileEnding(a.Class)
+	if has := strings.ToLower(path.Ext(name)); has == "."+ending || (has == ".jpg" && ending == "jpeg") || (has == ".tif" && ending == "tiff") {
+		return name
 	}
-	return a.Name + "." + ending
+	return name + "." + ending
 }
 
 // OpenAttachment opens an attachment at a position. It records the access in the audit log before it returns; that of a recording

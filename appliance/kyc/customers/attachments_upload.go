@@ -65,7 +65,7 @@ func (u *attachmentUpload) begin() error {
 	}
 	if u.class = recordingType(head); u.class == "" {
 		return problem.New(problem.NotAPicture, "the file is empty, or neither a recording (MP4, MOV or WebM) nor in one of the formats %s",
-			format.Names()).WithField("file").WithAdvice("save or print a document as a PDF, and convert a recording to MP4")
+			format.Names()).WithField("file").WithAdvice("send the file itself, and no form; convert a recording to MP4, and a document to PDF")
 	}
 	u.isRecording = true
 	return nil

@@ -87,7 +87,8 @@ func retention(p *command.Periods) []document.Block {
 		recordings = months(p.Recordings)
 	}
 	return []document.Block{document.Paragraph("These periods begin when your relationship ends, or otherwise with your last verification."),
-		factsOf("Pictures and documents", months(p.Pictures), "Video recordings", recordings, "Face template", months(p.Templates), "All other data", months(p.Results))}
+		factsOf("Pictures and documents", months(p.Pictures), "Video recordings", recordings,
+			"Face template", months(p.Templates), "All other data", months(p.Results))}
 }
 
 func inWords(code string) string { return strings.ReplaceAll(code, "_", " ") }

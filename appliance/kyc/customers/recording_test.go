@@ -29,7 +29,7 @@ func TestRecordingIsReadFromAnyPositionAndLoggedOnce(t *testing.T) {
 	s, file := b.Onboard("K-1", emeka), banktest.Recording(2*state.PartBytes+5)
 	a := b.Record(s, file)
 	assert.EqualValues(t, len(file), a.Bytes(), "its size")
-	assert.Equal(t, "call.mp4", a.FileName(), "its name")
+	assert.Equal(t, "Call of 4-1-2027.mp4", a.FileName(), "its name")
 
 	reviewer := b.Reviewer
 	watch := func(purpose string) {
@@ -115,7 +115,8 @@ func TestRecordingsCanHaveTheirOwnRetention(t *testing.T) {
 			free, held := b.Onboard("K-1", emeka), b.Onboard("K-2", banktest.Ingrid)
 			b.Record(free, banktest.Recording(state.PartBytes+1))
 			b.Record(held, banktest.Recording(state.PartBytes+1))
-			b.Cluster.Do(command.Type_SET_HOLD, kyctest.Bank, &command.SetHold{Hold: &command.Hold{Object: held.Id, Subject: held.Subject, Reason: []byte("x")}})
+			hold := &command.Hold{Object: held.Id, Subject: held.Subject, Reason: []byte("sealed")}
+			b.Cluster.Do(command.Type_SET_HOLD, kyctest.Bank, &command.SetHold{Hold: hold})
 			c.periods.Templates, c.periods.Results = 60, 60
 			b.KeepFor(c.periods)
 			b.Pass(62 * 24 * time.Hour)

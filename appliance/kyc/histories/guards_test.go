@@ -22,7 +22,7 @@ var guards = []guard{
 	{"B", "appliance/kyc/standing/assess.go", "s.checkChanges, ", ""},
 	{"C", "appliance/kyc/screening/coverage.go", "j *command.Judgement) (bool, error) {", "j *command.Judgement) (bool, error) { return false, nil"},
 	{"D", "appliance/kyc/screening/rescreen_customer.go", "f.through == nil {", "f.through == nil || s.State == state.Rejected {"},
-	{"E", "appliance/kyc/customers/attachments.go", "!info.Internal && !info.Disclose", "false"},
+	{"E", "appliance/kyc/customers/attachments.go", "!file.info.Internal && !file.info.Disclose", "false"},
 	{"F", "appliance/kyc/standing/assess.go", "isSpared || o.Victim", "false"},
 	{"G", "store/state/subject_erase.go", "a.unmark(s)", ""},
 	{"H", "appliance/kyc/customers/imported.go", "slices.MinFunc(dates", "slices.MaxFunc(dates"},

@@ -47,7 +47,12 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 	if err != nil {
 		return err
 	}
-	m = m.WithPresence(measurement.Presence{Origin: records.Origin(v.session), Attended: v.session.Attended, Tries: tries, HasRecording: state.HasRecording(v.session)})
+	m = m.WithPresence(measurement.Presence{
+		Origin:       records.Origin(v.session),
+		Attended:     v.session.Attended,
+		Tries:        tries,
+		HasRecording: state.HasRecording(v.session),
+	})
 	v.result, err = m.WithConnectorAnswers(v.answers).WithPolicy(&v.policy.Policy).Decide(ctx, searchResult)
 	return err
 }

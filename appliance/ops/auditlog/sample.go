@@ -75,7 +75,7 @@ func (s *Service) drawSample(ctx context.Context, c access.Caller, name string, 
 type sessionTrail struct {
 	within []*audit.Leaf
 	known  []string // the evidence that has come up to its end, also in earlier epochs
-	later  []string // proofs of what later epochs have deleted
+	later  []string // proofs of what later epochs have decided or deleted
 }
 
 // samplePieces returns the pieces of a session, and the number of its first event, or 0 if it began in an earlier epoch.
@@ -155,7 +155,7 @@ func (s *Service) readSessionTrail(ctx context.Context, tenant, name string, to 
 
 func (s *Service) addLaterProof(to *sessionTrail, t *Trail, e Event) (err error) {
 	deleting := []audit.Action{audit.SubjectEraseRestrict, audit.SessionDetach, audit.RetentionDelete, audit.SessionAttach}
-	if !slices.Contains(deleting, e.Action) {
+	if !slices.Contains(deleting, e.Action) && sample.OutcomeOf(e.Leaf) == "" {
 		return nil
 	}
 	log, p := s.State.Log(t.log), audit.Proof{Index: e.Seq}

@@ -105,7 +105,8 @@ func (s *Service) copyEvidence(ctx context.Context, w io.Writer, row *command.Se
 	if !records.IsUnreadable(err) {
 		return err
 	}
-	if now, failed := s.Store.Session(row.Tenant, row.Id); failed == nil && state.EvidenceIn(now, e.Slot).GetId() != e.Id && state.EvidenceIn(row, e.Slot) == e {
+	has := func(x *command.Session) bool { return state.EvidenceIn(x, e.Slot).GetId() == e.Id }
+	if now, failed := s.Store.Session(row.Tenant, row.Id); failed == nil && has(row) && !has(now) {
 		return problem.New(problem.Busy, "evidence of the sample was deleted during the export").WithAdvice("export it again")
 	}
 	s.Store.Log.Warn("evidence of an auditor's sample is lost", "session", row.Id, "evidence", e.Id, "error", err)

@@ -73,7 +73,8 @@ func (e *engagement) request(since time.Time, outcome string, customers int) *sa
 	require.NoError(e.t, err)
 	root, err := audit.Root(head.Size, log)
 	require.NoError(e.t, err)
-	r, err := sample.ParseRequest(fmt.Appendf(nil, "log %s\nevents %d\nroot %s\nfirst_day %s\nlast_day %s\noutcome %s\ncustomers %d\nnonce 7f3a9c41d2e8b650-%[2]d",
+	r, err := sample.ParseRequest(fmt.Appendf(nil,
+		"log %s\nevents %d\nroot %s\nfirst_day %s\nlast_day %s\noutcome %s\ncustomers %d\nnonce 7f3a9c41d2e8b650-%[2]d",
 		head.Origin, head.Size, root, since.UTC().Format(time.DateOnly), e.Cluster.Now().UTC().Format(time.DateOnly), outcome, customers))
 	require.NoError(e.t, err, "the request")
 	return r
@@ -181,15 +182,31 @@ func TestSampleShowsWhatIsGoneWithItsProof(t *testing.T) {
 	assert.Equal(t, want, e.audit(r).Sample.Items, "after the pictures' retention")
 }
 
-func TestSampleOfAClosedLogProvesLaterErasures(t *testing.T) {
+func TestSampleExplainsDiscardedSelfiesAndFrames(t *testing.T) {
+	e := newEngagement(t)
+	start := e.Cluster.Now()
+	e.AgreeSettings("discard: {selfie: true}")
+	s := e.Bank.Create(state.KindIdentity, "K-1")
+	frame := banktest.Emeka.Selfie()
+	frame.Slot = state.FramePrefix + "1"
+	e.Submit(s, banktest.Emeka.Passport(), banktest.Emeka.Selfie(), frame)
+	e.Pass(time.Minute)
+	assert.Equal(t, map[sample.Status]int{sample.Verified: 2, sample.Deleted: 2}, e.audit(e.request(start, "any", 1)).Sample.Items, "items")
+}
+
+func TestSampleOfAClosedLogProvesLaterEvents(t *testing.T) {
 	e := newEngagement(t)
 	start := e.Cluster.Now()
 	e.Onboard("K-1", banktest.Emeka)
-	erased := e.Onboard("K-2", banktest.Ingrid)
-	r := e.request(start, "any", 25)
+	erased, open := e.Onboard("K-2", banktest.Ingrid), e.OpenCase("K-3", banktest.Yuki)
+	r, approved := e.request(start, "any", 25), e.request(start, "approved", 25)
 	e.Cluster.Do(command.Type_START_EPOCH, "", &command.StartEpoch{Epoch: 2, Reason: "quorum_lost"})
 	require.NoError(t, e.Erase(erased), "erasing")
-	assert.Equal(t, map[sample.Status]int{sample.Verified: 3, sample.Erased: 3}, e.audit(r).Sample.Items, "items")
+	e.Approve(e.Officer, open, "confirmed")
+	got := e.audit(r)
+	assert.Equal(t, map[sample.Status]int{sample.Verified: 6, sample.Erased: 3}, got.Sample.Items, "items")
+	assert.Contains(t, string(got.Files), "voted approved, as confirmed. That decided it", "a vote in the later epoch")
+	assert.Contains(t, strings.Join(e.audit(approved).Notes, "\n"), "1 verification of the period stood in review", "the notes on the approved")
 }
 
 func TestTamperedSampleIsNamed(t *testing.T) {

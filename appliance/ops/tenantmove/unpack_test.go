@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/offline/unpack"
+	"gatehouse/store/state"
 )
 
 func TestUnpackDecryptsFindingsAndImports(t *testing.T) {
@@ -21,6 +22,8 @@ func TestUnpackDecryptsFindingsAndImports(t *testing.T) {
 	customer := banktest.Emeka.Row("K-3")
 	customer.Risk = "high"
 	imported, _ := bank.Import(customer)
+	recording := banktest.Recording(3*state.PartBytes + 1)
+	bank.Record(impostor, recording)
 
 	w := newWorldOn(t, bank.Cluster)
 	var file bytes.Buffer
@@ -45,5 +48,6 @@ func TestUnpackDecryptsFindingsAndImports(t *testing.T) {
 	assert.Regexp(t, `"reasons": \[\s+"\w+`, read("subjects/*/"+impostor.Id+"/finding.json"), "the impostor's finding")
 	assert.Empty(t, read("subjects/*/"+erased.Id+"/finding.json"), "the erased person's finding")
 	assert.Contains(t, read("subjects/*/*/session.json"), `"risk": "high"`, "the imported customer's record")
+	assert.True(t, read("subjects/*/*/attachment_*.mp4") == string(recording), "the recording, in one file")
 	assert.Contains(t, read("customer-imports.jsonl"), imported, "the list of imports")
 }

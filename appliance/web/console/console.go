@@ -143,7 +143,8 @@ func (v *requestContext) serveAsset() error {
 func contentSecurityPolicy(nonce string) string {
 	return strings.Join([]string{
 		"default-src 'none'", "script-src 'nonce-" + nonce + "'", "style-src 'self'", "img-src 'self'", "media-src 'self'", "connect-src 'self'",
-		"form-action 'self'", "base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'", "report-uri " + reportsPath,
+		"form-action 'self'", "base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'",
+		"report-uri " + reportsPath,
 	}, "; ")
 }
 

@@ -33,30 +33,33 @@ func TestRecordingIsPlayedInTheCase(t *testing.T) {
 	added := branch.Do(t, "POST", path, &appliancetest.Body{Kind: "application/octet-stream", Bytes: file}, "File-Name: call.webm").Want(t, 201)
 	part := officer.Do(t, "GET", path+"/"+added.Text(t, "id"), nil, "Purpose: audit", "Range: bytes=100-199").Want(t, 206)
 	assert.Equal(t, file[100:200], part.Body, "a range")
+	officer.Do(t, "GET", path+"/"+added.Text(t, "id"), nil, "Purpose: audit", "Range: bytes=999999-").Want(t, 416)
 
 	rita := newUser(t, n, home, "Rita", access.Reviewer)
 	at := "/console/cases/" + state.CaseID(s.Id)
+	rita.get(t, at).want(t, 200).lacks(t, "<video")
 	rita.post(t, at+"/claim", nil).want(t, 303)
 	b := openTab(t, n, rita)
 	b.goTo(at)
-	b.Click("#attachments .card-action summary")
-	b.Choose("#attachments input[type=file]", "second.webm", file)
-	b.Run(`document.querySelector("#attachments [name=name]").value = "Second call"; document.querySelector("#attachments [name=name]").form.requestSubmit()`)
-	b.Until(`document.querySelectorAll("video").length === 2`)
+	run := func(script string) { b.waitFor(`(() => { ` + script + `; return true })()`) }
+	b.click("#attachments .card-action summary")
+	b.chooseFile("file", file)
+	run(`document.querySelector("#attachments [name=name]").value = "Second call"`)
+	b.submitAndWait("#attachments .card-action button", `document.querySelectorAll("video").length === 2`)
 	accesses := func() int {
 		var found struct{ Total int }
-		officer.Do(t, "POST", "/v1/audit/searches", appliancetest.JSON(map[string]string{"action": "access.evidence", "object": added.Text(t, "id")})).
+		officer.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(map[string]string{"action": "access.evidence", "object": added.Text(t, "id")})).
 			Want(t, 200).JSON(t, &found)
 		return found.Total
 	}
 	assert.Equal(t, 1, accesses(), "accesses before anybody has pressed play")
 
-	b.Run(`window.video = document.querySelector("video"); video.muted = true; video.play()`)
-	b.Until(`video.currentTime > 0 && video.videoWidth === 160`)
-	b.Run(`video.pause(); video.currentTime = 15`)
-	b.Until(`!video.seeking && video.currentTime === 15`)
-	b.Shot("recording")
-	b.Run(`video.load(); video.play()`)
-	b.Until(`video.currentTime > 0 && video.currentTime < 15`)
+	run(`window.video = document.querySelector("video"); video.muted = true; video.play()`)
+	b.waitFor(`video.currentTime > 0 && video.videoWidth === 160`)
+	run(`video.pause(); video.currentTime = 15`)
+	b.waitFor(`!video.seeking && video.currentTime === 15`)
+	b.waitAndAudit("recording", "true")
+	run(`video.load(); video.play()`)
+	b.waitFor(`video.currentTime > 0 && video.currentTime < 15`)
 	assert.Equal(t, 2, accesses(), "accesses after playing, seeking and loading it again")
 }

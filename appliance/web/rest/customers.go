@@ -145,8 +145,16 @@ func (s *Server) detachSession(r *request, id string, in api.DeletionStep) (*api
 }
 
 func attachmentResponse(a *customers.Attachment) api.Attachment {
-	return api.Attachment{Id: a.Id, Session: a.Session.Id, Name: a.Name, MediaType: a.Class, Bytes: a.Bytes(), Internal: opt.Of(a.Internal),
-		AddedAt: timeFromNs(a.AddedNs), AddedBy: a.By.GetId()}
+	return api.Attachment{
+		Id:        a.Id,
+		Session:   a.Session.Id,
+		Name:      a.Name,
+		MediaType: a.Class,
+		Bytes:     a.Bytes(),
+		Internal:  opt.Of(a.Internal),
+		AddedAt:   timeFromNs(a.AddedNs),
+		AddedBy:   a.By.GetId(),
+	}
 }
 
 func attachmentResult(a *customers.Attachment, err error) (*api.Attachment, error) {

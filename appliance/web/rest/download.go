@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 )
 
 // byteRange is what a Range header asks for. A negative first counts from the end, and a negative last means the end.
@@ -55,7 +54,9 @@ func (s *Server) SendAttachment(w http.ResponseWriter, r *http.Request, c access
 	defer file.Close()
 	first, last := wanted.within(file.Size())
 	if first > last {
-		return problem.New(problem.BadValue, "the range begins after the file's %d bytes", file.Size()).WithField("Range")
+		w.Header().Set("Content-Range", fmt.Sprintf("bytes */%d", file.Size()))
+		w.WriteHeader(http.StatusRequestedRangeNotSatisfiable)
+		return nil
 	}
 	if _, err := file.Seek(first, io.SeekStart); err != nil {
 		return err

@@ -102,10 +102,20 @@ func (s *Server) previewRetention(r *request, params api.PreviewRetentionParams)
 	}
 	out := api.RetentionPreview{Periods: *periodsResponse(p.Periods), Until: p.Until.UTC(), Subjects: []api.SubjectDue{}}
 	for _, u := range p.Subjects {
-		out.Subjects = append(out.Subjects, api.SubjectDue{Subject: u.Subject, EndedAt: timeFromNs(u.EndedNs),
-			PicturesAt: timeFromNs(u.PicturesNs), TemplatesAt: timeFromNs(u.TemplatesNs), ResultsAt: timeFromNs(u.ResultsNs),
-			Sessions: u.Sessions, Pictures: u.Pictures, Bytes: u.Bytes, Templates: u.Templates, OnHold: opt.Of(u.Held),
-			Recordings: opt.Of(u.Recordings), RecordingsAt: opt.If(timeFromNs(u.RecordingsNs), u.Recordings > 0)})
+		out.Subjects = append(out.Subjects, api.SubjectDue{
+			Subject:      u.Subject,
+			EndedAt:      timeFromNs(u.EndedNs),
+			PicturesAt:   timeFromNs(u.PicturesNs),
+			TemplatesAt:  timeFromNs(u.TemplatesNs),
+			ResultsAt:    timeFromNs(u.ResultsNs),
+			Sessions:     u.Sessions,
+			Pictures:     u.Pictures,
+			Bytes:        u.Bytes,
+			Templates:    u.Templates,
+			OnHold:       opt.Of(u.Held),
+			Recordings:   opt.Of(u.Recordings),
+			RecordingsAt: opt.If(timeFromNs(u.RecordingsNs), u.Recordings > 0),
+		})
 	}
 	out.Next = opt.Of(encodeCursor(p.Next))
 	return &out, nil

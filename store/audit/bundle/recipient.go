@@ -90,6 +90,9 @@ func ParseRecipient(text string) (*Recipient, error) {
 func decodeKey(text, prefix string) ([]byte, error) {
 	text = strings.TrimSpace(text)
 	encoded, ok := strings.CutPrefix(text, prefix)
+	if !ok && strings.HasPrefix(text, secretPrefix) {
+		return nil, fmt.Errorf("%w: this is the secret key, which the bank must never have; the auditor creates another, and sends FILE.pub", ErrKey)
+	}
 	if !ok || len(text) > maxKeyText {
 		return nil, fmt.Errorf("%w: too long or missing the prefix %s", ErrKey, prefix)
 	}

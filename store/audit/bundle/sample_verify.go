@@ -30,10 +30,17 @@ func (v *verifier) beginSample() {
 	r := v.o.Request
 	switch {
 	case r != nil && !v.m.hasSample():
-		v.addFinding(stepDraw, CodeDraw, nil, "the bundle has no sample, although you gave a request")
+		v.addSlip("the bundle has no sample, although you gave a request")
 	case v.m.hasSample():
 		v.o.State, v.o.FirstUse = nil, true
 		v.v.HasSample = true
+	}
+}
+
+// addSlip records a finding that is most likely the auditor's own mistake, and so blames nobody.
+func (v *verifier) addSlip(detail string) {
+	if v.addFinding(stepDraw, CodeDraw, nil, "%s", detail) {
+		v.v.Finding.Meaning = "No sample was verified: that takes a bundle with a sample, and the request for it."
 	}
 }
 
@@ -45,7 +52,7 @@ func (v *verifier) readDraw(b []byte) error {
 	}
 	r := v.o.Request
 	if r == nil {
-		v.addFinding(stepDraw, CodeDraw, nil, "the bundle has a sample, which can only be verified with the request that you made")
+		v.addSlip("the bundle has a sample, which can only be verified with the request that you made")
 		return nil
 	}
 	if err := r.Differ(d.Request); err != nil {

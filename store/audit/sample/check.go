@@ -22,6 +22,7 @@ type Sample struct {
 	Request    *Request
 	Population int
 	Customers  int
+	Open       int     // verifications of the period that are left out, because they were in review at the checkpoint
 	Files      []*File // in the order of the draw
 	// IsEarly means that the request's checkpoint precedes the end of its period.
 	IsEarly bool
@@ -248,5 +249,6 @@ func (c *Checker) Finish() (*Sample, error) {
 		f.finish()
 	}
 	c.sample.Population, c.sample.Customers = population, len(drawn)
+	c.sample.Open = c.drawer.countOpen()
 	return &c.sample, nil
 }

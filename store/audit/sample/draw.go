@@ -26,6 +26,7 @@ type Drawer struct {
 type decided struct {
 	subject string
 	fits    bool // its last outcome is the requested one
+	isOpen  bool // that is a review
 }
 
 // NewDrawer returns a Drawer. It must then get all leaves from the start of the period to the request's checkpoint, in order.
@@ -44,8 +45,8 @@ func SessionOf(l *audit.Leaf) string {
 	return text(l, "session")
 }
 
-// outcomeOf returns the outcome that an event gives its session, or "".
-func outcomeOf(l *audit.Leaf) string {
+// OutcomeOf returns the outcome that an event gives its session, or "".
+func OutcomeOf(l *audit.Leaf) string {
 	switch {
 	case l.Result != audit.OK:
 	case l.Action == audit.ReviewOpen:
@@ -58,7 +59,7 @@ func outcomeOf(l *audit.Leaf) string {
 
 // Add takes the next leaf.
 func (d *Drawer) Add(l *audit.Leaf) {
-	r, outcome := d.request, outcomeOf(l)
+	r, outcome := d.request, OutcomeOf(l)
 	if outcome == "" || l.Seq >= r.Events {
 		return
 	}
@@ -69,6 +70,7 @@ func (d *Drawer) Add(l *audit.Leaf) {
 	}
 	if isKnown {
 		one.fits = r.Outcome == outcome || r.Outcome == AnyOutcome
+		one.isOpen = outcome == inReview
 		d.decided[session] = one
 	}
 }
@@ -98,6 +100,16 @@ func (d *Drawer) Draw() (drawn []Customer, population int) {
 		drawn = append(drawn, Customer{slices.Sorted(slices.Values(sessions[t.subject])), t.subject})
 	}
 	return drawn, len(tickets)
+}
+
+// countOpen counts the verifications that are not in the population only because no reviewer has decided them yet.
+func (d *Drawer) countOpen() (n int) {
+	for _, one := range d.decided {
+		if one.isOpen && !one.fits {
+			n++
+		}
+	}
+	return n
 }
 
 // compareDraws returns an error that names the first customer in whom a bundle's sample is not the draw, or nil.

@@ -65,8 +65,8 @@ func (f *File) last(fits func(*audit.Leaf) bool) *audit.Leaf {
 
 // Outcome returns the session's last outcome.
 func (f *File) Outcome() string {
-	if l := f.last(func(l *audit.Leaf) bool { return outcomeOf(l) != "" }); l != nil {
-		return outcomeOf(l)
+	if l := f.last(func(l *audit.Leaf) bool { return OutcomeOf(l) != "" }); l != nil {
+		return OutcomeOf(l)
 	}
 	return ""
 }
@@ -138,7 +138,7 @@ func deletes(l *audit.Leaf, e *Item) bool {
 	case e.Slot == "recording":
 		return counts("recordings")
 	case l.Reason == "discarded":
-		return e.Slot == "selfie" || strings.HasPrefix(e.Slot, "frame")
+		return e.Slot == "selfie" || strings.HasPrefix(e.Slot, "liveness_frame_")
 	}
 	return counts("evidence")
 }

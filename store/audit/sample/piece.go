@@ -42,7 +42,7 @@ type Record struct {
 	Result     string  `json:"result,omitempty"`
 	ResultSalt Salt    `json:"result_r,omitzero"`
 	Values     []Value `json:"values,omitempty"`
-	// Later holds events of the log's later epochs that explain what is gone, as proofs of one record with the leaf as their extra.
+	// Later holds events of the log's later epochs that change the outcome or explain what is gone, as proofs of one record with the leaf as their extra.
 	Later []string `json:"later,omitempty"`
 }
 

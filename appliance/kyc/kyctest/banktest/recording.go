@@ -24,7 +24,7 @@ func Recording(size int) []byte {
 // Record has the operator add a recording to a session.
 func (b *Bank) Record(s *session.Session, file []byte) *customers.Attachment {
 	b.t.Helper()
-	a, err := b.Subjects.Attach(b.t.Context(), b.Operator, s.Id, customers.AttachmentInfo{Name: "call"}, bytes.NewReader(file))
+	a, err := b.Subjects.Attach(b.t.Context(), b.Operator, s.Id, customers.AttachmentInfo{Name: "Call of 4/1/2027"}, bytes.NewReader(file))
 	require.NoError(b.t, err, "adding a recording")
 	return a
 }

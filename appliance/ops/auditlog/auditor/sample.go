@@ -1,24 +1,15 @@
 package auditor
 
 import (
-	"bytes"
 	"cmp"
-	"crypto/sha256"
-	_ "embed"
-	"encoding/base64"
 	"fmt"
-	"html/template"
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
-	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/sample"
-	"gatehouse/ui/printable"
 )
 
 // SampleSummary is what a verdict says of a sample.
@@ -71,6 +62,13 @@ func sampleCaveats(v *bundle.Verdict, s *SampleSummary) (all []string) {
 	if v.Sample.IsEarly {
 		all = append(all, "your checkpoint is from before the end of the period, so later decisions were not in the draw")
 	}
+	if s.Population == 0 {
+		all = append(all, "nobody fits your request, so no file was checked: look at its days and its outcome")
+	}
+	if n := v.Sample.Open; n > 0 {
+		all = append(all, fmt.Sprintf("%s of the period stood in review at your checkpoint, and only the outcome review or any draws those",
+			plural(int64(n), "verification")))
+	}
 	if n := s.Items[sample.NotCommitted]; n > 0 {
 		all = append(all, fmt.Sprintf("%d results or files are marked as not committed: this log has no commitment that could show a change to them", n))
 	}
@@ -116,88 +114,4 @@ func saveIn(f Folder) func(string) (string, io.WriteCloser, error) {
 		w, err := f.Create(name, mediaType)
 		return name, w, err
 	}
-}
-
-//go:embed sample.html
-var sampleLayout string
-
-// renderSample returns the page on which a sample's files are read. It names their content relative to itself.
-func renderSample(v *bundle.Verdict) ([]byte, error) {
-	t, err := template.New("sample").Funcs(template.FuncMap{
-		"day":     func(t time.Time) string { return t.Format(time.DateOnly) },
-		"time":    func(t audit.Time) string { return formatTime(time.Unix(0, int64(t))) },
-		"words":   func(code string) string { return strings.ReplaceAll(code, "_", " ") },
-		"element": func(e *sample.Item) string { return kindOf(e.MediaType).element },
-		"actor":   func(l *audit.Leaf) string { return cmp.Or(v.Names[l.Actor.ID], l.Actor.ID, l.Actor.Type) },
-		"number":  formatNumber,
-		"status":  describeItem,
-		"details": describeEvent,
-		"staff": func(l *audit.Leaf) bool {
-			return l.Action == audit.ReviewDecide || l.Action == audit.ReviewSettle || l.Reason == "identity_entered"
-		},
-	}).Parse(sampleLayout)
-	if err != nil {
-		return nil, err
-	}
-	sum := sha256.Sum256([]byte(printable.Style()))
-	var page bytes.Buffer
-	err = t.Execute(&page, map[string]any{
-		"Style":  template.CSS(printable.Style()),
-		"Policy": "default-src 'none'; img-src 'self' file:; media-src 'self' file:; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'",
-		"Sample": v.Sample,
-		"Good":   v.Good,
-	})
-	return page.Bytes(), err
-}
-
-func formatNumber(x *float64) string {
-	if x == nil {
-		return ""
-	}
-	return strconv.FormatFloat(*x, 'g', 4, 64)
-}
-
-func describeItem(e sample.Item) string {
-	event := func(l *audit.Leaf) string {
-		return fmt.Sprintf("event %d (%s, %s)", l.Seq, l.Action, formatTime(time.Unix(0, int64(l.TS))))
-	}
-	switch e.Status {
-	case sample.Verified:
-		return "Verified against " + event(e.Logged)
-	case sample.NotCommitted:
-		return "Not committed: it is older than the log's commitments, so a change to it would not show"
-	case sample.Erased:
-		return "Erased by " + event(e.Proof)
-	case sample.Deleted:
-		return "Deleted by " + event(e.Proof)
-	case sample.Replaced:
-		return "Replaced: the decision does not rest on it"
-	case sample.Withheld:
-		return "Withheld: an internal attachment"
-	case sample.Changed:
-		return "CHANGED: it is not what " + event(e.Logged) + " has recorded"
-	}
-	return "MISSING: no event explains that"
-}
-
-// describeEvent returns the members of an event that a reader needs, with the values that the sample has opened.
-func describeEvent(f *sample.File, l *audit.Leaf) string {
-	var parts []string
-	if l.Result != audit.OK {
-		parts = append(parts, string(l.Result))
-	}
-	if l.Reason != "" {
-		parts = append(parts, "reason "+l.Reason)
-	}
-	for _, name := range slices.Sorted(maps.Keys(l.Data)) {
-		if name != "session" && !strings.Contains(name, ".") { // signals stand among the checks
-			parts = append(parts, fmt.Sprint(name, " ", l.Data[name]))
-		}
-	}
-	for _, v := range f.Values {
-		if v.Seq == l.Seq && l.Log == f.Decision.Logged.Log {
-			parts = append(parts, v.Field+" "+v.Value)
-		}
-	}
-	return strings.Join(parts, "; ")
 }

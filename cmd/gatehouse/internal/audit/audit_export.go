@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/audit"
+	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
 )
 
@@ -161,6 +162,10 @@ func (e *exportOptions) auditRange() (part api.AuditRange, err error) {
 		return part, err
 	}
 	text := strings.Join(strings.Fields(string(b)), "") // mail programs wrap its long line
+	if _, err := bundle.ParseSecret(text); err == nil { // it must not reach the node
+		_, err = bundle.ParseRecipient(text)
+		return part, &cli.InputError{File: e.recipient, Err: err}
+	}
 	part.Recipient = &text
 	return part, nil
 }

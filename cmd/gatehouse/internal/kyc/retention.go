@@ -149,7 +149,8 @@ func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []stri
 		return err
 	}
 	c.JSONL = c.JSON // one JSON object per line
-	people, pictures, bytes := 0, 0, int64(0)
+	var people, pictures, recordings int
+	var bytes int64
 	for cursor := ""; ; {
 		page, err := n.PreviewRetention(ctx, given, cli.ValueOr(o.until, time.Time{}), cursor)
 		if err != nil {
@@ -157,13 +158,17 @@ func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []stri
 		}
 		for _, u := range page.Subjects {
 			people++
+			recordings += cli.ValueOr(u.Recordings, 0)
 			pictures, bytes = pictures+u.Pictures, bytes+u.Bytes
 			cli.Show(c, &u, func(u *api.SubjectDue) string { return describeDueDeletion(u, page.Until) })
 		}
 		if page.Next == nil {
 			if !c.JSON {
-				fmt.Fprintf(c.Out, "%s, %s, %s; kept: %s\n", cli.Plural(people, "subject"), cli.Plural(pictures, "picture"),
-					cli.GiB(bytes), describePeriods(&page.Periods))
+				files := cli.Plural(pictures, "picture")
+				if recordings > 0 {
+					files += ", " + cli.Plural(recordings, "recording")
+				}
+				fmt.Fprintf(c.Out, "%s, %s, %s; kept: %s\n", cli.Plural(people, "subject"), files, cli.GiB(bytes), describePeriods(&page.Periods))
 			}
 			return nil
 		}

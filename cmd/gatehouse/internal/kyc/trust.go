@@ -29,7 +29,10 @@ Example:
   gatehouse trust status DE`,
 		OwnArgs: true, Run: runTrustStatus,
 	}, {
-		Name: "trust import", Args: "FILE…", Online: true, Summary: "propose certificates or lists for chips or wallets",
+		Name:    "trust import",
+		Args:    "FILE…",
+		Online:  true,
+		Summary: "propose certificates or lists for chips or wallets",
 		Manual: `
 Uploads CSCA master lists, CSCA certificates, CRLs and UIDAI's certificates as they were
 published: DER, PEM, a zip archive, or an LDIF file of the ICAO PKD. Prints what would
