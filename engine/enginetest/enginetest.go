@@ -11,6 +11,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -92,6 +93,7 @@ func Runtime(t testing.TB) onnx.Config {
 			{SOName: "libgcc_s.so.1", Bytes: Asset(t, "libgcc_s.so.1")},
 			{SOName: "libstdc++.so.6", Bytes: Asset(t, "libstdc++.so.6")},
 		},
+		Deadline: time.Hour, // A test's GPU computes on a busy CPU.
 	}
 }
 

@@ -95,6 +95,7 @@ func (q *batchQueue) serve() {
 			return
 		}
 		err := q.runBatch(batch, shape)
+		q.gpu.running.Add(-shape[0])
 		for _, a := range batch {
 			a.err = err
 			close(a.done)
@@ -141,6 +142,7 @@ func (q *batchQueue) nextBatch() (batch []*inferenceRequest, shape []int64) {
 		batch, q.inputs = append(batch, a), append(q.inputs, a.data...)
 	}
 	q.waiting = slices.DeleteFunc(q.waiting, func(a *inferenceRequest) bool { return slices.Contains(batch, a) })
+	q.gpu.running.Add(shape[0])
 	q.gpu.waiting.Add(-shape[0])
 	return batch, shape
 }
@@ -163,6 +165,9 @@ func (q *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 	q.gpu.busy.Add(int64(took))
 	for _, a := range batch {
 		q.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(shape[0]))
+	}
+	if errors.Is(err, ErrLost) { // A call that hangs may still read them.
+		q.inputs = nil
 	}
 	if errors.Is(err, ErrMemoryLimit) { // It gets more when it is loaded again.
 		n.arena.Store(2 * n.arena.Load())

@@ -22,7 +22,7 @@ const (
 )
 
 // ErrLost means that this process can no longer use a GPU. CUDA stops working in a process after an illegal
-// access.
+// access, and a driver that hangs never returns what it holds.
 var ErrLost = errors.New("the device is lost to this process")
 
 // ErrUnusable means that no model can run on a GPU, because its driver is missing or the runtime has no code for it.
@@ -62,15 +62,16 @@ type LoadedModel interface {
 
 // gpu is a Device with its health and statistics.
 type gpu struct {
-	Device
+	*watchedDevice
 	onLost func(device string, cause error)
 	limit  int64 // bytes of its memory that this process may use
 
 	loading  sync.Mutex  // held while networks are placed, loaded or unloaded
 	outdated atomic.Bool // arrange may have work to do
 
-	waiting, batches, pictures, failures, busy atomic.Int64
-	modelFailures                              atomic.Int64 // unlike failures, they leave the other networks ready
+	waiting, running                  atomic.Int64 // pictures
+	batches, pictures, failures, busy atomic.Int64
+	modelFailures                     atomic.Int64 // unlike failures, they leave the other networks ready
 
 	mu             sync.Mutex
 	queues         []*batchQueue
@@ -163,8 +164,8 @@ func healthOf(d Device) *Health {
 }
 
 // checkHealth returns the GPU's health, and suspends it if it has reached its thermal limit.
-func (g *gpu) checkHealth() *Health {
-	h := healthOf(g.Device)
+func (g *gpu) checkHealth(limit time.Duration) *Health {
+	h := g.health(limit)
 	if h != nil && h.ThrottleDegrees > 0 && h.Degrees >= h.ThrottleDegrees {
 		g.suspend(time.Now().Add(gpuCooldown), fmt.Sprintf("temperature is %d °C, and the GPU throttles at %d", h.Degrees, h.ThrottleDegrees))
 	}
@@ -187,7 +188,7 @@ func (g *gpu) status() DeviceStatus {
 		Pictures:       g.pictures.Load(),
 		Failures:       g.failures.Load() + g.modelFailures.Load(),
 		Busy:           time.Duration(g.busy.Load()),
-		Health:         g.checkHealth(),
+		Health:         g.checkHealth(g.deadline / healthDivisor),
 		MemoryLimit:    g.limit,
 		MemoryReserved: contextMemory,
 	}
@@ -218,6 +219,9 @@ func (r *Runtime) AvailableWorkers() int {
 	return n
 }
 
+// backlog returns the pictures that the GPU has not finished. Those that wait would not do: a few callers leave none.
+func (g *gpu) backlog() int64 { return g.waiting.Load() + g.running.Load() }
+
 // pickQueue returns the queue of the least loaded GPU that is ready for an input, or nil if the inference should run
 // on the CPU.
 func (s *Session) pickQueue(shape Shape) (least *batchQueue) {
@@ -227,7 +231,7 @@ func (s *Session) pickQueue(shape Shape) (least *batchQueue) {
 	for _, c := range s.rt.gpus() {
 		l := s.queueOn(c)
 		c.refresh()
-		if n, _ := l.networksFor(shape); n != nil && c.isAvailable() && (least == nil || c.waiting.Load() < least.gpu.waiting.Load()) {
+		if n, _ := l.networksFor(shape); n != nil && c.isAvailable() && (least == nil || c.backlog() < least.gpu.backlog()) {
 			least = l
 		}
 	}
@@ -246,8 +250,9 @@ func (r *Runtime) gpus() []*gpu {
 }
 
 func (r *Runtime) newGPU(d Device) *gpu {
-	c := &gpu{Device: d, onLost: r.onLost}
-	c.limit = memoryLimit(c.checkHealth())
+	c := &gpu{onLost: r.onLost}
+	c.watchedDevice = watch(d, r.deadline, c.recordFailure)
+	c.limit = memoryLimit(c.checkHealth(r.deadline)) // The first call starts the driver, which takes seconds.
 	return c
 }
 

@@ -71,3 +71,10 @@ func (w *Workers) Waiting() int {
 	defer w.mu.Unlock()
 	return len(w.waiting)
 }
+
+// SetDeadline changes Config.Deadline while no device is in use.
+func (r *Runtime) SetDeadline(d time.Duration) {
+	for _, c := range r.gpus() {
+		c.deadline = d
+	}
+}

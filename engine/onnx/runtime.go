@@ -7,6 +7,7 @@
 package onnx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,8 @@ type Config struct {
 	// SuspendedUntil holds, by name, the devices that failed in the previous process and the time until which
 	// they are not used.
 	SuspendedUntil map[string]time.Time
+	// Deadline is how long a device may take for a batch before it counts as lost. Zero means ten seconds.
+	Deadline time.Duration
 	// Lost is called when a device becomes unusable for this process.
 	Lost func(device string, cause error)
 	// Samples returns at least one realistic picture for a task, on which its models are timed and checked. If it is
@@ -59,6 +62,7 @@ type Config struct {
 type Runtime struct {
 	workers  *workerPool
 	onLost   func(device string, cause error)
+	deadline time.Duration
 	dryRun   bool
 	cache    Cache
 	onLoaded func()
@@ -90,6 +94,7 @@ func Open(c Config) (*Runtime, error) {
 		count = runtime.GOMAXPROCS(0)
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
+	r.deadline = cmp.Or(c.Deadline, defaultDeadline)
 	r.dryRun, r.cache, r.onLoaded = c.DryRun, c.Cache, c.Loaded
 	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now
 	if r.now == nil {
