@@ -148,6 +148,8 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "withdrawVote", "correctCase", "dismissFinding": // need a vote, an approval or a finding
 			continue
+		case "getPresentation", "pushStatusLists": // need a wallet or its issuer; getChip and changeTrust take the same paths
+			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",

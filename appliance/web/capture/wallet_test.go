@@ -83,6 +83,7 @@ func TestWalletCountsOnceAndInOneBrowser(t *testing.T) {
 	assert.Equal(t, "approved presented", l.waitForState(t)+" "+outcome(l), "an honest customer")
 	kept := n.Home.Key(t, access.Compliance).Do(t, "GET", "/v1/sessions/"+l.session+"/wallet", nil, "Purpose: audit").Want(t, 200)
 	assert.Contains(t, string(kept.Body), `"sd_jwt":"ey`, "the evidence")
+	assert.Equal(t, 1, appliancetest.Counts(n.Home.Leaves(t))["access.evidence"], "readings in the log")
 
 	l, browser, request = atWallet(t, n, branch)
 	back = phone.Do(t, "POST", request, answerWallet(t, n, request)).Want(t, 200).Text(t, "redirect_uri")

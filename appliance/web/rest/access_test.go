@@ -270,6 +270,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "resetTime": // it needs a wrong time: TestTwoPeopleBringBackASingleNode
 			continue
+		case "getPresentation", "pushStatusLists": // they need a wallet or its issuer: TestWalletCountsOnceAndInOneBrowser, the state's generator
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade
