@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/engine"
+	"gatehouse/engine/cgroup"
 	"gatehouse/engine/pack"
 	"gatehouse/store/audit"
 	"gatehouse/store/keys/hsm"
@@ -124,7 +125,8 @@ func (n *Node) supportSettings() map[string]string {
 		"forward": strings.Join(n.Forward, " "), "webhook_allow": fmt.Sprint(n.WebhookNetworks),
 		"webhook_ca": n.WebhookAuthority, "provider_allow": fmt.Sprint(n.ProviderNetworks), "provider_proxy": fmt.Sprint(n.ProviderProxies),
 		"capture": n.Capture.Listen, "capture_url": n.Capture.URL, "capture_certificate": n.Capture.Certificate, "capture_proxy": fmt.Sprint(n.Capture.Proxies),
-		"processors": fmt.Sprint(runtime.NumCPU()), "gomaxprocs": fmt.Sprint(runtime.GOMAXPROCS(0)),
+		"processors": fmt.Sprint(cgroup.Cores()),
+		"gomaxprocs": fmt.Sprint(runtime.GOMAXPROCS(0)),
 	}
 }
 

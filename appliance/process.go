@@ -2,7 +2,6 @@ package appliance
 
 import (
 	"context"
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -10,13 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/engine/cgroup"
 )
 
 // MaxProcs returns the GOMAXPROCS for a node, which exceeds the number of cores. A goroutine holds a
 // scheduler P while it waits for the disk, and for a long time while it crops pictures, so with one P per
 // core the log and the API wait for inference. At saturation on 2 cores, 8 Ps instead of 2 cut the p95 of an
 // upload from 86 to 38 ms and of a commit from 24 to 15 ms, for 4 % more CPU (make bench).
-func MaxProcs() int { return max(8, 4*runtime.NumCPU()) }
+func MaxProcs() int { return max(8, 4*cgroup.Cores()) }
 
 // ballastSize is the size of the heap ballast in bytes. Go collects when the heap has doubled, and a node's live
 // heap is small: at 5,000 writes a second it collected so often that three nodes used an eighth more CPU

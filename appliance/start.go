@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 
 	"golang.org/x/sync/semaphore"
 
@@ -49,6 +48,7 @@ import (
 	"gatehouse/cluster/peer"
 	"gatehouse/cluster/replica"
 	"gatehouse/cluster/watch"
+	"gatehouse/engine/cgroup"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
@@ -466,7 +466,7 @@ func (n *Node) openAPI() error {
 		Walks:          n.walks,
 		Alarms:         n.watchdog.Alarms,
 		Anomalies:      n.anomalies,
-		CPUs:           func() int { return min(n.engine.Workers(), runtime.NumCPU()) },
+		CPUs:           func() int { return min(n.engine.Workers(), cgroup.Cores()) },
 		Support:        &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail},
 	}
 	n.metrics.RegisterSources(sources)

@@ -2,7 +2,6 @@ package appliance
 
 import (
 	"context"
-	"runtime"
 	"time"
 
 	"gatehouse/appliance/base/task"
@@ -12,6 +11,7 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
+	"gatehouse/engine/cgroup"
 )
 
 // This file lists all background work of a node, in three groups that Run starts and stops at different
@@ -104,7 +104,7 @@ func (n *Node) serviceTasks() []task.Task {
 // isHalfBusy reports whether verifications occupy at least half of the workers, or of the cores if those are fewer.
 func (n *Node) isHalfBusy() bool {
 	s := n.jobs.Stats()
-	return 2*s.Running >= min(s.Workers, runtime.NumCPU())
+	return 2*s.Running >= min(s.Workers, cgroup.Cores())
 }
 
 // busyCores returns how many cores the running verifications can use. Each measures its document and its selfie at once.

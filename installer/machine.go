@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"runtime"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/cpu"
 	"golang.org/x/sys/unix"
+
+	"gatehouse/engine/cgroup"
 )
 
 const (
@@ -30,8 +31,8 @@ const (
 
 func (s Server) checkCPU() Check {
 	const name = "processor"
-	found := fmt.Sprintf("%d cores, ", runtime.NumCPU())
-	if runtime.NumCPU() == 1 {
+	found := fmt.Sprintf("%d cores, ", cgroup.Cores())
+	if cgroup.Cores() == 1 {
 		return warnCheck(name, "1 core", "enough for a test, but log writes compete with verifications: give the server at least two cores")
 	}
 	switch {

@@ -14,13 +14,14 @@ import (
 	"time"
 
 	"gatehouse/appliance/offline"
+	"gatehouse/engine/cgroup"
 	"gatehouse/store/disk"
 )
 
 // AddHost adds information about this server, from the files an operator would be asked to check.
 func (b *SupportBundle) AddHost(version string) {
 	var w bytes.Buffer
-	fmt.Fprintf(&w, "gatehouse %s, %s, %d CPUs\n", version, runtime.Version(), runtime.NumCPU())
+	fmt.Fprintf(&w, "gatehouse %s, %s, %d CPUs\n", version, runtime.Version(), cgroup.Cores())
 	for _, f := range []struct {
 		path  string
 		lines []string // prefixes of the lines to keep; nil keeps all

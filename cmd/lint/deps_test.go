@@ -22,12 +22,12 @@ var mayImport = map[string][]string{
 	"store":     {},
 	"ui":        {"appliance/api"},
 	"cluster":   {"store"},
-	"installer": {"store/disk", "store/keys"},
+	"installer": {"engine/cgroup", "store/disk", "store/keys"},
 
 	// Imports within appliance go one way: each group may use only groups that are listed above it.
 	"appliance/api":     {},
 	"appliance/client":  {"appliance/api", "engine/picture/format"},
-	"appliance/base":    {"engine/picture/format", "store"},
+	"appliance/base":    {"engine/cgroup", "engine/picture/format", "store"},
 	"appliance/kyc":     {"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/capture/language", "ui/document"},
 	"appliance/account": {"appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/ops": {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api",

@@ -3,10 +3,11 @@ package gallery
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"gatehouse/engine/cgroup"
 )
 
 // MaxRows is the maximum size of a gallery. Enrolment beyond it fails.
@@ -69,7 +70,7 @@ func New(c Config) (*Gallery, error) {
 		return nil, fmt.Errorf("%w: a model name and a source of vectors are required", ErrConfig)
 	}
 	if c.Workers <= 0 {
-		c.Workers = runtime.NumCPU()
+		c.Workers = cgroup.Cores()
 	}
 	all := kernels()
 	i := 0

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/engine/cgroup"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -67,9 +67,9 @@ type sample struct {
 
 // New returns a Scheduler without sources.
 func New(c Config) *Scheduler {
-	freeCores := runtime.NumCPU
+	freeCores := cgroup.Cores
 	if c.BusyCores != nil {
-		freeCores = func() int { return runtime.NumCPU() - c.BusyCores() }
+		freeCores = func() int { return cgroup.Cores() - c.BusyCores() }
 	}
 	return &Scheduler{
 		Config: c,
@@ -92,7 +92,7 @@ func (s *Scheduler) Wake() { task.Signal(s.wake) }
 
 // Worker returns a worker for this node's share of a job that another node runs.
 func (s *Scheduler) Worker(tenant string, p Priority) *Worker {
-	return &Worker{turns: s.turns, account: account{tenant, p}, cores: runtime.NumCPU()}
+	return &Worker{turns: s.turns, account: account{tenant, p}, cores: cgroup.Cores()}
 }
 
 // Do runs a job that has no source, because its caller waits for it. It is shown like the others, but is not repeated.

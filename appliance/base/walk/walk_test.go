@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"gatehouse/engine/cgroup"
 )
 
 // The tests run on synctest's clock, on which a step takes exactly as long as it sleeps.
@@ -32,7 +33,7 @@ func newBench(t *testing.T, freeCores int) *bench {
 	b := &bench{}
 	b.free.Store(int64(freeCores))
 	b.Scheduler = New(Config{
-		BusyCores: func() int { return runtime.NumCPU() - int(b.free.Load()) },
+		BusyCores: func() int { return cgroup.Cores() - int(b.free.Load()) },
 		Now:       time.Now,
 		Log:       slog.New(slog.DiscardHandler),
 	})

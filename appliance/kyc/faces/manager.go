@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,7 @@ import (
 
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/engine/cgroup"
 	"gatehouse/engine/gallery"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -76,7 +76,7 @@ func (p *progress) String() string {
 // NewManager returns a Manager without galleries. Call Load to read them.
 func NewManager(c ManagerConfig) *Manager {
 	if c.Workers <= 0 {
-		c.Workers = runtime.NumCPU()
+		c.Workers = cgroup.Cores()
 	}
 	return &Manager{ManagerConfig: c, tenants: map[string]*tenant{}, locked: map[string]bool{}, wake: make(chan struct{}, 1)}
 }

@@ -3,7 +3,6 @@ package models_test
 import (
 	"bytes"
 	"context"
-	"runtime"
 	"slices"
 	"sync"
 	"syscall"
@@ -23,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
+	"gatehouse/engine/cgroup"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
@@ -276,7 +276,7 @@ func BenchmarkSlowdown(b *testing.B) {
 	bank.Store.Walks = walk.New(walk.Config{Now: time.Now, Log: bank.Store.Log, BusyCores: func() int {
 		held.RLock()
 		defer held.RUnlock()
-		return runtime.NumCPU()
+		return cgroup.Cores()
 	}})
 	bank.schedule(leads)
 	var wall, cpu [2]time.Duration

@@ -9,9 +9,10 @@ import (
 	"math"
 	"os"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
+
+	"gatehouse/engine/cgroup"
 )
 
 // errMemory means that a pack does not fit into this node's memory.
@@ -87,32 +88,26 @@ func readMemory(root fs.FS) (free, total uint64) {
 	if kib, ok := readNumber(root, "proc/meminfo", "MemAvailable:"); ok {
 		free = kib << 10
 	}
-	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // absent without cgroups
-	for line := range strings.Lines(string(groups)) {
-		f := strings.SplitN(strings.TrimSpace(line), ":", 3)
-		if len(f) < 3 {
-			continue
-		}
+	for _, group := range cgroup.Groups(root, "memory") {
 		// The page cache counts as usage, but the kernel gives it up on demand.
-		mount, limitFile, usageFile, cache := "sys/fs/cgroup", "memory.max", "memory.current", []string{"active_file", "inactive_file"}
-		if slices.Contains(strings.Split(f[1], ","), "memory") { // cgroup v1
-			mount, limitFile, usageFile = "sys/fs/cgroup/memory", "memory.limit_in_bytes", "memory.usage_in_bytes"
+		limitFile, usageFile := "memory.max", "memory.current"
+		cache := []string{"active_file", "inactive_file"}
+		if group.IsV1 {
+			limitFile, usageFile = "memory.limit_in_bytes", "memory.usage_in_bytes"
 			cache = []string{"total_active_file", "total_inactive_file"}
-		} else if f[1] != "" {
+		}
+		limit, limited := readNumber(root, path.Join(group.Dir, limitFile), "")
+		if !limited {
 			continue
 		}
-		for dir := path.Join(mount, f[2]); strings.HasPrefix(dir, mount); dir = path.Dir(dir) {
-			limit, limited := readNumber(root, path.Join(dir, limitFile), "")
-			if !limited {
-				continue
-			}
-			used, _ := readNumber(root, path.Join(dir, usageFile), "")
-			for _, name := range cache {
-				n, _ := readNumber(root, path.Join(dir, "memory.stat"), name+" ")
-				used -= min(used, n)
-			}
-			free, total = min(free, limit-min(limit, used)), min(total, limit)
+
+		used, _ := readNumber(root, path.Join(group.Dir, usageFile), "")
+		for _, name := range cache {
+			n, _ := readNumber(root, path.Join(group.Dir, "memory.stat"), name+" ")
+			used -= min(used, n)
 		}
+		free = min(free, limit-min(limit, used))
+		total = min(total, limit)
 	}
 	return free, total
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"runtime"
 	"slices"
 	"strconv"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/engine/cgroup"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -29,7 +29,7 @@ const (
 	loadingPause = time.Second
 )
 
-func workers() int { return max(1, runtime.NumCPU()/2) }
+func workers() int { return max(1, cgroup.Cores()/2) }
 
 // Options says what a run does besides screening.
 type Options struct {

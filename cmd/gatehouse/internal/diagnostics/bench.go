@@ -3,10 +3,10 @@ package diagnostics
 import (
 	"context"
 	"flag"
-	"runtime"
 	"sync"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/engine/cgroup"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/gallery/vectors"
 	"gatehouse/engine/specimen"
@@ -85,7 +85,7 @@ func (v *vectorsOptions) run(ctx context.Context, c *cli.Call, args []string) (e
 			return err
 		}
 		part := rows[:min(step, v.Count-at)]
-		cores := runtime.NumCPU()
+		cores := cgroup.Cores()
 		var group sync.WaitGroup
 		for core := range cores {
 			group.Go(func() {

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/engine/cgroup"
 	"gatehouse/engine/gallery"
 )
 
@@ -109,7 +109,7 @@ func (b *galleryBench) check() error {
 		return cli.Usagef("--effort, --m and --construction require --engine graph")
 	}
 	if b.Threads == 0 {
-		b.Threads = runtime.NumCPU()
+		b.Threads = cgroup.Cores()
 	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +20,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
+	"gatehouse/engine/cgroup"
 	"gatehouse/installer"
 )
 
@@ -287,7 +287,7 @@ type machine struct {
 
 // describeMachine returns what can be found out. A missing detail is no reason to discard a measurement.
 func describeMachine(ctx context.Context, withGPUs bool) machine {
-	m := machine{CPU: "unknown CPU", Cores: runtime.NumCPU()}
+	m := machine{CPU: "unknown CPU", Cores: cgroup.Cores()}
 	cpuinfo, _ := os.ReadFile("/proc/cpuinfo")
 	for line := range strings.Lines(string(cpuinfo)) {
 		if key, name, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == "model name" {

@@ -6,11 +6,11 @@ import (
 	"flag"
 	"log/slog"
 	"os"
-	"runtime"
 	"strings"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/engine/cgroup"
 )
 
 // reloader applies changes of the workers and devices in a configuration file to a running node. It applies only what
@@ -76,7 +76,7 @@ func (r *reloader) readChange() (change membership.Capacity, err error) {
 	if _, err := now.loadSettings(); err != nil {
 		return change, err
 	}
-	if workers := cmp.Or(now.call.Workers, runtime.NumCPU()); workers != r.workers {
+	if workers := cmp.Or(now.call.Workers, cgroup.Cores()); workers != r.workers {
 		change.Workers = workers
 	}
 	if now.call.Device != r.device {

@@ -28,6 +28,7 @@ import (
 	"gatehouse/appliance/web/capture"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/internal/assets"
+	"gatehouse/engine/cgroup"
 	"gatehouse/engine/pack"
 	"gatehouse/store/audit"
 )
@@ -232,7 +233,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 	}
 	// Set the number of engine workers before GOMAXPROCS is changed.
 	if c.Workers == 0 {
-		c.Workers = runtime.NumCPU()
+		c.Workers = cgroup.Cores()
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(appliance.MaxProcs())
