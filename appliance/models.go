@@ -32,6 +32,12 @@ func (n *Node) openModels(ctx context.Context) (err error) {
 	if index, _ := n.state.Applied(); n.joined && index == 0 { // the cluster has yet to say which pack it uses
 		return nil
 	}
+	return n.loadPacks(ctx)
+}
+
+// loadPacks loads the packs at the start. A node that is stopped meanwhile does not wait for a GPU, which may take minutes.
+func (n *Node) loadPacks(ctx context.Context) error {
+	defer context.AfterFunc(ctx, n.engine.AbandonDevices)()
 	return n.models.LoadPresent(ctx)
 }
 

@@ -81,6 +81,9 @@ func (n *Node) Run(ctx context.Context) error {
 	stopping, done := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer done()
 	n.beginStop() // make waiting requests return now
+	if n.open.Load() {
+		n.engine.AbandonDevices()
+	}
 	for _, d := range n.httpServers() {
 		d.Shutdown(stopping, n.Log)
 	}

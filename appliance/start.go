@@ -282,7 +282,7 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	if err := n.retryWithLeader(ctx, n.bootstrap); err != nil {
 		return err
 	}
-	if err := n.models.LoadPresent(ctx); err != nil { // the packs may have changed while the node was down
+	if err := n.loadPacks(ctx); err != nil { // the packs may have changed while the node was down
 		return err
 	}
 	if err := n.distributor.Sync(ctx); err != nil { // retried later; until then the API reports the problem

@@ -118,6 +118,9 @@ func (e *Engine) SetDevices(gpus []onnx.Device, both bool) error {
 	return e.runtime.SetDevices(gpus, both)
 }
 
+// AbandonDevices lets a process stop without waiting for a GPU; see onnx.Runtime.AbandonDevices.
+func (e *Engine) AbandonDevices() { e.runtime.AbandonDevices() }
+
 // Begin starts a job of several sequential inferences. The caller must call end when the job is done.
 func (e *Engine) Begin(ctx context.Context) (_ context.Context, end func()) {
 	return e.runtime.Begin(ctx)

@@ -85,7 +85,7 @@ func TestCPUTakesOverFromAGPUThatHangs(t *testing.T) {
 	}
 	done.Wait()
 
-	assert.ErrorIs(t, <-h.lost, onnx.ErrLost)
+	assert.ErrorIs(t, <-h.lost, onnx.ErrHung)
 	assert.Contains(t, rt.Devices()[0].Problem, "has not answered")
 	assert.Equal(t, []float32{1, 1, 1, 1}, input, "the input that the driver still holds")
 	assert.Empty(t, h.entered, "calls after the one that hangs")
@@ -103,7 +103,7 @@ func TestHangIsReportedAfterItsCallerHasLeft(t *testing.T) {
 	<-h.entered
 	cancel()
 	done.Wait()
-	assert.ErrorIs(t, <-h.lost, onnx.ErrLost)
+	assert.ErrorIs(t, <-h.lost, onnx.ErrHung)
 }
 
 func TestModelIsWarmedWithoutAGPUThatHangs(t *testing.T) {
@@ -111,7 +111,7 @@ func TestModelIsWarmedWithoutAGPUThatHangs(t *testing.T) {
 	h.hangsIn.Store("Load")
 	rt.SetDeadline(time.Millisecond)
 	s := warmOnGPU(t, rt, h.standIn)
-	assert.ErrorIs(t, <-h.lost, onnx.ErrLost)
+	assert.ErrorIs(t, <-h.lost, onnx.ErrHung)
 	assert.NoError(t, s.Run(t.Context(), four, count, ignore), "running on the CPU")
 }
 
@@ -125,7 +125,56 @@ func TestHealthCheckDoesNotWaitForTheDriver(t *testing.T) {
 
 	rt.SetDeadline(time.Hour)
 	assert.Nil(t, rt.Devices()[0].Health, "the health while the first check still hangs")
+	assert.Empty(t, rt.Devices()[0].Fault(), "the fault before the deadline")
+
+	rt.SetDeadline(time.Nanosecond)
+	assert.Contains(t, rt.Devices()[0].Fault(), "does not answer", "the fault after the deadline")
+	assert.Equal(t, rt.Cores(), rt.AvailableWorkers(), "workers without the GPU")
+	assert.Empty(t, h.entered, "checks after the one that hangs")
 	assert.Empty(t, h.lost, "lost devices")
+}
+
+func TestStoppingDoesNotWaitForTheDriver(t *testing.T) {
+	for _, method := range []string{"Load", "Run"} {
+		rt, h := withHangingGPU(t)
+		rt.SetDeadline(time.Hour)
+		s := onGPU(t, rt)
+		var done sync.WaitGroup
+		if method == "Run" {
+			require.NoError(t, s.Warm())
+		}
+		h.hangsIn.Store(method)
+		done.Go(func() {
+			assert.NoError(t, s.Warm(), "warming while %s hangs", method)
+			assert.NoError(t, s.Run(t.Context(), four, count, ignore), "the CPU's answer while %s hangs", method)
+		})
+		<-h.entered
+
+		rt.AbandonDevices()
+		done.Wait()
+		assert.NoError(t, s.Close(), "closing while %s hangs", method)
+		assert.Empty(t, rt.Devices()[0].Fault(), "the fault of a GPU that was abandoned in %s", method)
+		assert.Empty(t, h.lost, "lost devices")
+	}
+}
+
+// A call that hangs keeps its thread and its input, so their number must not grow with the work.
+func TestEachModelLeavesAtMostOneCallInTheDriver(t *testing.T) {
+	rt, h := withHangingGPU(t)
+	models := []*onnx.Session{warmOnGPU(t, rt, h.standIn), warmOnGPU(t, rt, h.standIn), warmOnGPU(t, rt, h.standIn)}
+	h.hangsIn.Store("Run")
+	rt.SetDeadline(50 * time.Millisecond)
+	for range 3 {
+		var done sync.WaitGroup
+		for i := range 90 {
+			asks(t.Context(), models[i%len(models)], float32(i), &done, func(err error) { assert.NoError(t, err, "the CPU's answer") })
+		}
+		done.Wait()
+		rt.Rest("gpu:0", time.Time{})
+		require.NoError(t, rt.Settle())
+	}
+	assert.ErrorIs(t, <-h.lost, onnx.ErrHung)
+	assert.LessOrEqual(t, len(h.entered), len(models), "calls in the driver")
 }
 
 // numbered is one of several GPUs.
@@ -169,5 +218,49 @@ func TestBusyCallersUseEveryGPU(t *testing.T) {
 		for _, d := range rt.Devices() {
 			assert.EqualValues(t, 1, d.Pictures, "pictures on %s of %d", d.Name, gpus)
 		}
+	}
+}
+
+// Two callers are always busy, and the batch that began first ends first, as on GPUs of the same speed.
+func TestTwoBusyCallersShareTwoGPUs(t *testing.T) {
+	const inferences = 100
+	var all []*standIn
+	rt, _ := withGPU(t, func(d *standIn, c *onnx.Config) {
+		all = []*standIn{d, {t: t, rt: d.rt}}
+		c.Devices = []onnx.Device{numbered{all[0], 0}, numbered{all[1], 1}}
+	})
+	s := onGPU(t, rt)
+	require.NoError(t, s.Warm())
+	running := make(chan chan struct{}, inferences)
+	for _, d := range all {
+		d.before = func(int64) error {
+			end := make(chan struct{})
+			running <- end
+			<-end
+			return nil
+		}
+	}
+	answered := make(chan error, inferences)
+	ask := func(others int) {
+		go func() { answered <- s.Run(t.Context(), four, count, ignore) }()
+		testwait.For(t, "the inference to run or wait", func() bool {
+			d := rt.Devices()
+			return len(running)+int(d[0].Waiting+d[1].Waiting) > others
+		})
+	}
+	finish := func() {
+		close(<-running)
+		require.NoError(t, <-answered)
+	}
+
+	ask(0)
+	for range inferences - 1 {
+		ask(1)
+		finish()
+	}
+	finish()
+	for _, d := range rt.Devices() {
+		t.Logf("%s: %d of %d", d.Name, d.Pictures, inferences)
+		assert.GreaterOrEqual(t, d.Pictures, int64(inferences*40/100), "pictures on %s", d.Name)
 	}
 }

@@ -109,6 +109,12 @@ func (g *gpu) suspend(until time.Time, problem string) {
 
 // recordFailure suspends the GPU after it failed at work that the CPU could do, and frees its memory.
 func (g *gpu) recordFailure(err error) {
+	if g.isAbandoned() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.lost = true
+		return
+	}
 	g.suspend(time.Now().Add(gpuCooldown), err.Error())
 	g.failures.Add(1)
 	if !errors.Is(err, ErrLost) {
@@ -163,9 +169,12 @@ func healthOf(d Device) *Health {
 	return nil
 }
 
-// checkHealth returns the GPU's health, and suspends it if it has reached its thermal limit.
+// checkHealth returns the GPU's health, and suspends it if it has reached its thermal limit or its driver is silent.
 func (g *gpu) checkHealth(limit time.Duration) *Health {
-	h := g.health(limit)
+	h, isSilent := g.health(limit)
+	if isSilent {
+		g.suspend(time.Now().Add(gpuCooldown), "its driver does not answer a query of its health; check it with 'nvidia-smi'")
+	}
 	if h != nil && h.ThrottleDegrees > 0 && h.Degrees >= h.ThrottleDegrees {
 		g.suspend(time.Now().Add(gpuCooldown), fmt.Sprintf("temperature is %d °C, and the GPU throttles at %d", h.Degrees, h.ThrottleDegrees))
 	}
@@ -251,7 +260,7 @@ func (r *Runtime) gpus() []*gpu {
 
 func (r *Runtime) newGPU(d Device) *gpu {
 	c := &gpu{onLost: r.onLost}
-	c.watchedDevice = watch(d, r.deadline, c.recordFailure)
+	c.watchedDevice = watch(r.wanted, d, r.deadline, c.recordFailure)
 	c.limit = memoryLimit(c.checkHealth(r.deadline)) // The first call starts the driver, which takes seconds.
 	return c
 }

@@ -75,6 +75,8 @@ type Runtime struct {
 	changing sync.Mutex // held by SetDevices
 	devices  atomic.Pointer[[]*gpu]
 	both     atomic.Bool
+	wanted   context.Context // ends with AbandonDevices
+	abandon  context.CancelCauseFunc
 
 	mu     sync.Mutex
 	shared map[string]*sharedSession
@@ -95,6 +97,7 @@ func Open(c Config) (*Runtime, error) {
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
 	r.deadline = cmp.Or(c.Deadline, defaultDeadline)
+	r.wanted, r.abandon = context.WithCancelCause(context.Background())
 	r.dryRun, r.cache, r.onLoaded = c.DryRun, c.Cache, c.Loaded
 	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now
 	if r.now == nil {

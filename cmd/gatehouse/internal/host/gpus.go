@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gatehouse/engine/onnx"
@@ -92,6 +94,24 @@ func (l *gpuFaultLog) save() error {
 		return err
 	}
 	return disk.WriteFile(l.path, append(b, '\n'), 0o600)
+}
+
+// restartUnlessHung returns what a node does when it loses a GPU. CUDA works again only in a new process, so the node
+// calls restart. Once a driver has hung, it stays up and uses the CPU instead: exec and exit both wait for every
+// thread, so a node that closed its ports might never open them again.
+func restartUnlessHung(log *slog.Logger, restart func(error)) func(device string, cause error) {
+	var hasHung atomic.Bool
+	return func(device string, cause error) {
+		if errors.Is(cause, onnx.ErrHung) {
+			hasHung.Store(true)
+		}
+		if hasHung.Load() {
+			log.Error("GPU lost: the node works without it until it is restarted", "device", device, "error", cause)
+			return
+		}
+		log.Error("GPU lost: the node hands over and restarts", "device", device, "error", cause)
+		restart(gpuLostError(device))
+	}
 }
 
 // gpuWithoutPack is a GPU whose libraries are lost or damaged. It refuses every model, which moves them to the CPU and raises the alarm.

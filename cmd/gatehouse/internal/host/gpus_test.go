@@ -1,8 +1,11 @@
 package host
 
 import (
+	"log/slog"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/engine/onnx"
 )
@@ -50,4 +53,13 @@ func TestGPUsRestAfterAFault(t *testing.T) {
 	if l = next(); len(l.Resting) != 0 {
 		t.Errorf("after a power cut: %v", l.Resting)
 	}
+}
+
+func TestNodeDoesNotRestartOnceADriverHangs(t *testing.T) {
+	var restarts []error
+	lose := restartUnlessHung(slog.New(slog.DiscardHandler), func(cause error) { restarts = append(restarts, cause) })
+	lose("cuda:0", onnx.ErrLost)
+	lose("cuda:1", onnx.ErrHung)
+	lose("cuda:2", onnx.ErrLost)
+	assert.Equal(t, []error{gpuLostError("cuda:0")}, restarts, "restarts")
 }

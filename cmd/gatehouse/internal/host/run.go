@@ -276,10 +276,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 			log.Warn("GPU is not used for now: it crashed the previous process", "device", name, "until", until)
 		}
 		r.config.GPUs, r.config.Engine.Runtime.SuspendedUntil = gpus, gpus.Resting
-		r.config.Engine.Runtime.Lost = func(device string, cause error) {
-			log.Error("GPU lost: the node hands over and restarts", "device", device, "error", cause)
-			lose(gpuLostError(device))
-		}
+		r.config.Engine.Runtime.Lost = restartUnlessHung(log, lose)
 	}
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
