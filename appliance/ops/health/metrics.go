@@ -258,41 +258,6 @@ func countMembers(o *membership.Overview, so func(*membership.MemberStatus) bool
 	return float64(n)
 }
 
-// registerDevices registers the metrics of each configured GPU. The set is fixed at startup.
-func (m *Metrics) registerDevices(read func() []onnx.DeviceStatus) {
-	for i, d := range read() {
-		labels := prometheus.Labels{"device": d.Name}
-		m.registerCounter("gatehouse_device_pictures", "Pictures processed on the GPU since the start.", labels,
-			func() float64 { return float64(read()[i].Pictures) })
-		m.registerCounter("gatehouse_device_batches", "Batches run on the GPU since the start.", labels, func() float64 { return float64(read()[i].Batches) })
-		m.registerCounter("gatehouse_device_failures", "Batches that failed on the GPU and fell back to the CPU.", labels,
-			func() float64 { return float64(read()[i].Failures) })
-		m.registerCounter("gatehouse_device_busy_seconds", "Time spent in GPU batches, summed over the models.", labels,
-			func() float64 { return read()[i].Busy.Seconds() })
-		for _, g := range []struct {
-			name, help string
-			value      func(onnx.DeviceStatus, onnx.Health) float64
-		}{
-			{"gatehouse_device_waiting", "Pictures waiting for the GPU.", func(d onnx.DeviceStatus, _ onnx.Health) float64 { return float64(d.Waiting) }},
-			{"gatehouse_device_working", "Whether the node uses the GPU.",
-				func(d onnx.DeviceStatus, _ onnx.Health) float64 { return boolToFloat(d.Problem == "") }},
-			{"gatehouse_device_load", "Recent GPU utilisation as a fraction, as reported by the driver.",
-				func(_ onnx.DeviceStatus, h onnx.Health) float64 { return h.Load }},
-			{"gatehouse_device_memory_used_bytes", "GPU memory in use.", func(_ onnx.DeviceStatus, h onnx.Health) float64 { return float64(h.Used) }},
-			{"gatehouse_device_memory_total_bytes", "Total GPU memory.", func(_ onnx.DeviceStatus, h onnx.Health) float64 { return float64(h.Memory) }},
-			{"gatehouse_device_celsius", "GPU temperature.", func(_ onnx.DeviceStatus, h onnx.Health) float64 { return float64(h.Degrees) }},
-		} {
-			m.registerGauge(g.name, g.help, labels, func() float64 {
-				d, h := read()[i], onnx.Health{}
-				if d.Health != nil {
-					h = *d.Health
-				}
-				return g.value(d, h)
-			})
-		}
-	}
-}
-
 // registerBackup registers the backup's gauges. With two backups, each gauge shows the worse one.
 func (m *Metrics) registerBackup(a *archiver.Archiver) {
 	unix := func(t time.Time) float64 {
