@@ -128,6 +128,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			n.setAlarm(watch.TenantKeyUnchecked, unchecked)
 			n.setAlarm(watch.DeviceFailed, n.gpuProblem())
 			n.setAlarm(watch.QueueLong, n.jobs.DescribeBacklog())
+			n.setAlarm(watch.VerificationStuck, n.jobs.DescribeStuck(time.Now()))
 			age, which := n.screening.OldestList()
 			n.watchdog.SetAlarm(watch.ListStale, age > screening.StaleAfter, which)
 			outdated := n.screening.OutdatedLists()

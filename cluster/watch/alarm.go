@@ -33,6 +33,7 @@ const (
 	BackupNotDrilled    Kind = "backup_not_drilled"
 	DeviceFailed        Kind = "device_failed"
 	QueueLong           Kind = "queue_long"
+	VerificationStuck   Kind = "verification_stuck"
 	ListStale           Kind = "list_stale"
 	ListOutdated        Kind = "list_outdated"
 	TrustStale          Kind = "trust_stale"
@@ -85,7 +86,7 @@ func Kinds() []Kind {
 		ZoneMajority, SlowLink, HSMFailing, KeyFileFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid, RolledBack,
-		TierFailing, QueueLong, WebhookFilling,
+		TierFailing, QueueLong, VerificationStuck, WebhookFilling,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable, JobOverdue}
@@ -150,10 +151,12 @@ func (k Kind) Description() string {
 		return "The backup lacks entries that are more than a minute old, or pictures of more than ten minutes ago. If all servers were lost now, " +
 			"these would be lost too."
 	case DeviceFailed:
-		return "A GPU of this node failed, became too hot or cannot run a model. That work goes to the other devices and to the CPU, which take " +
+		return "A GPU of this node failed, hangs, became too hot or cannot run a model. That work goes to the other devices and to the CPU, which take " +
 			"longer; no verification was lost."
 	case QueueLong:
 		return "More than 1,000 verifications wait for a worker on this node. None is lost, but their results are late."
+	case VerificationStuck:
+		return "A verification has been running on this node for more than two minutes. Its customer waits, and so may those after it."
 	case WebhookFilling:
 		return "A webhook's undelivered events have reached half of its limit. At the limit, the oldest are dropped."
 	case BackupNotDrilled:
@@ -284,9 +287,12 @@ func (k Kind) Advice() string {
 		return "'gatehouse backup status' says why. Check that both folders of the backup are mounted, writable and not full, and that a node is unsealed."
 	case DeviceFailed:
 		return "'gatehouse status' names the GPU and its last error. Check it with 'nvidia-smi'. The node tries it again every minute, and the " +
-			"alarm ends once it works."
+			"alarm ends once it works. After a hang, restart the node."
 	case QueueLong:
 		return "Bring back any node that is away, and postpone batches. 'gatehouse capacity' names the limit. The alarm ends at 500."
+	case VerificationStuck:
+		return "Deal with any other alarm of this node first. If the verification still does not end, run 'systemctl restart gatehouse' there; " +
+			"it then runs again."
 	case BackupNotDrilled:
 		return "A node tries it every week: 'gatehouse backup status' says why that has failed. If it needs more disk space than there is, run " +
 			"'gatehouse backup drill' on another server."

@@ -58,6 +58,10 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-webhooks-queue-is-filling"
 	case QueueLong:
 		return "docs/runbook.md#verifications-are-slow-or-refused"
+	case VerificationStuck:
+		return "docs/runbook.md#a-verification-is-stuck"
+	case DeviceFailed:
+		return "docs/runbook.md#a-gpu-fails-or-is-saturated"
 	case ManyRejections:
 		return "docs/runbook.md#many-verifications-are-rejected"
 	case LoadHigh:

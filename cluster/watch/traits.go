@@ -47,7 +47,7 @@ func (k Kind) FollowsFrom(cause Kind) bool {
 // FollowsFromOutage reports whether the alarm is only a consequence while nothing can be written.
 func (k Kind) FollowsFromOutage() bool {
 	switch k {
-	case VoteWithheld, QueueLong, BackupLate, StandbyLate, RescreeningStalled, RecomputationStalled, JobOverdue:
+	case VoteWithheld, QueueLong, VerificationStuck, BackupLate, StandbyLate, RescreeningStalled, RecomputationStalled, JobOverdue:
 		return true
 	}
 	return false

@@ -84,6 +84,7 @@ type Pool struct {
 	turns    uint64
 	held     map[jobKey]bool          // waiting, deferred or running
 	running  map[string]int           // attempts per session; an earlier one may still be running
+	started  map[jobKey]time.Time     // of the running jobs, also the parked ones
 	parked   map[jobKey]time.Duration // time that running jobs have spent in Park
 	jobs     int                      // number of running jobs, without the parked ones
 	alone    bool                     // a suspect job is running
@@ -106,9 +107,17 @@ func New(c Config) (*Pool, error) {
 	if c.CPU == nil {
 		c.CPU = func() time.Duration { return 0 }
 	}
-	p := &Pool{c: c, waiting: [2]*queue{newQueue(), newQueue()}, shares: [2]shares{{}, {}}, held: map[jobKey]bool{},
-		running: map[string]int{}, parked: map[jobKey]time.Duration{},
-		watchers: map[string]map[chan struct{}]bool{}, service: initialServiceTime}
+	p := &Pool{
+		c:        c,
+		waiting:  [2]*queue{newQueue(), newQueue()},
+		shares:   [2]shares{{}, {}},
+		held:     map[jobKey]bool{},
+		running:  map[string]int{},
+		started:  map[jobKey]time.Time{},
+		parked:   map[jobKey]time.Duration{},
+		watchers: map[string]map[chan struct{}]bool{},
+		service:  initialServiceTime,
+	}
 	p.wake = sync.NewCond(&p.mu)
 	return p, nil
 }
@@ -338,6 +347,7 @@ func (p *Pool) take() (Job, bool) {
 				p.turns++
 				p.shares[i].begin(tenant, p.turns)
 				p.running[j.Session]++
+				p.started[jobKey{j.Session, j.Attempt}] = now
 				p.meterIfIdle()
 				p.jobs++
 				p.alone = j.Suspect
@@ -364,6 +374,7 @@ func (p *Pool) runJob(ctx context.Context, w Worker, j Job) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.jobs--
+	delete(p.started, jobKey{j.Session, j.Attempt})
 	p.shares[queueIndex(j.Batch)].end(j.Tenant)
 	if p.running[j.Session]--; p.running[j.Session] == 0 {
 		delete(p.running, j.Session)

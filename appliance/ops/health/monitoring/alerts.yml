@@ -124,6 +124,14 @@ groups:
           summary: The cluster runs at more than 70 % of its capacity.
           runbook: docs/runbook.md#what-to-buy
           runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#what-to-buy
+      - alert: GatehouseGPUSaturated
+        expr: avg_over_time(gatehouse_device_load[5m]) > 0.9 or min_over_time(gatehouse_device_waiting[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The GPU {{ $labels.device }} of {{ $labels.instance }} has been saturated for 15 minutes."
+          runbook: docs/runbook.md#a-gpu-fails-or-is-saturated
+          runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#a-gpu-fails-or-is-saturated
       - alert: GatehouseGalleryLoading
         expr: gatehouse_gallery_ready == 0
         for: 15m
