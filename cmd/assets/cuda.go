@@ -1,10 +1,7 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
-	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -37,31 +34,4 @@ func (l *lock) cudaList() ([]byte, error) {
 	slices.SortFunc(m.Files, func(a, b file) int { return strings.Compare(a.Name, b.Name) })
 	b, err := json.MarshalIndent(m, "", "  ")
 	return append(b, '\n'), err
-}
-
-// unpackCUDA writes the files of some of the pack's sources into a directory.
-func unpackCUDA(ctx context.Context, c cache, sources []artefact, dir string) error {
-	for i := range sources {
-		a := &sources[i]
-		b, path, err := c.get(ctx, a)
-		if err != nil {
-			return err
-		}
-		found, err := extract(ctx, a, b, path)
-		if err != nil {
-			return err
-		}
-		for k, f := range a.Files {
-			if err := rejectTelemetry(found[k]); err != nil {
-				return fmt.Errorf("%s: %s: %w", a.name(), f.Path, err)
-			}
-			for _, name := range f.Becomes {
-				if err := writeFile(filepath.Join(dir, name), found[k]); err != nil {
-					return err
-				}
-			}
-		}
-		c.log("%s: %s", dir, a.name())
-	}
-	return nil
 }

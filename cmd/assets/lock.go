@@ -26,6 +26,8 @@ type lock struct {
 	Published []published `json:"published,omitempty"`
 	// Tools lists the packages that a release build needs besides Go. They are unpacked unchanged.
 	Tools []artefact `json:"tools"`
+	// Image lists the sources of the libraries that only the container image has. Its files become paths in the image.
+	Image []artefact `json:"image"`
 	// CUDA lists the sources of the CUDA pack.
 	CUDA []artefact `json:"cuda"`
 	// Own lists the repository's files that are copied into the outputs.
@@ -104,7 +106,7 @@ func (l *lock) check() error {
 	if l.Format != 1 {
 		return fmt.Errorf("format %d; this program reads format 1", l.Format)
 	}
-	for _, all := range [][]artefact{l.Artefacts, l.Tools, l.CUDA} {
+	for _, all := range [][]artefact{l.Artefacts, l.Tools, l.Image, l.CUDA} {
 		for i := range all {
 			if err := all[i].check(); err != nil {
 				return err

@@ -17,7 +17,7 @@ import (
 
 const usage = `Usage: go run ./cmd/assets [--lock FILE] [--out DIR] [--cache DIR] [--check]
                            [--models DIR] [--models-url URL] [--tools DIR]
-                           [--cuda DIR] [--provider DIR]
+                           [--cuda DIR] [--provider DIR] [--image DIR]
 
 Fetches what assets.lock pins (pip, npm, apt-get), verifies it, converts it and
 writes it to build/assets. With everything in the cache it needs no network;
@@ -51,6 +51,7 @@ func assets(ctx context.Context, args []string) error {
 	tools := flags.String("tools", "", "unpack the tools of a release's build to this `directory` instead")
 	cuda := flags.String("cuda", "", "unpack the files of the CUDA pack to this `directory` instead")
 	provider := flags.String("provider", "", "unpack only ONNX Runtime's files of the CUDA pack to this `directory` instead")
+	image := flags.String("image", "", "unpack the libraries of the container image to this `directory` instead")
 	flags.Usage = func() {
 		fmt.Fprint(flags.Output(), usage)
 		flags.PrintDefaults()
@@ -77,11 +78,14 @@ func assets(ctx context.Context, args []string) error {
 	if *tools != "" {
 		return l.unpackTools(ctx, c, *tools)
 	}
+	if *image != "" {
+		return unpackFiles(ctx, c, l.Image, *image)
+	}
 	if *cuda != "" {
-		return unpackCUDA(ctx, c, l.CUDA, *cuda)
+		return unpackFiles(ctx, c, l.CUDA, *cuda)
 	}
 	if *provider != "" {
-		return unpackCUDA(ctx, c, slices.DeleteFunc(l.CUDA, func(a artefact) bool { return a.Package != providerPackage }), *provider)
+		return unpackFiles(ctx, c, slices.DeleteFunc(l.CUDA, func(a artefact) bool { return a.Package != providerPackage }), *provider)
 	}
 	source := modelSource{folder: *models, url: *modelsURL, cache: c}
 	if *checkOnly {

@@ -72,3 +72,30 @@ func unpack(ctx context.Context, a *artefact, b []byte, file, to string) error {
 	}
 	return walkTarGz(b, write)
 }
+
+// unpackFiles writes the files that the lock names in some packages into a directory, for the CUDA pack or the image.
+func unpackFiles(ctx context.Context, c cache, sources []artefact, dir string) error {
+	for i := range sources {
+		a := &sources[i]
+		b, path, err := c.get(ctx, a)
+		if err != nil {
+			return err
+		}
+		found, err := extract(ctx, a, b, path)
+		if err != nil {
+			return err
+		}
+		for k, f := range a.Files {
+			if err := rejectTelemetry(found[k]); err != nil {
+				return fmt.Errorf("%s: %s: %w", a.name(), f.Path, err)
+			}
+			for _, name := range f.Becomes {
+				if err := writeFile(filepath.Join(dir, name), found[k]); err != nil {
+					return err
+				}
+			}
+		}
+		c.log("%s: %s", dir, a.name())
+	}
+	return nil
+}

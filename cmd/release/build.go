@@ -24,7 +24,7 @@ type release struct {
 
 func (r release) path(name string) string { return filepath.Join(r.out, name) }
 
-// build writes the program, its documents, a .deb, an .rpm and a bundle of them all. It returns the bundle's name.
+// build writes the program, its documents, a .deb, an .rpm, an image, its chart and a bundle of them all. It returns the bundle's name.
 func (r release) build() (bundle string, err error) {
 	if err := call(nil, "go", "run", "./cmd/assets", "--tools", "build/tools"); err != nil {
 		return "", err
@@ -62,6 +62,9 @@ func (r release) build() (bundle string, err error) {
 		return "", err
 	}
 	if err := r.writePackages(info, epoch); err != nil {
+		return "", err
+	}
+	if err := writeContainerFiles(".", program, info.Version); err != nil {
 		return "", err
 	}
 	files, err := r.contents()
@@ -185,6 +188,7 @@ func (r release) writePackages(info *buildInfo, epoch string) error {
 func (r release) contents() (files []string, err error) {
 	for _, pattern := range []string{
 		r.path("*.deb"), r.path("*.rpm"), r.path("licences"), r.path("release-notes.md"), r.path("manual.tar.gz"), r.path(clientArchive),
+		r.path(imageArchive), r.path(chartArchive),
 		r.path("share/doc/gatehouse/manual/audit/verifier.html"), "LICENSE", "NOTICE",
 		"appliance/ops/health/monitoring/*.yml", "appliance/ops/health/monitoring/*.json",
 	} {
@@ -198,7 +202,7 @@ func (r release) contents() (files []string, err error) {
 }
 
 // reproduce builds the release, and checks that a build in another folder, with an empty cache, gives the same
-// program. A build that differs is kept.
+// program, image and chart. A build that differs is kept.
 func (r release) reproduce() error {
 	if _, err := r.build(); err != nil {
 		return err
@@ -219,8 +223,17 @@ func (r release) reproduce() error {
 	if err := r.compile(sources, program, "GOCACHE="+filepath.Join(again, "cache")); err != nil {
 		return err
 	}
-	if err := call(nil, "cmp", r.path("gatehouse"), program); err != nil {
+	info, err := inspect(program)
+	if err != nil {
 		return err
+	}
+	if err := writeContainerFiles(sources, program, info.Version); err != nil {
+		return err
+	}
+	for _, name := range []string{"gatehouse", imageArchive, chartArchive} {
+		if err := call(nil, "cmp", r.path(name), filepath.Join(again, name)); err != nil {
+			return err
+		}
 	}
 	return os.RemoveAll(again)
 }

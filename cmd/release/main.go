@@ -20,7 +20,8 @@ const usage = `usage:
   go run ./cmd/release keygen NAME FILE       make a release key: FILE, and the public one in FILE.pub
   go run ./cmd/release build [FLAGS]          build a release; the flags are --out DIR, --keys FILE and --version V
   go run ./cmd/release check [TARGET…]        run what a release must pass, or only these targets of it
-  go run ./cmd/release reproduce [FLAGS]      build it twice, and compare the programs
+  go run ./cmd/release reproduce [FLAGS]      build it twice, and compare the programs, images and charts
+  go run ./cmd/release image PROGRAM VERSION  write the container image and the chart beside any build of the program
   go run ./cmd/release field before|now|next  build a release for 'make field'
   go run ./cmd/release bundle PROGRAM FILE…   make build/release/gatehouse-VERSION.bundle, unsigned
   go run ./cmd/release cuda DIR FILE          fetch the CUDA libraries into DIR, and pack them
@@ -41,6 +42,8 @@ func run(args []string) error {
 		return sign(args[1], args[2])
 	case len(args) == 3 && args[0] == "cuda":
 		return cudaPack(args[1], args[2])
+	case len(args) == 3 && args[0] == "image":
+		return writeContainerFiles(".", args[1], args[2])
 	case len(args) >= 2 && args[0] == "bundle":
 		info, err := inspect(args[1])
 		if err == nil {

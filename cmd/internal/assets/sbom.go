@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"runtime/debug"
+	"slices"
 	"strings"
 )
 
@@ -47,7 +48,7 @@ type named struct {
 
 // lockFile is the part of assets.lock that is read here.
 type lockFile struct {
-	Artefacts, Tools []struct {
+	Artefacts, Tools, Image []struct {
 		Kind, Package, Version, SHA256, Licence, Upstream string
 	}
 }
@@ -74,7 +75,7 @@ func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
 		}
 		list.Components = append(list.Components, component{Type: "library", Name: m.Path, Version: m.Version, PURL: "pkg:golang/" + m.Path + "@" + m.Version})
 	}
-	for _, a := range append(pinned.Artefacts, pinned.Tools...) {
+	for _, a := range slices.Concat(pinned.Artefacts, pinned.Tools, pinned.Image) {
 		list.Components = append(list.Components, component{Type: "library", Name: a.Package, Version: a.Version, PURL: purl(a.Kind, a.Package, a.Version),
 			Hashes: []digest{{"SHA-256", a.SHA256}}, Licences: licensed(a.Licence), Origin: a.Upstream})
 	}
