@@ -47,11 +47,10 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	if setUp || n.joined || len(n.directory.Others(n.proposer.Node)) > 0 {
 		return n.registerFirstMember(ctx)
 	}
-	code, hash, err := access.NewCode(n.Rand)
+	hash, err := n.chooseSetupCode()
 	if err != nil {
 		return err
 	}
-	n.setupCode = code
 	if founded {
 		err = n.proposeAsNode(ctx, command.Type_RENEW_CODE, &command.RenewCode{SetupCode: hash[:]},
 			&command.Event{Action: string(audit.KeyCreate), ObjectType: "setup_code", Result: string(audit.OK)})
@@ -68,6 +67,15 @@ func (n *Node) bootstrap(ctx context.Context) error {
 		return err
 	}
 	return n.registerFirstMember(ctx)
+}
+
+// chooseSetupCode returns the hash of the code that 'gatehouse cluster found' holds, or else of a new one for the node to print.
+func (n *Node) chooseSetupCode() (hash [32]byte, err error) {
+	if code, err := datadir.ReadFounding(n.Data); code != "" || err != nil {
+		return access.HashCode(code), err
+	}
+	n.setupCode, hash, err = access.NewCode(n.Rand)
+	return hash, err
 }
 
 // registerFirstMember makes a standalone leader the first member of its cluster, if it has a peer port.

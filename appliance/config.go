@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/keyrotation"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/engine"
 	"gatehouse/engine/cgroup"
 	"gatehouse/engine/pack"
@@ -54,6 +55,10 @@ type Config struct {
 	// Peer is the host:port at which other nodes reach this one, and PeerListen is the listen address if that
 	// differs. Both default to their values at the previous start. Until Peer is set, no node can join.
 	Peer, PeerListen string
+	// Peers, if set, are all nodes of a cluster that starts from one configuration (AwaitCluster).
+	Peers membership.Peers
+	// GroupAccess accepts key files that their group can access, as Kubernetes' fsGroup leaves them.
+	GroupAccess bool
 	// Name is the node's display name. It defaults to the name at the previous start.
 	Name string
 	// Location holds the node's zone, site and country, each of which may be empty.
@@ -118,7 +123,10 @@ func (n *Node) supportSettings() map[string]string {
 		"data": n.Data, "listen": n.Listen, "names": strings.Join(n.Names, " "), "certificate": n.Certificate, "seal_file": n.SealFile,
 		"hsm_library": n.HSM.Library, "hsm_token": n.HSM.Token, "hsm_slot": n.HSM.Slot, "hsm_pin_file": n.HSM.PINFile,
 		"peer": n.Peer, "peer_listen": n.PeerListen, "node_name": n.Name,
-		"zone": n.Location.Zone, "site": n.Location.Site, "country": n.Location.Country,
+		"peers":        strings.Join(n.Peers.Addresses, " "),
+		"peers_secret": n.Peers.SecretFile,
+		"group_access": fmt.Sprint(n.GroupAccess),
+		"zone":         n.Location.Zone, "site": n.Location.Site, "country": n.Location.Country,
 		"queue": fmt.Sprint(n.Queue), "stall": n.Stall.String(), "reserve_bytes": fmt.Sprint(n.Reserve), "workers": fmt.Sprint(n.engine.Workers()),
 		"applicant_days": fmt.Sprint(n.Attempts.Keep.Hours() / 24), "applicant_documents": fmt.Sprint(n.Attempts.Documents),
 		"accept_specimens": fmt.Sprint(n.AcceptSpecimens), "demo": fmt.Sprint(n.Demo), "fonts_dir": n.FontsDir,

@@ -46,6 +46,14 @@ func (n *Node) openKeys() error {
 	if err := n.updateNodeFile(f); err != nil {
 		return err
 	}
+	if err := keys.AllowGroupAccess(n.Data, n.GroupAccess); err != nil {
+		return err
+	}
+	if n.Peers.IsSet() {
+		if err := datadir.MarkKeyOwner(n.SealFile, n.keyOwner()); err != nil {
+			n.Log.Warn("if this node loses its data, it cannot join again by itself", "error", err, "next", "make the key's volume writable")
+		}
+	}
 	if n.seal != nil { // from the node that this one succeeds
 		return nil
 	}

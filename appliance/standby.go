@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/https"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -41,6 +42,9 @@ func runStandby(ctx context.Context, c Config, damage error, listening func(addr
 	// The settings of the future node are checked now, and not in the middle of a disaster.
 	if _, refusals := c.validate(); len(refusals) > 0 {
 		return nil, refusals[0]
+	}
+	if err := keys.AllowGroupAccess(c.Data, c.GroupAccess); err != nil {
+		return nil, err
 	}
 	s, err := offline.OpenStandby(ctx, offline.StandbyConfig{Data: c.Data, SealFile: c.SealFile, HSM: c.HSM, Reserve: c.Reserve, Every: c.BackupEvery / 5,
 		Watch: 6 * c.BackupEvery, Log: c.Log, Now: c.Now, Damage: damage})

@@ -119,7 +119,7 @@ func (n *Node) lockDirectory() (err error) {
 		return err
 	}
 	if _, err := os.Lstat(filepath.Join(n.Data, "node.json")); errors.Is(err, os.ErrNotExist) && !datadir.IsStandby(n.Data) {
-		if err := datadir.CheckNeverMember(n.Data, n.SealFile); err != nil { // first, because the key file's refusal has other advice
+		if err := n.checkMayFound(); err != nil { // first, because the key file's refusal has other advice
 			return err
 		}
 	}
@@ -213,6 +213,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		Release:         n.Version,
 		Address:         n.Peer,
 		Name:            n.Name,
+		Peers:           n.Peers,
 		Raft:            n.raft,
 		State:           n.state,
 		Keys:            n.seal,

@@ -64,14 +64,18 @@ func (c *Config) validate() (*datadir.NodeFile, settingErrors) {
 	var all settingErrors
 	var node *datadir.NodeFile
 	err := checkDataDir(c.Data)
-	standby := datadir.IsStandby(c.Data) // it has its keys, and will be a node with these settings
-	if err == nil && !standby {
+	standby := datadir.IsStandby(c.Data)                          // it has its keys, and will be a node with these settings
+	unfinished := c.Peers.IsSet() && datadir.IsUnfinished(c.Data) // AwaitCluster repeats a join, and waits for a restore
+	if err == nil && !standby && !unfinished {
 		node, err = datadir.ReadNode(c.Data)
 	}
 	all.add("data", err)
+	if c.Peers.IsSet() {
+		all = append(all, c.checkPeers()...)
+	}
 	if node != nil {
 		c.Peer, c.PeerListen, c.Name = cmp.Or(c.Peer, node.Peer), cmp.Or(c.PeerListen, node.PeerListen), cmp.Or(c.Name, node.Name)
-	} else if err == nil && !standby {
+	} else if err == nil && !standby && !c.Peers.IsSet() {
 		all.add("seal-file", c.checkFirstKeyFile())
 	}
 	if cert, exists := c.apiCertificate(); exists && (c.Certificate != "" || err == nil) {
@@ -165,6 +169,11 @@ func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
 	}
 	if _, err := c.HSM.PINWritten(); err != nil && c.HSM.IsSet() {
 		all.add("hsm-pin-file", fmt.Errorf("%w: the node cannot log in to its HSM", err))
+	}
+	if node != nil && c.Peers.IsSet() {
+		if _, err := c.Peers.ReadSecret(); err != nil {
+			all.add("peers-secret", fmt.Errorf("%w; this node cannot admit a peer that has lost its data", err))
+		}
 	}
 	if node != nil && c.SealFile != "" && !c.HSM.IsSet() {
 		if err := unix.Access(c.SealFile, unix.R_OK); err != nil {

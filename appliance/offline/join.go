@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"gatehouse/appliance/base/datadir"
@@ -29,6 +30,9 @@ type JoinOptions struct {
 	SealFile string     // empty: Data.seal
 	HSM      HSMOptions // if set, the node gets an HSM slot and no key file
 	Version  string
+
+	// unattended is set by a Newcomer, which holds the peer port already, and whose former self may have left its key at SealFile.
+	unattended bool
 }
 
 // JoinResult is the result of Join.
@@ -54,6 +58,7 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 		return nil, err
 	}
 	defer sealer.Close()
+	formerKey := j.SealFile
 	j.SealFile = sealer.KeyFile()
 	if err := j.check(); err != nil {
 		return nil, err
@@ -74,8 +79,10 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(j.Data, "peer")), os.Remove(mark))
 		}
 	}()
-	if err := sealer.Check(ctx); err != nil {
-		return nil, err
+	if !j.unattended || j.SealFile == "" {
+		if err := sealer.Check(ctx); err != nil {
+			return nil, err
+		}
 	}
 	identity, err := membership.OpenIdentity(filepath.Join(j.Data, "peer"))
 	if err != nil {
@@ -96,6 +103,11 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 		return nil, err
 	}
 	applied = true
+	if j.unattended {
+		if err := retireKeyFile(formerKey, j.Peer, w.Members); err != nil {
+			return nil, err
+		}
+	}
 	if err := identity.InstallCertificate(w.Certificate, w.Authority); err != nil {
 		return nil, err
 	}
@@ -128,6 +140,19 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 	return &JoinResult{token.Cluster, node, j.Data, w.Members}, disk.SyncDir(j.Data)
 }
 
+// retireKeyFile makes room for the key of a node that has joined. If the cluster has removed a member at this address, its key
+// is deleted, because it would keep old copies of the lost disk readable after an erasure. Any other key may be all that opens
+// another cluster's disk, and is moved aside.
+func retireKeyFile(path, address string, members []membership.Member) error {
+	if !exists(path) {
+		return nil
+	}
+	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Removed && m.Address == address }) {
+		return os.Remove(path)
+	}
+	return os.Rename(path, path+".left")
+}
+
 // requestAdmission asks to join. If the cluster has protected tenants, the node first proves that it could serve them.
 func requestAdmission(ctx context.Context, token *membership.Token, sealer *Sealer, r membership.JoinRequest) (*membership.JoinResponse, error) {
 	w, err := membership.Join(ctx, token, r)
@@ -147,6 +172,9 @@ func requestAdmission(ctx context.Context, token *membership.Token, sealer *Seal
 func (j *JoinOptions) check() error {
 	if err := requireEmptyDir(j.Data, "a node can only join with a new or empty directory"); err != nil {
 		return err
+	}
+	if j.unattended {
+		return nil
 	}
 	if j.SealFile != "" {
 		if err := datadir.CheckNewKeyFile(j.SealFile); err != nil {

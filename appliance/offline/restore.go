@@ -243,14 +243,22 @@ func requireEmptyDir(dir, why string) error {
 
 // removePartialRestore deletes what the restore has written so far.
 func (r *RestoreOptions) removePartialRestore() error {
-	files, err := os.ReadDir(r.Data)
+	if err := removeContents(r.Data, datadir.RestoreMarker); err != nil {
+		return err
+	}
+	return ignoreError(os.Remove(r.SealFile), fs.ErrNotExist)
+}
+
+// removeContents deletes all that requireEmptyDir objects to, except the marker of the unfinished work.
+func removeContents(dir, marker string) error {
+	files, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
-	errs := []error{ignoreError(os.Remove(r.SealFile), fs.ErrNotExist)}
+	var errs []error
 	for _, f := range files {
-		if name := f.Name(); name != datadir.LostFound && name != datadir.RestoreMarker && name != datadir.HSMLoginFile {
-			errs = append(errs, os.RemoveAll(filepath.Join(r.Data, name)))
+		if name := f.Name(); name != datadir.LostFound && name != marker && name != datadir.HSMLoginFile {
+			errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
 		}
 	}
 	return errors.Join(errs...)

@@ -73,24 +73,21 @@ func (p *Port) Do(channel Channel, node string, r *http.Request) (*http.Response
 // CloseIdle closes a channel's idle connections, so that the next request dials again.
 func (p *Port) CloseIdle(channel Channel) { p.client[channel].CloseIdleConnections() }
 
-type nodeKey struct{}
+type connKey struct{}
 
 // SenderID returns the ID of the member that sent a request, or "" on the Join channel.
 func SenderID(r *http.Request) string {
-	node, _ := r.Context().Value(nodeKey{}).(string)
-	return node
+	if c, ok := r.Context().Value(connKey{}).(*Conn); ok {
+		return c.Node
+	}
+	return ""
 }
 
 // Serve serves HTTP on a channel until the port is closed.
 func (p *Port) Serve(channel Channel, h http.Handler) *http.Server {
 	s := &http.Server{Handler: h, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
-		ErrorLog: slog.NewLogLogger(p.c.Log.Handler(), slog.LevelDebug),
-		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			if of, ok := c.(*Conn); ok {
-				ctx = context.WithValue(ctx, nodeKey{}, of.Node)
-			}
-			return ctx
-		}}
+		ErrorLog:    slog.NewLogLogger(p.c.Log.Handler(), slog.LevelDebug),
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }}
 	go func() { _ = s.Serve(p.Listener(channel)) }() // returns when the port closes
 	return s
 }

@@ -30,6 +30,7 @@ func TestClusterHelp(t *testing.T) {
 		"invite":           {"works once and expires after ten minutes", "--profile", "--no-vote"},
 		"resize":           {"[NODE]", "until the node restarts"},
 		"join":             {"TOKEN --data DIR --peer HOST:PORT", "--peer-listen", "--seal-file", "3 TOKEN cannot be read"},
+		"found":            {"--organisation NAME", "3 nothing was founded"},
 		"transfer":         {"[NODE]"},
 		"drain":            {"--undo"},
 		"set-address":      {"NODE HOST:PORT", "--data DIR"},

@@ -167,5 +167,5 @@ func (s *Store) RingSerial() (uint64, error) {
 // RingFile returns the key-ring file as it is on disk (at most 64 MiB), even while sealed. Like a RingChange,
 // it must be sent only to the cluster's nodes.
 func (s *Store) RingFile() ([]byte, error) {
-	return readFile(filepath.Join(s.dir, keyringName), maxKeyring)
+	return readFile(s.dir, filepath.Join(s.dir, keyringName), maxKeyring)
 }

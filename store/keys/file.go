@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sys/unix"
 
@@ -13,8 +14,29 @@ import (
 // secretMode is the mode of all key files: accessible only to the owner.
 const secretMode = 0o600
 
-// readFile reads a file of at most limit bytes. It rejects a file that other users can access.
-func readFile(path string, limit int64) ([]byte, error) {
+// groupAccessName is a file in the data directory that allows the group of the key files to access them.
+const groupAccessName = "group-access"
+
+// AllowGroupAccess sets whether the key files of a directory are accepted if their group can access them. Kubernetes gives it
+// that access at each mount. The choice is kept in the directory, because the offline commands have no configuration.
+func AllowGroupAccess(dir string, allow bool) error {
+	path := filepath.Join(dir, groupAccessName)
+	switch {
+	case allow == allowsGroupAccess(dir):
+		return nil
+	case allow:
+		return disk.WriteFile(path, []byte("the node was started with --group-access\n"), secretMode)
+	}
+	return os.Remove(path)
+}
+
+func allowsGroupAccess(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, groupAccessName))
+	return err == nil
+}
+
+// readFile reads a key file of the directory dir, of at most limit bytes. It rejects a file that other users can access.
+func readFile(dir, path string, limit int64) ([]byte, error) {
 	// O_NONBLOCK keeps the open from blocking if the path is a FIFO.
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
@@ -28,8 +50,11 @@ func readFile(path string, limit int64) ([]byte, error) {
 	switch {
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s: a %v %w", path, info.Mode().Type(), ErrFormat)
-	case info.Mode().Perm()&0o077 != 0:
+	case info.Mode().Perm()&0o007 != 0:
 		return nil, fmt.Errorf("%s (mode %04o) %w", path, info.Mode().Perm(), ErrPermissions)
+	case info.Mode().Perm()&0o070 != 0 && !allowsGroupAccess(dir):
+		return nil, fmt.Errorf("%s (mode %04o) %w; if Kubernetes' fsGroup has set that mode, start the node with --group-access instead",
+			path, info.Mode().Perm(), ErrPermissions)
 	case info.Size() > limit:
 		return nil, fmt.Errorf("%s: %d bytes %w of %d", path, info.Size(), ErrLimit, limit)
 	}

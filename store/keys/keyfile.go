@@ -87,7 +87,7 @@ func (s *Store) SetKeyFilePath(path string) error {
 			return nil
 		}
 		next.Slots[i].Path = path
-		if err = next.openKeyFileSlot(&next.Slots[i], &o); err != nil {
+		if err = next.openKeyFileSlot(s.dir, &next.Slots[i], &o); err != nil {
 			next.Slots[i] = was
 			continue
 		}
@@ -111,7 +111,7 @@ func (s *Store) UnsealFile() error {
 		var all []error
 		tried := false
 		for i := range slots {
-			err := f.openKeyFileSlot(&slots[i], o)
+			err := f.openKeyFileSlot(s.dir, &slots[i], o)
 			if err == nil {
 				return true, nil
 			}
@@ -125,8 +125,8 @@ func (s *Store) UnsealFile() error {
 	})
 }
 
-func (f *sealFile) openKeyFileSlot(s *storedSlot, o *openedSlot) error {
-	data, err := readFile(s.Path, maxKeyFile)
+func (f *sealFile) openKeyFileSlot(dir string, s *storedSlot, o *openedSlot) error {
+	data, err := readFile(dir, s.Path, maxKeyFile)
 	if errors.Is(err, ErrLimit) || errors.Is(err, ErrFormat) {
 		return fmt.Errorf("%s: %w: %w", s.Path, ErrDamagedFile, err)
 	}
@@ -181,7 +181,7 @@ func (s *Store) verifyKeyFile(id string) error {
 		if sl == nil {
 			return ErrNoSlot
 		}
-		if err := f.openKeyFileSlot(sl, &o); err == nil || s.seal.Load() == f {
+		if err := f.openKeyFileSlot(s.dir, sl, &o); err == nil || s.seal.Load() == f {
 			return err
 		}
 	}

@@ -119,7 +119,7 @@ func (s *Store) refreshSlots(by *openedSlot) error {
 	}
 	now := s.seal.Load()
 	r := s.ring.Load()
-	if now.RootVersion == r.root && !slices.ContainsFunc(now.Slots, func(sl storedSlot) bool { return sl.isStale() && now.canRefresh(&sl, by) }) {
+	if now.RootVersion == r.root && !slices.ContainsFunc(now.Slots, func(sl storedSlot) bool { return sl.isStale() && s.canRefresh(now, &sl, by) }) {
 		return nil
 	}
 	root := s.page.key(rootAt)
@@ -170,13 +170,13 @@ func (s *Store) refreshSlots(by *openedSlot) error {
 func (s *storedSlot) isStale() bool { return s.RootVersion != 0 || s.Before != nil }
 
 // canRefresh reports whether a slot's secret is available to refreshSlots.
-func (f *sealFile) canRefresh(sl *storedSlot, by *openedSlot) bool {
+func (s *Store) canRefresh(f *sealFile, sl *storedSlot, by *openedSlot) bool {
 	if sl.Kind != File {
 		return by != nil && by.slot == sl.ID && sl.Kind != HSM // see RefreshHSMSlots
 	}
 	var o openedSlot
 	defer o.wipe()
-	return f.openKeyFileSlot(sl, &o) == nil
+	return f.openKeyFileSlot(s.dir, sl, &o) == nil
 }
 
 // wrapRoot stores the current root key in the slot, wrapped by secret.
@@ -199,7 +199,7 @@ func (s *Store) beginKeyFileRotation(f *sealFile, sl *storedSlot, root *key) (pe
 	n := pendingKeyFile{slot: sl.ID, path: sl.Path}
 	var o openedSlot
 	defer o.wipe()
-	if f.openKeyFileSlot(sl, &o) != nil || s.random(n.secret[:]) != nil {
+	if f.openKeyFileSlot(s.dir, sl, &o) != nil || s.random(n.secret[:]) != nil {
 		return n, false
 	}
 	n.before = o.secret

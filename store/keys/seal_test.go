@@ -103,6 +103,24 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
+func TestGroupAccessOnlyIfAllowed(t *testing.T) {
+	h := create(t)
+	for _, path := range []string{h.file("seal.json"), h.file("keyring"), h.keyFile} {
+		must(t, os.Chmod(path, 0o660))
+	}
+	must(t, keys.AllowGroupAccess(h.dir, true))
+	h.restart(t)
+	must(t, h.UnsealFile())
+
+	must(t, os.Chmod(h.keyFile, 0o664))
+	h.restart(t)
+	want(t, "a key file that all can read", h.UnsealFile(), keys.ErrPermissions)
+
+	must(t, keys.AllowGroupAccess(h.dir, false))
+	_, err := keys.Open(h.dir, cluster)
+	want(t, "once it is no longer allowed", err, keys.ErrPermissions)
+}
+
 // A correct secret with a damaged key-ring reports the damage, stays sealed, and is not counted as a guess.
 func TestDamagedKeyring(t *testing.T) {
 	for _, at := range []int{-1, 40, 60, 100} {

@@ -51,7 +51,7 @@ func (s *Store) Stage(file []byte, sum [sha256.Size]byte) error {
 // ReadStaged returns the staged file with the given sum, or ErrNotStaged.
 func (s *Store) ReadStaged(sum [sha256.Size]byte) ([]byte, error) {
 	name := stagedName(sum)
-	file, err := readFile(filepath.Join(s.dir, name), maxKeyring)
+	file, err := readFile(s.dir, filepath.Join(s.dir, name), maxKeyring)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s %w", name, ErrNotStaged)
 	}

@@ -138,7 +138,7 @@ func (s *Store) installKeys(p *keyPage, r *ring, file []byte) error {
 // Open returns the sealed store of a data directory.
 func Open(dir, cluster string) (*Store, error) {
 	path := filepath.Join(dir, sealName)
-	data, err := readFile(path, maxSealFile)
+	data, err := readFile(dir, path, maxSealFile)
 	if err != nil {
 		return nil, err
 	}

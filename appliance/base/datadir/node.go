@@ -184,6 +184,13 @@ func CheckNewKeyFile(path string) error {
 	return nil
 }
 
+// IsUnfinished reports whether a join or a restore into dir is running, or was interrupted.
+func IsUnfinished(dir string) bool {
+	_, joining := os.Lstat(filepath.Join(dir, JoinMarker))
+	_, restoring := os.Lstat(filepath.Join(dir, RestoreMarker))
+	return joining == nil || restoring == nil
+}
+
 // StandbyFile exists in place of node.json while the directory belongs to a standby.
 const StandbyFile = "standby.json"
 

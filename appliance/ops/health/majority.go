@@ -17,7 +17,8 @@ const maxClockOffset = time.Minute
 // electorate is what a node knows of the voters. A node with a wrong clock or without its GPUs still works, so it steps
 // back only for a majority that is better off. One fault, or the same one everywhere, then never empties a load balancer.
 type electorate struct {
-	voters int                     // including this node, if it votes
+	voters int // including this node, if it votes
+	votes  bool
 	others []membership.PeerReport // of the other voters that are up
 }
 
@@ -28,6 +29,7 @@ func (s Sources) electorate() (e electorate) {
 			continue
 		}
 		e.voters++
+		e.votes = e.votes || server.ID == s.Members.Node
 		if r, up := s.Members.LastReport(server.ID); up && server.ID != s.Members.Node {
 			e.others = append(e.others, r)
 		}
@@ -44,6 +46,13 @@ func (e electorate) hasMajority(holds func(membership.PeerReport) bool) bool {
 		}
 	}
 	return 2*n > e.voters
+}
+
+func (e electorate) checkVote() ReadinessCheck {
+	if !e.votes {
+		return ReadinessCheck{"vote", false, "this node does not vote yet: it must have caught up, and all other peers must run"}
+	}
+	return ReadinessCheck{"vote", true, ""}
 }
 
 // checkClock fails if most voters' clocks are far off on the same side of this node's. The voter with the middle

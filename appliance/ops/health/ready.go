@@ -20,7 +20,8 @@ const readTimeout = 2 * time.Second
 
 // Ready reports whether the node can do its work: it can make a consistent read of the state, has disk space,
 // is unsealed, has loaded its models, galleries, lists and the current key-ring, and is not alone with a wrong clock or
-// failed GPUs.
+// failed GPUs. A node with peers must also be set up and vote, because an orchestrator sends it customers, and stops the next
+// node, as soon as it is ready.
 func Ready(ctx context.Context, s Sources) (bool, []ReadinessCheck) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -66,11 +67,21 @@ func Ready(ctx context.Context, s Sources) (bool, []ReadinessCheck) {
 	if s.Keys.Sealed() {
 		checks[2].Detail = "sealed"
 	}
+	if s.Members.Peers.IsSet() {
+		checks = append(checks, s.checkSetUp(), voters.checkVote())
+	}
 	ready := true
 	for _, c := range checks {
 		ready = ready && c.OK
 	}
 	return ready, checks
+}
+
+func (s Sources) checkSetUp() ReadinessCheck {
+	if setUp, _ := state.Read(s.State, func(v *state.View) (bool, error) { return v.IsSetUp(), nil }); !setUp { // the check of the read has the error
+		return ReadinessCheck{"setup", false, "the cluster is not set up: if 'gatehouse cluster found' was interrupted, repeat it"}
+	}
+	return ReadinessCheck{"setup", true, ""}
 }
 
 func errorText(err error) string {

@@ -97,8 +97,13 @@ func (s *Service) Handle(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+addressPath, s.serveAddress)
 }
 
-// HandleJoin registers the join endpoint, for a channel that needs no client certificate.
-func (s *Service) HandleJoin(mux *http.ServeMux) { mux.HandleFunc("POST "+joinPath, s.serveJoin) }
+// HandleJoin registers the endpoints for new nodes, on a channel that needs no client certificate.
+func (s *Service) HandleJoin(mux *http.ServeMux) {
+	mux.HandleFunc("POST "+joinPath, s.serveJoin)
+	if s.Peers.IsSet() {
+		s.handlePeers(mux)
+	}
+}
 
 // serveJoin admits a node if this one is the leader, and otherwise forwards the request to the leader.
 func (s *Service) serveJoin(w http.ResponseWriter, r *http.Request) {

@@ -50,6 +50,7 @@ type Config struct {
 	Release   string // this program's release
 	Address   string // advertised address of this node's peer port; empty if it has none
 	Name      string // this node's display name
+	Peers     Peers
 	Raft      Raft
 	State     *state.State
 	Keys      *keys.Store
@@ -78,10 +79,11 @@ type Service struct {
 	joining           sync.Mutex // serialises joins and CA rotation steps
 	lastRenewAttempt  time.Time  // last attempt to renew the certificate
 	renewalLog        rate.Sometimes
-	renewalUnrecorded bool       // a certificate was issued while no command could be committed
-	comparing         sync.Mutex // serialises the rounds of CompareClocks
-	exclusionLogged   time.Time  // when the node last logged that it is excluded
-	warnNotFinalised  sync.Once  // logs once that no node can join yet
+	secretLog         rate.Sometimes // limits the warnings about the peers' secret
+	renewalUnrecorded bool           // a certificate was issued while no command could be committed
+	comparing         sync.Mutex     // serialises the rounds of CompareClocks
+	exclusionLogged   time.Time      // when the node last logged that it is excluded
+	warnNotFinalised  sync.Once      // logs once that no node can join yet
 	watch             peerTracker
 	roundTrips        roundTrips
 	denials           *rate.Limiter // limits the audit events of refused invitations
@@ -89,8 +91,13 @@ type Service struct {
 
 // New returns a Service. Call Run to monitor the other members.
 func New(c Config) *Service {
-	return &Service{Config: c, watch: peerTracker{peers: map[string]*peerState{}}, denials: rate.NewLimiter(rate.Every(denialInterval), denialBurst),
-		renewalLog: rate.Sometimes{Interval: renewRetryInterval}}
+	return &Service{
+		Config:     c,
+		watch:      peerTracker{peers: map[string]*peerState{}},
+		denials:    rate.NewLimiter(rate.Every(denialInterval), denialBurst),
+		renewalLog: rate.Sometimes{Interval: renewRetryInterval},
+		secretLog:  rate.Sometimes{Interval: time.Minute},
+	}
 }
 
 func (s *Service) view(read func(*state.View) error) error { return s.State.View(read) }

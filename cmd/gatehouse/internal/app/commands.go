@@ -48,7 +48,7 @@ func (a *app) groups() []group {
 			[]cli.Command{local.SpecimenCommand(), local.SpecimenTestCommand()})},
 		{servers, "This server", slices.Concat(host.InstallCommands(), []cli.Command{host.DoctorCommand()}, host.ConfigCommands())},
 		{servers, "A node", slices.Concat([]cli.Command{host.RunCommand()}, host.DataCommands())},
-		{servers, "A cluster of nodes", cluster.ClusterCommands()},
+		{servers, "A cluster of nodes", append(cluster.ClusterCommands(), host.FoundCommand())},
 		{servers, "Backup of a cluster", slices.Concat(backup.BackupCommands(), []cli.Command{host.StandbyCommand()}, backup.StandbyCommands(),
 			backup.TierCommands())},
 		{servers, "Releases on this server", host.UpgradeCommands()},

@@ -156,11 +156,11 @@ type configSection struct {
 func configSections() []configSection {
 	return []configSection{
 		{"Where the node keeps its data. Anyone with both the data and the key file can read\neverything: move the key file to another medium.",
-			[]string{"data", "seal-file", "reserve"}},
+			[]string{"data", "seal-file", "group-access", "reserve"}},
 		{"The HSM that unseals the node, after 'gatehouse seal add hsm'", []string{"hsm-library", "hsm-token", "hsm-slot", "hsm-pin-file"}},
 		{"The API and the console for clients", []string{"listen", "console", "name", "certificate", "key"}},
 		{"The capture page for customers' phones", []string{"capture", "capture-url", "capture-certificate", "capture-key", "capture-proxy"}},
-		{"The other servers of the cluster", []string{"peer", "peer-listen", "node-name"}},
+		{"The other servers of the cluster", []string{"peer", "peer-listen", "node-name", "peers", "peers-secret"}},
 		{"Where this server is", []string{"zone", "site", "country"}},
 		{"Copies of the audit log for the bank's log collection", []string{"forward"}},
 		{"What the node may connect to", []string{"webhook-allow", "webhook-ca", "provider-allow", "provider-proxy"}},

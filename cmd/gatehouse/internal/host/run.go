@@ -47,12 +47,14 @@ except --config, --json and --jsonl, is also a key of the file.
 
 The first start creates a TLS certificate (DIR/tls/cert.pem) and a key file
 (DIR.seal). Anyone who has both the data and the key file can read everything. Each start
-prints a new setup code until you use one with 'gatehouse setup'.
+prints a new setup code until you use one with 'gatehouse setup'. With --peers, a node
+without data instead joins the others, or waits for 'gatehouse cluster found'.
 
 The manual explains the settings:
 
   docs/operations/configure.md    TLS certificate, load balancer, capture page
   docs/operations/keys.md         key file, HSM
+  docs/operations/containers.md   --peers, --group-access
   docs/operations/monitoring.md   logs, --forward
   docs/evaluate/architecture.md   ports, --webhook-allow, --provider-allow
 
@@ -100,6 +102,12 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 	cli.DefineHSM(fs, &r.config.HSM)
 	fs.StringVar(&r.config.Peer, "peer", "", "`HOST:PORT` at which the other nodes of a cluster connect to this one (default: as at the previous start)")
 	fs.StringVar(&r.config.PeerListen, "peer-listen", "", "listen for the other nodes on this `ADDRESS` (default: that of --peer)")
+	fs.Var(&validatedFlag{many: true, check: func(s string) error {
+		r.config.Peers.Addresses = append(r.config.Peers.Addresses, s)
+		return nil
+	}}, "peers", "`HOST:PORT` of each node, including this one, of a cluster that starts from one configuration; may be repeated")
+	fs.StringVar(&r.config.Peers.SecretFile, "peers-secret", "", "`FILE` with the secret with which the --peers admit each other")
+	fs.BoolVar(&r.config.GroupAccess, "group-access", false, "accept key files that their group can access, as Kubernetes' fsGroup leaves them")
 	fs.StringVar(&r.config.Name, "node-name", "", "human-readable `NAME` of the node, for example server-1 (default: as before)")
 	defineLocation(fs, &r.config.Location)
 	fs.IntVar(&r.config.Queue, "queue", 0, "queue at most `N` verifications (default 0: 32 per worker in a burst, 1.5 s of work under sustained overload)")
@@ -285,6 +293,9 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if file := os.Getenv(clockOffsetVariable); file != "" {
 		log.Warn("the clock is shifted, for tests", "by", file)
 		r.config.Now = offsetClock(file)
+	}
+	if err := r.awaitCluster(ctx, c); err != nil || ctx.Err() != nil {
+		return c.FailWithNodeCode(err)
 	}
 	if node, err := r.runStandby(ctx, c); !node {
 		return c.FailWithNodeCode(err)

@@ -95,6 +95,13 @@ func (r *runFlags) check() (all []invalidSetting) {
 			all = append(all, invalidSetting{flag: "name", message: "--name " + why, suspect: true})
 		}
 	}
+	if c.Peers.IsSet() {
+		err := c.Peers.Check()
+		refuse(err != nil, "peers", fmt.Sprintf("--peers: %v", err))
+		refuse(c.Peers.SecretFile == "", "peers", "--peers needs --peers-secret")
+		refuse(c.SealFile == "", "peers", "--peers needs --seal-file, on another volume than the data")
+	}
+	refuse(c.Peers.SecretFile != "" && !c.Peers.IsSet(), "peers-secret", "--peers-secret needs --peers")
 	if r.file == "" {
 		return all
 	}
