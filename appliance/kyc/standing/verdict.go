@@ -25,6 +25,7 @@ type Verdict struct {
 	// their holder was.
 	EarlierHolders []string
 
+	followers           []string // that the approval covers
 	proposed            []*proposed
 	changeKeys          []string // see bindByKeys
 	bases               []*command.Basis
@@ -37,7 +38,26 @@ const swappedText = "the new selfie shows another person than the one before it"
 
 // AssessCase assesses a session in review together with those that follow its case. sameAs is a subject that the approval would
 // link it to, or empty.
+//
+// One decision replaces a face only once. A follower that would bring a face which a later session replaces again is left out, and
+// keeps its own case: what the voters say of the earlier holder would otherwise also hit the customer whom they accept.
 func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
+	for {
+		v, err := s.assessTogether(ctx, tenant, sessions, sameAs)
+		if err != nil {
+			return nil, err
+		}
+
+		replacing := slices.DeleteFunc(slices.Clone(v.proposed), func(p *proposed) bool { return !p.changes().ReplacesFace() })
+		if len(replacing) < 2 {
+			v.followers = sessions[1:]
+			return v, nil
+		}
+		sessions = slices.DeleteFunc(slices.Clone(sessions), func(id string) bool { return id == replacing[0].entry.Session })
+	}
+}
+
+func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
 	out := &Verdict{}
 	var group []*command.Session
 	err := s.Store.State.View(func(v *state.View) error {
@@ -170,6 +190,7 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 		return err
 	}
 	slices.Sort(v.weighed)
+	p.Followers = v.followers
 	p.Bases = v.bases
 	p.Weighed = slices.Compact(v.weighed)
 	p.Second = v.Second
