@@ -92,6 +92,9 @@ func (s *Session) GPUModel() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if model, err = rewrite.NativePReLUs(model); err != nil {
+		return nil, err
+	}
 	model, err = rewrite.EqualPadding(model, s.input, s.size.Width, s.size.Height)
 	if err != nil || s.lines == nil {
 		return model, err
