@@ -48,6 +48,7 @@ func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 	}
 	defer p.Destroy()
 	// From Ampere on, TF32 rounds the factors of FP32 to 10 bits. Without it, the provider avoids Tensor Cores for FP16 too.
+	// "0" is only a preference: a convolution that has no other plan silently gets TF32, so the cross-check must judge it.
 	tf32 := "0"
 	if n.FP16 {
 		tf32 = "1"
@@ -56,8 +57,8 @@ func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 		"device_id":                    strconv.Itoa(int(c)),
 		"gpu_mem_limit":                strconv.FormatInt(n.MemoryLimit, 10),
 		"arena_extend_strategy":        "kSameAsRequested",
-		"cudnn_conv_algo_search":       "HEURISTIC", // an exhaustive search takes seconds for each network
-		"cudnn_conv_use_max_workspace": "0",
+		"cudnn_conv_algo_search":       "HEURISTIC", // With cuDNN 9, EXHAUSTIVE times nothing either: it is another heuristic.
+		"cudnn_conv_use_max_workspace": "0",         // This does not bound cuDNN 9's plans; only gpu_mem_limit does.
 		"use_tf32":                     tf32,
 		"use_ep_level_unified_stream":  "1", // a stream of the session's own would bring a second pair of handles
 	})
@@ -67,6 +68,7 @@ func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 	if err != nil {
 		return nil, classifyCUDAError(err)
 	}
+	c.sleepWhileWaiting()
 	s, err := ort.NewDynamicAdvancedSessionWithONNXData(n.Model, []string{n.Input}, n.Outputs, o)
 	if err != nil {
 		return nil, classifyCUDAError(err)

@@ -14,7 +14,7 @@ const (
 	contextMemory = 512 << 20
 	// handleMemory is set aside for each network's cuBLAS and cuDNN handles, which lie outside its arena.
 	handleMemory = 32 << 20
-	// workspaceMemory is the part of an arena that cuDNN may use as scratch space.
+	// workspaceMemory is a guess at the scratch space that cuDNN takes from an arena. Nothing holds its plans to it.
 	workspaceMemory = 32 << 20
 )
 

@@ -127,6 +127,7 @@ func (c *gpuCheck) run(ctx context.Context, count int) (err error) {
 		figure.Goal("gpu_models_without_fp16", "models", 0, "<=", 0),
 		figure.Goal("gpu_handles_per_network", "handles", 1, "<=", 2),
 		figure.Goal("gpu_handles_after_warm_up", "handles", 0, "<=", 0),
+		figure.Goal("gpu_waits_asleep", "%", 1, ">=", 100),
 		figure.Goal("gpu_memory_growth", "bytes", 0, "<=", 0),
 		figure.Goal("gpu_memory_peak", "MiB", 0, "<=", float64(status.MemoryLimit/mebibyte)),
 		figure.Goal("gpu_memory_reserved_of_t4", "%", 1, "<=", 50),
@@ -196,6 +197,7 @@ func (c *gpuCheck) measureLoad(ctx context.Context, count int, warm deviceCounts
 	c.report.Measure("gpu_failures", float64(c.engine.Devices()[0].Failures))
 	c.report.Measure("gpu_plans_after_warm_up", float64(now.Plans-warm.Plans))
 	c.report.Measure("gpu_handles_after_warm_up", float64(now.Handles-warm.Handles))
+	c.report.Measure("gpu_waits_asleep", 100*float64(now.Sleeps)/float64(max(now.Sleeps+now.Spins, 1)))
 	c.report.Measure("gpu_memory_growth", float64(most-warm.Used))
 	c.report.Measure("gpu_memory_peak", float64(now.Peak)/mebibyte)
 	return nil

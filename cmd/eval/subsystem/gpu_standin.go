@@ -162,6 +162,8 @@ type deviceCounts struct {
 	Executions int64 // runs of such plans
 	Handles    int64 // cuBLAS and cuDNN handles created
 	Used, Peak int64 // bytes of device memory
+	Sleeps     int64 // waits for the device in which the thread would sleep
+	Spins      int64 // waits in which it would keep its core busy
 }
 
 // standInState is the file that the libraries share with their observer.

@@ -8,6 +8,7 @@
 enum { OUT_OF_MEMORY = 2, INVALID_DEVICE = 101, ILLEGAL_ADDRESS = 700 }; // cudaError_t
 enum { HOST_TO_HOST = 0, DEVICE_TO_HOST = 2 };                           // cudaMemcpyKind
 enum { CAPABILITY_MAJOR = 75, CAPABILITY_MINOR = 76 };                   // cudaDeviceAttr
+enum { SCHEDULE_MASK = 7, SCHEDULE_BLOCKING_SYNC = 4 };                  // device flags
 enum { PAGE = 4096 };
 
 // properties is cudaDeviceProp of CUDA 13, with the fields that the provider does not need left unnamed.
@@ -46,6 +47,29 @@ CREATES(cudaEventCreateWithFlags)
 CREATES(cublasLtCreate)
 
 int cudaSetDevice(int device) { return device == 0 ? SUCCESS : INVALID_DEVICE; }
+
+static _Atomic unsigned device_flags;
+
+int cudaSetDeviceFlags(unsigned flags) {
+	device_flags = flags;
+	return SUCCESS;
+}
+
+int cudaGetDeviceFlags(unsigned *flags) {
+	*flags = device_flags;
+	return SUCCESS;
+}
+
+// A wait ends at once. The device's flags say how a real one would have passed.
+int cudaStreamSynchronize(void *stream) {
+	if ((device_flags & SCHEDULE_MASK) == SCHEDULE_BLOCKING_SYNC)
+		standin->sleeps++;
+	else
+		standin->spins++;
+	return SUCCESS;
+}
+
+int cudaDeviceSynchronize(void) { return cudaStreamSynchronize(NULL); }
 
 int cudaGetDeviceProperties(struct properties *p, int device) {
 	*p = t4;

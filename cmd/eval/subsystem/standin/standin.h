@@ -19,6 +19,8 @@ struct state {
 	_Atomic int64_t executions;  // runs of such plans
 	_Atomic int64_t handles;     // cuBLAS and cuDNN handles created, each of which takes memory on a real GPU
 	_Atomic int64_t used, peak;  // bytes of device memory
+	_Atomic int64_t sleeps;      // waits for the device in which the thread would sleep
+	_Atomic int64_t spins;       // waits in which it would keep its core busy
 };
 
 extern struct state *standin;
