@@ -32,6 +32,7 @@ type pageData struct {
 	Width                                          int
 	Strips                                         []barChart
 	Findings, Course, Phases, Times, Errors, Nodes table
+	GPUs                                           table
 }
 
 // WriteHTML writes the result as a self-contained HTML file without scripts.
@@ -44,6 +45,7 @@ func (r *Result) WriteHTML(w io.Writer) error {
 		Minutes: fmt.Sprintf("%.1f", r.Seconds/60), Interrupted: r.Interrupted, CutOff: r.CutOff,
 		Width: step * slicesShown, Strips: r.barCharts(), Findings: r.findingsTable(), Course: r.timelineTable(),
 		Phases: r.phasesTable(), Times: r.timesTable(), Errors: r.errorsTable(), Nodes: r.nodesTable()}
+	p.GPUs = r.gpusTable()
 	return t.Execute(w, p)
 }
 
@@ -59,7 +61,7 @@ func (r *Result) Text() string {
 	if r.Interrupted {
 		fmt.Fprintf(&w, "It was interrupted, and this is what had happened by then. %d verifications were under way.\n", r.CutOff)
 	}
-	for _, t := range []table{r.timesTable(), r.phasesTable(), r.errorsTable(), r.nodesTable()} {
+	for _, t := range []table{r.timesTable(), r.phasesTable(), r.errorsTable(), r.nodesTable(), r.gpusTable()} {
 		t.writeText(&w)
 	}
 	w.WriteString("\n")

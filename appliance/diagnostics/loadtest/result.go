@@ -27,6 +27,7 @@ type Result struct {
 	Errors   []ErrorCount   `json:"errors"`
 	Phases   []PhaseResult  `json:"phases"`
 	Nodes    []NodeStats    `json:"nodes"`
+	GPUs     []GPUStats     `json:"gpus,omitempty"`
 	Findings []Finding      `json:"findings"`
 	Slices   []Interval     `json:"slices"`
 	// Recovery is how many seconds after an overload the last verification was refused or late. It is nil if
@@ -127,6 +128,7 @@ func (t *Test) buildResult(begin time.Time, took time.Duration, phases []phase, 
 	}
 	r.addPhases(phases, all)
 	r.addNodes(all.samples)
+	r.addGPUs(all.samples)
 	r.addSlices(all)
 	r.evaluate(all)
 	return r

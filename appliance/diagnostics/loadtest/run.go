@@ -32,6 +32,7 @@ type Node struct {
 	Name    string
 	Waiting int     // verifications
 	Memory  float64 // bytes
+	GPUs    []GPU
 }
 
 // Test describes a load test.

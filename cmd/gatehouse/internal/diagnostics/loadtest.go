@@ -6,7 +6,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -41,7 +44,7 @@ Credentials of any other tenant are refused:
 
 To load several nodes, name them with --server, separated by commas. --monitor names a
 profile that may read the nodes' metrics (role monitor in the platform tenant). Without
---monitor, the report omits the nodes' queue lengths and memory use.
+--monitor, the report omits the nodes' queue lengths, memory use and GPUs.
 
 Without --rate, the test first measures the cluster's maximum throughput and derives the
 load from it. --rate sets the load in verifications per minute. For ramp, this is the
@@ -193,7 +196,12 @@ func newNodeMonitor(ctx context.Context, c *cli.Call, path string) (func(context
 				err = cli.Refusef(path, "the profile's client may not read all metrics; use a client of the platform tenant with the role monitor")
 				continue
 			}
-			all = append(all, loadtest.Node{Name: n.Host(), Waiting: int(m[metricJobsWaiting] + m[metricBatchJobsWaiting]), Memory: m[metricMemory]})
+			all = append(all, loadtest.Node{
+				Name:    n.Host(),
+				Waiting: int(m[metricJobsWaiting] + m[metricBatchJobsWaiting]),
+				Memory:  m[metricMemory],
+				GPUs:    readGPUs(m),
+			})
 		}
 		return all, err
 	}
@@ -204,6 +212,27 @@ func newNodeMonitor(ctx context.Context, c *cli.Call, path string) (func(context
 		all, _ := look(ctx) // the report has the nodes that answered
 		return all
 	}, nil
+}
+
+// readGPUs returns the GPUs in a node's metrics, by name.
+func readGPUs(m client.Samples) (all []loadtest.GPU) {
+	for _, sample := range slices.Sorted(maps.Keys(m)) {
+		labels, isGPU := strings.CutPrefix(sample, "gatehouse_device_working")
+		if !isGPU {
+			continue
+		}
+		read := func(name string) float64 { return m["gatehouse_device_"+name+labels] }
+		all = append(all, loadtest.GPU{
+			Name:      strings.TrimSuffix(strings.TrimPrefix(labels, `{device="`), `"}`),
+			IsWorking: m[sample] == 1,
+			Load:      read("load"),
+			Celsius:   int(read("celsius")),
+			Batches:   int64(read("batches_total")),
+			Pictures:  int64(read("pictures_total")),
+			Fallbacks: int64(read("failures_total")),
+		})
+	}
+	return all
 }
 
 // Names of the metrics that the commands read.
