@@ -22,10 +22,11 @@ import (
 )
 
 // GPUShare verifies real camera pictures on the CPU, and divides the CPU time into the inferences that a GPU would take,
-// and all that would stay on the host.
+// and all that would stay on the host. The spellers run only on the CPU and bypass the meter, so the share of the
+// inferences is that of the other models.
 func GPUShare(ctx context.Context, r *figure.Report, o rig.Options) (err error) {
 	r.Declare(
-		figure.Goal("gpu_share_of_inference", "%", 1, ">=", 95),
+		figure.Goal("gpu_share_without_spellers", "%", 1, ">=", 95),
 		figure.Info("gpu_host_cpu", "ms", 0),
 		figure.Info("gpu_cpu_without_gpu", "ms", 0),
 	)
@@ -122,9 +123,9 @@ func (m *inferenceMeter) report(r *figure.Report, total, verifications float64) 
 		gpu, host = gpu+fits, host+rest
 		t.Add(n.Model.Name, each(fits), each(rest))
 	}
-	t.Add("outside the models", "-", each(total-gpu-host))
+	t.Add("the spellers, and all outside the models", "-", each(total-gpu-host))
 	r.Table(t)
-	r.Measure("gpu_share_of_inference", 100*gpu/(gpu+host))
+	r.Measure("gpu_share_without_spellers", 100*gpu/(gpu+host))
 	r.Measure("gpu_host_cpu", (total-gpu)/verifications)
 	r.Measure("gpu_cpu_without_gpu", total/verifications)
 }
