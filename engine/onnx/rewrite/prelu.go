@@ -80,7 +80,7 @@ func (f preluFinder) match(sum node) (p expandedPReLU, ok bool) {
 	// back returns the inputs of the operator whose result only the previous step reads, or empty names.
 	back := func(name, op string) (data, weights string) {
 		n := f.writers[name]
-		if !n.is(op) || f.readers[name] != 1 || op == "Conv" && !f.scalesChannels(n) {
+		if !n.is(op) || f.readers[name] != 1 || (op == "Conv" && !f.scalesChannels(n)) {
 			return "", ""
 		}
 		p.between = append(p.between, name)
