@@ -194,7 +194,7 @@ func reportSelfies(r *figure.Report, all []selfie) {
 	add := func(kind, group string) (accepted float64) {
 		t, n := countDefects(all, kind, group)
 		accepted = 100 * float64(t[""]) / float64(max(1, n))
-		row, rest := []string{strings.TrimSuffix(kind+": "+group, ": "), strconv.Itoa(n), fmt.Sprintf("%.1f", accepted)}, n-t[""]
+		row, rest := []string{strings.TrimSuffix(kind+": "+group, ": "), strconv.Itoa(n), figure.Percent(accepted, n)}, n-t[""]
 		for _, d := range reasons {
 			row, rest = append(row, strconv.Itoa(t[d])), rest-t[d]
 		}
@@ -213,17 +213,21 @@ func reportSelfies(r *figure.Report, all []selfie) {
 			least = min(least, s.yaw)
 		}
 	}
-	worstGroup, worstKind := 0.0, 0.0
+	worstGroup := 0.0
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		worstGroup = max(worstGroup, 100-add(honestWeb, group))
 	}
 	add(clearGlasses, "")
+	worstKind, worstShare := "", -1.0
 	for _, kind := range []string{animal, drawnMask, clothMask, drawnGlasses, madeGrey, madeSepia, realGlasses, realGrey} {
-		worstKind = max(worstKind, add(kind, ""))
+		if share := add(kind, ""); share > worstShare {
+			worstKind, worstShare = kind, share
+		}
 	}
 	add(turned, "")
 	r.Measure("worst_group_asked_again_pct", worstGroup)
-	r.Measure("worst_kind_accepted_pct", worstKind)
+	defects, pictures := countDefects(all, worstKind, "")
+	r.MeasureShare("worst_kind_accepted_pct", defects[""], max(1, pictures))
 	r.Measure("frontal_yaw_most", frontal)
 	r.Measure("turned_yaw_least", least)
 	table.Note = fmt.Sprintf("In all groups of the London set, the frontal portraits are measured as turned by at most %.0f°, "+

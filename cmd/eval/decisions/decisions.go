@@ -149,7 +149,7 @@ func (e *evaluation) share(name string, part, whole int) {
 		e.report.SkipFigure(name, "no-data")
 		return
 	}
-	e.report.Measure(name, 100*float64(part)/float64(whole))
+	e.report.MeasureShare(name, part, whole)
 }
 
 func (e *evaluation) path(name string) string { return filepath.Join(e.Data, filepath.FromSlash(name)) }

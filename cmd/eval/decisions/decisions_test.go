@@ -49,7 +49,7 @@ func TestRunOfOneCase(t *testing.T) {
 		`forgery: blank sheet +1 +0 `,
 		`attack: photocopy +1 +0 `,
 		`attack: another person's selfie +1 +0 +0 +0 +1 +stopped for the right reason: 1`,
-		`figure honest_rejected 100.0 % goal <= 0 missed`,
+		`figure honest_rejected 100.0 %_of_1 goal <= 0 missed`,
 		`figure specimens_false_alarm - % goal <= 5 skipped:no-data`,
 		`figure verification_cpu_ms - ms goal - - skipped:no-binary`,
 	} {

@@ -79,6 +79,17 @@ func (f *Figure) String() string {
 	return fmt.Sprintf("figure %s %s %s goal %s %s %s", f.name, value, f.unit, op, limit, outcome)
 }
 
+// fewCases is the number of cases below which one case is more than a percentage point.
+const fewCases = 100
+
+// Percent formats a percentage of so many cases. That of few cases has no decimal, which would feign precision.
+func Percent(value float64, cases int) string {
+	if cases < fewCases {
+		return strconv.FormatFloat(value, 'f', 0, 64)
+	}
+	return strconv.FormatFloat(value, 'f', 1, 64)
+}
+
 // Size formats a number of rows, such as "100k" for 100,000.
 func Size(rows int) string {
 	switch {

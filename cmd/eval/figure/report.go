@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -15,6 +16,9 @@ var ErrUsage = errors.New("wrong usage")
 
 // BuildDir is the directory for everything that a run writes.
 const BuildDir = "build"
+
+// shareUnit begins the unit of a percentage of counted cases, such as "%_of_50".
+const shareUnit = "%_of_"
 
 // errVectors means that the engine's results differ from the test vectors.
 var errVectors = errors.New("test vectors failed")
@@ -59,6 +63,11 @@ func (r *Report) Measure(name string, value float64) {
 func (r *Report) MeasureOf(name string, value float64, unit string) {
 	r.find(name).unit = unit
 	r.Measure(name, value)
+}
+
+// MeasureShare records part as a percentage of whole. The unit keeps whole, so that a page can show the counts.
+func (r *Report) MeasureShare(name string, part, whole int) {
+	r.MeasureOf(name, 100*float64(part)/float64(whole), shareUnit+strconv.Itoa(whole))
 }
 
 // Value returns the value of a measured figure.

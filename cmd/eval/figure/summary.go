@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -51,7 +52,7 @@ func render(dir string) (map[string]string, error) {
 		files[file] = c.svg(all)
 		return fmt.Sprintf("![%s](%s)", c.describe(all), file)
 	}
-	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "plot": plot}
+	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "count": all.count, "plot": plot}
 	t, err := template.New("").Funcs(functions).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return nil, err
@@ -101,6 +102,7 @@ func replaceHeadlines(page, rows string) (string, error) {
 type published struct {
 	command, day string // of the run that measured it
 	name, text   string
+	unit         string
 	value        float64
 }
 
@@ -121,7 +123,7 @@ func parseFigures(data string) (all publication, err error) {
 		if len(w) != 8 || w[0] != "figure" {
 			return nil, fmt.Errorf("figures.txt: %q is not a figure", strings.TrimSpace(line))
 		}
-		f := published{command: command, day: day, name: w[1], text: w[2]}
+		f := published{command: command, day: day, name: w[1], text: w[2], unit: w[3]}
 		if f.value, err = strconv.ParseFloat(f.text, 64); err != nil {
 			return nil, fmt.Errorf("figures.txt: %s: %w", f.name, err)
 		}
@@ -141,10 +143,43 @@ func (all publication) find(key string) (published, bool) {
 // notMeasured stands for a figure that the last run has skipped.
 const notMeasured = "(not measured)"
 
-// text returns a figure's value as it was printed.
+// cases returns the number of cases that the unit names, as in "%_of_50" or "of_600", or else 0.
+func (f published) cases() int {
+	_, number, _ := strings.Cut(f.unit, "of_")
+	n, err := strconv.Atoi(number)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+// isShare reports whether the figure is a percentage of counted cases.
+func (f published) isShare() bool { return strings.HasPrefix(f.unit, shareUnit) }
+
+// text returns a figure's value as it was printed, but a percentage of few cases without decimals.
 func (all publication) text(key string) string {
 	f, _ := all.find(key)
+	if f.isShare() {
+		return Percent(f.value, f.cases())
+	}
 	return cmp.Or(f.text, notMeasured)
+}
+
+// count returns a figure as "43 of 50". A percentage with one decimal gives the exact count of up to 1,000 cases.
+func (all publication) count(key string) (string, error) {
+	f, ok := all.find(key)
+	if !ok {
+		return notMeasured, nil
+	}
+	if f.cases() == 0 {
+		return "", fmt.Errorf("%s: the unit %q names no number of cases", key, f.unit)
+	}
+
+	part := f.value
+	if f.isShare() {
+		part = math.Round(f.value * float64(f.cases()) / 100)
+	}
+	return fmt.Sprintf("%.0f of %d", part, f.cases()), nil
 }
 
 // rounded returns a figure's value with one decimal.

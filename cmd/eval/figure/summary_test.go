@@ -51,6 +51,9 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 5) + "| own | 1 |\n",
 		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure capacity_by_ramp 999 per_min goal < 1 missed\n\n" +
 			"# service, 2026-01-02, a machine\nfigure capacity_by_ramp 123 per_min goal <= 99.9 missed\n\n" +
+			"# camera, 2026-01-02, a machine\nfigure camera_cards_right_of_all 88.2 %_of_51 goal - - info\n\n" +
+			"# decisions, 2026-01-02, a machine\nfigure honest_accepted 93.3 %_of_30 goal - - info\n" +
+			"figure forgeries_accepted 0.4 %_of_270 goal - - info\n\n" +
 			"# scale, 2026-01-03, a machine\nfigure restart_1m_ready 25 s goal - - info\nfigure restore_1m_s 100 s goal - - info\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
@@ -61,10 +64,11 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, wants := range map[string][]string{
-		"measurements.md":    {"| 123.0 a minute", notMeasured + " verifications fail", "\n## Details\n\nkept\n"},
-		"plots/recovery.svg": {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
-		"../../README.md":    {"on two cores | 123.0 |", notMeasured + " %", " |\n| own | 1 |\n"},
-		"plots/writes.svg":   {notMeasured},
+		"measurements.md":     {"| 123.0 a minute", notMeasured + " verifications fail", "\n## Details\n\nkept\n", "1 of 270 crude"},
+		"plots/approvals.svg": {"honest customers, 93;", "altered documents, 0.4;"},
+		"plots/recovery.svg":  {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
+		"../../README.md":     {"on two cores | 123.0 |", notMeasured + " %", "45 of 51 card fronts", " |\n| own | 1 |\n"},
+		"plots/writes.svg":    {notMeasured},
 	} {
 		b, err := os.ReadFile(filepath.Join(dir, name))
 		if err == nil && strings.HasSuffix(name, ".svg") {

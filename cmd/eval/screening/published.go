@@ -170,7 +170,7 @@ func (g *group) percent(scores []float64, least float64) string {
 	if g.asked[0].entry < 0 {
 		return fmt.Sprintf("%.2f", math.Round(100*share(scores, least))/100) // as the figure is rounded
 	}
-	return fmt.Sprintf("%.1f", share(scores, least))
+	return figure.Percent(share(scores, least), len(scores))
 }
 
 // compareWithPeer reports both matchers at the false alerts that either has by default. Queries without a date
