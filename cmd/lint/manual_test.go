@@ -12,12 +12,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var earlierRelease = regexp.MustCompile(`\b0\.[234]\.0\b`)
+var earlierRelease = regexp.MustCompile(`\b0\.[2-6]\.0\b`)
 
 func TestManualDescribesThePresent(t *testing.T) {
 	t.Chdir(root)
+	exempt := []string{
+		"docs/operations/upgrade.md",
+		"docs/operations/older-releases.md",
+		"docs/release-notes.md",
+		"docs/reference/settings.md", // A default depends on the release that created the tenant.
+	}
 	for path, page := range handWritten(t, ".md") {
-		isExempt := path == "docs/operations/upgrade.md" || path == "docs/release-notes.md" || strings.HasPrefix(path, "docs/spec/")
+		isExempt := slices.Contains(exempt, path) || strings.HasPrefix(path, "docs/spec/")
 		if found := earlierRelease.FindString(page); found != "" && strings.HasPrefix(path, "docs/") && !isExempt {
 			t.Errorf("%s names release %s; move that to docs/operations/upgrade.md or docs/spec/compatibility.md", path, found)
 		}
