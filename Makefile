@@ -40,7 +40,7 @@ MEASUREMENTS := eval $(addprefix eval-,zones screening clients schema) gpu-check
 
 .PHONY: gatehouse run install cluster deps asset-tool assets manual libraries goflags generate references screenshots lint-quick lint quick test test-full test-times fuzz interop $(MEASUREMENTS) \
 	chaos $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby release-check release reproduce cuda-pack \
-	field field-install field-peers field-release field-packages clean
+	field field-install field-peers field-release field-container field-packages clean
 
 # Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
 gatehouse: asset-tool
@@ -145,7 +145,7 @@ chaos-standby: gatehouse
 release-check:
 	@go run ./cmd/release check $(ONLY)
 
-# Writes the program (for glibc 2.28 or later), a .deb, an .rpm, the list of components and licences, and a bundle of them all.
+# Writes the program (for glibc 2.28 or later), a .deb, an .rpm, an image, its chart, the components and licences, and a bundle of them all.
 release: assets
 	go run ./cmd/release build --out '$(RELEASE)' --keys '$(KEYS)' --version '$(VERSION)'
 
@@ -158,7 +158,7 @@ cuda-pack: assets
 	go run ./cmd/release cuda build/cuda build/release/gatehouse-cuda.pack
 
 # Tries the packages as a bank uses them. It needs root, because each server boots its own Debian on an isolated network.
-field: field-install field-peers field-release
+field: field-install field-peers field-release field-container
 
 # Installs this release on three fresh servers, then upgrades and rolls back while verifications run.
 field-install: field-packages
@@ -174,6 +174,12 @@ field-peers: gatehouse
 field-release: field-packages
 	go run ./cmd/release field before
 	go run ./cmd/chaos release --binary build/field/now/gatehouse
+
+# Runs the image under rootless runc as the chart describes it: founding, new addresses, lost volumes, a rollout and a restore.
+field-container: field-packages
+	go run ./cmd/release field next
+	@sh cmd/deps.sh container
+	go run ./cmd/chaos container --binary build/field/now/gatehouse
 
 field-packages: assets
 	@sh cmd/deps.sh field

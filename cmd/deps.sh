@@ -1,6 +1,6 @@
 #!/bin/sh
-# Finds what the build needs that is not there, with 'test', 'test full', 'network', 'field' or 'clients' also what these need,
-# installs it from Debian where this user may, and otherwise prints the line to run.
+# Finds what the build needs that is not there, with 'test', 'test full', 'network', 'field', 'container' or 'clients' also what
+# these need, installs it from Debian where this user may, and otherwise prints the line to run.
 set -eu
 missing=""
 need() { missing="$missing $1"; }
@@ -25,12 +25,17 @@ if [ "${2:-}" = full ]; then
 	[ -n "$(ls /usr/lib/*/rsyslog/lmnsd_gtls.so 2>/dev/null)" ] || need rsyslog-gnutls # a real syslog receiver
 fi
 case "$*" in
-'test full' | network | field) command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 ;; # networks of their own
+'test full' | network | field | container) command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 ;; # networks of their own
 esac
 if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
 	command -v systemd-nspawn >/dev/null || need systemd-container
 	command -v mvn >/dev/null || need maven # fetches Keycloak
+fi
+if [ "${1:-}" = container ]; then
+	command -v runc >/dev/null || [ -x /usr/sbin/runc ] || need runc
+	command -v umoci >/dev/null || need umoci # unpacks the image
+	[ -e /usr/share/containers/seccomp.json ] || need golang-github-containers-common # the seccomp profile of Podman and CRI-O
 fi
 if [ "${1:-}" = clients ]; then
 	command -v mvn >/dev/null || need maven

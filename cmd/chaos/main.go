@@ -54,7 +54,7 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.visits, "visits", 1, "standby: each customer has `N` of the sessions, and only the first keeps pictures, which are slow to copy")
 	flag.StringVar(&s.doc, "doc", "", "three, standby: write what was found into this `FILE`")
 	flag.StringVar(&s.releases, "releases", "build/field",
-		"field, peers, release: the packages are in `DIR`/before, DIR/now and DIR/next; the servers' systems are made there too")
+		"field, peers, release, container: the packages are in `DIR`/before, DIR/now and DIR/next; the servers' systems are made there too")
 	flag.Parse()
 	what := flag.Arg(0)
 	if what != "" { // flags may also follow the subcommand
@@ -62,11 +62,19 @@ func run(ctx context.Context) error {
 			return err
 		}
 	}
-	measure := map[string]func(context.Context, *figures) error{"": s.scenarios, "cluster": s.cluster, "failover": s.failover, "three": s.three,
-		"standby": s.standby, "field": s.onServers((*trial).tryInstall), "peers": s.onServers((*trial).tryPeers),
-		"release": s.onServers((*trial).tryRelease)}[what]
+	measure := map[string]func(context.Context, *figures) error{
+		"":          s.scenarios,
+		"cluster":   s.cluster,
+		"failover":  s.failover,
+		"three":     s.three,
+		"standby":   s.standby,
+		"field":     s.onServers((*trial).tryInstall),
+		"peers":     s.onServers((*trial).tryPeers),
+		"release":   s.onServers((*trial).tryRelease),
+		"container": s.inContainers,
+	}[what]
 	if measure == nil || flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 {
-		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|" +
+		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release|container [--releases DIR]|" +
 			"three [--rounds N] [--minutes N] [--nemesis NAMES] [--brief] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -54,8 +55,9 @@ func writeTo(ctx context.Context, c *process.Cluster, count int) (*writers, erro
 func startWriters(ctx context.Context, key string, clients []*client.Client) *writers {
 	ctx, cancel := context.WithCancel(ctx)
 	w := &writers{key: key, cancel: cancel, decided: map[string]api.SessionState{}}
+	run := rand.Text()[:8] // a key of an earlier load would repeat its answer, and write nothing
 	for i, c := range clients {
-		w.all.Go(func() { w.run(ctx, c, i) })
+		w.all.Go(func() { w.run(ctx, c, fmt.Sprintf("writer %s-%d", run, i)) })
 	}
 	return w
 }
@@ -66,9 +68,9 @@ func (w *writers) stop() {
 }
 
 // run writes until ctx ends or a write is refused. It repeats a write until it is acknowledged.
-func (w *writers) run(ctx context.Context, c *client.Client, me int) {
+func (w *writers) run(ctx context.Context, c *client.Client, name string) {
 	for n := 0; process.Sleep(ctx, probeEvery); {
-		reference := fmt.Sprintf("writer %d, %d", me, n)
+		reference := fmt.Sprintf("%s, %d", name, n)
 		a, err := c.CreateSession(ctx, reference, faulttest.Request(reference))
 		if isFinal(err) {
 			w.fail(ctx, fmt.Errorf("%s: %w", reference, err))

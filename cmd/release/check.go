@@ -22,8 +22,8 @@ import (
 
 // checkedTargets returns the targets of make that a release must pass. Those that find a fault soonest come first.
 func checkedTargets() []string {
-	return []string{"test", "gpu-check", "eval-clients", "interop", "field-release", "field-install", "field-peers", "chaos-releases",
-		"chaos-histories", "chaos-faults", "test-full", "chaos-races", "reproduce"}
+	return []string{"test", "gpu-check", "eval-clients", "interop", "field-release", "field-install", "field-peers", "field-container",
+		"chaos-releases", "chaos-histories", "chaos-faults", "test-full", "chaos-races", "reproduce"}
 }
 
 // faultReport is the tracked file that chaos-faults rewrites. Its changes do not count as changes of the sources.

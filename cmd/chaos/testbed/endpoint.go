@@ -13,11 +13,14 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/cmd/internal/process"
 )
 
 // namespaces is where 'ip netns' keeps them.
@@ -56,6 +59,24 @@ func (p *Endpoint) Listen(port uint16) (l net.Listener, err error) {
 		return err
 	})
 	return l, err
+}
+
+// ListenUDP listens on a UDP port of this endpoint.
+func (p *Endpoint) ListenUDP(port uint16) (conn net.PacketConn, err error) {
+	err = inNamespace(p.namespace, func() (err error) {
+		conn, err = net.ListenPacket("udp", netip.AddrPortFrom(p.address, port).String())
+		return err
+	})
+	return conn, err
+}
+
+// Enter starts a command in the endpoint's network, without a machine's disk and faults. It is a process.Launcher. Close kills
+// what still runs.
+func (p *Endpoint) Enter(cmd *exec.Cmd) (*process.Process, error) {
+	if err := p.lab.starter.start(p.namespace, cmd); err != nil {
+		return nil, err
+	}
+	return process.Watch(cmd, func(string) {}), nil
 }
 
 // ListenTLS is Listen with a new self-signed certificate for the endpoint's address, which it returns in PEM.
