@@ -257,7 +257,7 @@ func (w *world) displace(approved []*visit, by verdict) {
 		}
 		if by.earlierHolder != state.EarlierSamePerson {
 			w.displaced = append(w.displaced, o.person)
-			w.displaceUnapproved(o, by)
+			w.displaceUnapproved(o, by, !some(approved, func(v *visit) bool { return v.person == o.person }))
 			if o.faceFrom != nil {
 				w.withdrewPhotograph(o)
 			}
@@ -279,8 +279,8 @@ func (w *world) displace(approved []*visit, by verdict) {
 
 // displaceUnapproved takes in an earlier holder who has no standing selfie. An import or a replaced approval under another reference
 // is disputed, and an approval that was withdrawn is rejected again.
-func (w *world) displaceUnapproved(o *visit, by verdict) {
-	isReplacedAlready := o.accepted.isReplaced && o.accepted.replacedIn < w.now && !o.before.inCase
+func (w *world) displaceUnapproved(o *visit, by verdict, isElsewhere bool) {
+	isReplacedAlready := o.accepted.isReplaced && o.accepted.replacedIn < w.now && (isElsewhere || !o.before.inCase)
 	if o.inCase && (o.faceFrom != nil || isReplacedAlready) {
 		o.accepted.isDisputed = true
 	}

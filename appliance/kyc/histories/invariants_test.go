@@ -317,7 +317,7 @@ func (w *world) checkRecords(visits []*visit) {
 			seen[v.person] = true
 			record := w.record(v)
 			w.checkRisk(v, record)
-			w.checkName(v, record.Name)
+			w.checkName(v, record.Name, record.Birth)
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (w *world) checkReauthenticated(v *visit, by verdict) {
 }
 
 // checkName checks the name in the profile of v's person.
-func (w *world) checkName(v *visit, shown string) {
+func (w *world) checkName(v *visit, shown, birth string) {
 	o := w.ownerOf(v)
 	if o == nil || o.name.name == "" {
 		return
@@ -108,14 +108,14 @@ func (w *world) checkName(v *visit, shown string) {
 	}
 
 	if o.isNameOpen {
-		w.chooseName(o, v, shown)
+		w.chooseName(o, v, shown, birth)
 	}
 	o.isNameOpen = false
 	w.expect("I: the profile has the name that was last accepted", strings.EqualFold(shown, o.name.name), "that of %s has %q, not %q", v, shown, o.name.name)
 }
 
 // chooseName gives an owner the name that the profile shows, if that was once accepted or imported for the person.
-func (m *model) chooseName(o *owner, v *visit, shown string) {
+func (m *model) chooseName(o *owner, v *visit, shown, birth string) {
 	isNamed := func(own *visit) bool {
 		return own.kind == imported || own.accepted.read.name+own.accepted.typed.name != ""
 	}
@@ -129,7 +129,8 @@ func (m *model) chooseName(o *owner, v *visit, shown string) {
 			names = append(slices.Clip(own.names), own.read) // its row, rather than its scan
 		}
 		for _, i := range names {
-			if i.name != "" && strings.EqualFold(i.name, shown) {
+			isChosen := strings.EqualFold(o.name.name, shown) && o.name.birth == birth // two identities differ only in that
+			if i.name != "" && strings.EqualFold(i.name, shown) && !isChosen {
 				o.name = i
 			}
 		}

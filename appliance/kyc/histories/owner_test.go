@@ -147,7 +147,7 @@ func (o *owner) hasOtherIdentity(i identity) bool {
 func (o *owner) hasAcceptedDocument(v *visit, among []*visit) bool {
 	return o != nil && v.typed.name == "" && some(among, func(own *visit) bool {
 		was := own.accepted
-		isRenamed := was.isRenamed || (was.typed.name != "" && was.typed.isStrangerTo(v.read))
+		isRenamed := (was.isRenamed && o.hasOtherIdentity(v.read)) || (was.typed.name != "" && was.typed.isStrangerTo(v.read))
 		isKnown := was.read.number == v.read.number || was.typed == o.name
 		return own.wasAccepted() && isKnown && !was.read.differsFrom(v.read) && !was.hasLapsed && !isRenamed
 	})

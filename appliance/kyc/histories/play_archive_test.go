@@ -35,7 +35,7 @@ func (w *world) applied(f *importFile, got *api.ImportedCustomer) {
 		return
 	}
 
-	mayLackPictures := some(w.visitsOf(v), func(o *visit) bool { return o.withdrawn }) || w.wasRestored
+	mayLackPictures := some(w.visits, func(o *visit) bool { return o.withdrawn && (o.person == v.person || o.subject == v.subject) }) || w.wasRestored
 	w.expect("H: a finding has the selfie, and never the portrait", (got.Face != nil) == (f.photograph != "") || (mayLackPictures && got.Face == nil),
 		"that of %s has the face: %v", v, got.Face != nil)
 	if got.Face != nil {

@@ -82,7 +82,8 @@ func (s *Service) isImpostor(ctx context.Context, p *Standing, f *Finding) (bool
 	return s.hasOtherIdentity(ctx, p, f.session)
 }
 
-// hasOtherIdentity reports whether a session has shown a wholly different identity than the customer's.
+// hasOtherIdentity reports whether a session has shown a wholly different identity than the customer's, and a face that is not
+// known from the customer's portrait.
 func (s *Service) hasOtherIdentity(ctx context.Context, p *Standing, x *command.Session) (bool, error) {
 	a, err := s.applicantOf(ctx, x)
 	if err != nil {
@@ -90,8 +91,17 @@ func (s *Service) hasOtherIdentity(ctx context.Context, p *Standing, x *command.
 	}
 
 	record, err := s.Store.OpenRecord(x.Tenant, p.Record.Entries)
-	current := record.Without(x.Id).Current()
-	return current != nil && person.Differ(a.read, current.Spellings) == person.OtherIdentity, err
+	if err != nil {
+		return false, err
+	}
+	record = record.Without(x.Id)
+	if current := record.Current(); current == nil || person.Differ(a.read, current.Spellings) != person.OtherIdentity {
+		return false, nil
+	}
+
+	shown := a.proposal()
+	_, err = s.compareFace(ctx, a, record, shown)
+	return err == nil && shown.Similarity != person.Same, err
 }
 
 // sealImpostor returns the face and the reasons of a finding under the key of a new subject, or nil if the face is not kept.
