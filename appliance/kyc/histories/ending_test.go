@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/state"
 )
@@ -139,6 +140,9 @@ func (w *world) closeCases() {
 	for line := w.nextTask(); line != "" && repeats[line] < maxRepeats; line = w.nextTask() {
 		repeats[line]++
 		w.play(line)
+		if strings.HasSuffix(w.story[w.now], string(problem.EvidenceMissing)) { // the customer has given up a retake
+			w.do("%s rejects %s as withdrawn", carefulPair, parse(line).words["CASE"])
+		}
 	}
 
 	left := filter(w.visits, func(v *visit) bool { return v.inCase })

@@ -43,6 +43,9 @@ func (w *world) submitted(v *visit) {
 	if !suspect && documentFault == "" && w.days < validDays && v.kind != state.KindReauthentication {
 		w.expect("F: the rules reject no good pictures", v.state != state.Rejected, "%s was rejected", v)
 	}
+	if v.kind == state.KindReauthentication && v.state == state.Rejected && !v.live {
+		w.raise(v, suspicion, possible)
+	}
 	if v.state != state.InReview && (v.state != state.Rejected || v.kind == state.KindReauthentication) {
 		return
 	}

@@ -244,7 +244,8 @@ func (w *world) checkErasure(v *visit) {
 func (w *world) checkReach(v *visit) {
 	for _, f := range w.against(v) {
 		isNew := f.since == w.now || w.finalised == w.now && topics[f.entry] == "sanction" // the upgrade only reports the others
-		if f.confirmed && isNew && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
+		isWithdrawn := v.kind == imported && v.accepted.isReplaced && w.isOwn(v, f)
+		if f.confirmed && isNew && !isWithdrawn && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
 			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
 		}
 		if f.kind == alert && f.since > w.finalised && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
@@ -264,6 +265,9 @@ func (w *world) checkReach(v *visit) {
 	hasCause = hasCause || v.accepted.hasLapsed || v.accepted.isDisputed
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
 	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
+	if w.finalised == w.now && some(opened, func(o *visit) bool { return o.accepted.isDisputed }) { // a contradiction is another question than a finding
+		opened = opened[1:]
+	}
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
 }
 
@@ -335,10 +339,12 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
 		hasCause = hasCause || (f.elsewhere && w.visit(f.source).detached && w.visit(f.source).person == v.person) // its case has stayed
+		isLinkedIn := w.isOwn(v, f) && w.visit(f.source).subject != v.subject
+		hasCause = hasCause || (isLinkedIn && f.since < w.finalised) // the old version has not noted whose document it was
 
 		// A revoked or replaced record has no face that could show otherwise.
 		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {
-			return o.mayOwn() && (w.mayBeVictim(o, f) || ((o.revoked || o.accepted.hasEnded()) && w.visit(f.source).differs))
+			return o.mayOwn() && (w.mayBeVictim(o, f) || ((o.revoked || o.accepted.hasEnded() || o.isInDispute()) && w.visit(f.source).differs))
 		})
 		_, overruled := w.overruled(v, f)
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {

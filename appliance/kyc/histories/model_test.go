@@ -400,6 +400,7 @@ func (m *model) against(v *visit) []*finding {
 func (m *model) mayHold(v *visit, f *finding) bool {
 	overruled, _ := m.overruled(v, f)
 	isExact := f.certain && f.kind != alert && !v.wasRetaken && !m.visit(f.source).wasRetaken && !m.visit(f.source).disputed
+	isExact = isExact && (overruled&byFace != 0 || !same(v.portrait, f.face) || v.kind != state.KindDocument)
 	isExact = isExact && !m.wouldReplace(v) // what was overruled for the owner is not for whoever would replace them
 	if isExact && m.shares(v, f) && m.ways(v, f)&^overruled == 0 {
 		return false

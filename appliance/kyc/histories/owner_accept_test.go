@@ -135,7 +135,8 @@ func (m *model) otherHolders(v *visit) []*visit {
 
 	return filter(m.visits, func(o *visit) bool {
 		stands := o.state != state.Erased && o.wasAccepted() && !o.accepted.hasEnded()
-		return stands && o.person != v.person && same(o.accepted.read.number, v.document) && o.accepted.look != v.look() && !m.isFaded(o)
+		hasOtherFace := o.accepted.look != v.look() && !m.isFaded(o) && !some(m.visitsOf(o), isHolder) // people may have called both faces one
+		return stands && o.person != v.person && same(o.accepted.read.number, v.document) && hasOtherFace
 	})
 }
 
@@ -260,7 +261,8 @@ func (m *model) faceFromFile(v *visit) {
 	case v.face != "":
 		o.giveFace(v)
 		v.accepted = acceptance{}
-	case o.faceFrom == v.id && !o.isRetired:
+	case o.faceFrom == v.id && (!o.isRetired || !some(m.visitsOf(v), (*visit).wasAccepted)): // only the photograph was retired
+		o.isRetired = false
 		m.findFaceAgain(o, v)
 	}
 }

@@ -28,6 +28,7 @@ func (w *world) checkAuthority(v *visit, by verdict, current *owner, holders []*
 	switch needed := w.peopleFor(v); {
 	case needed == 1:
 		w.expect("I: the rules change no name or date of birth", by.people > 0, "%s renames %s", v, current.name.name)
+	case needed > 1 && current.hasOtherFace(v) && v.face == "" && w.isFaded(v): // a portrait that is gone changes no face
 	case needed > 1 && current.hasOtherFace(v):
 		w.expect("I: only two people change a face", by.people > 1, "%s has %d votes, and the owner is %+v", v, by.people, *current)
 	case needed > 1:

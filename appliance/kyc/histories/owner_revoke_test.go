@@ -30,6 +30,9 @@ func (w *world) revoke(v *visit) {
 		isIndependent := source != nil && source.wasAccepted() && source.subject != v.subject && source.accepted.person != v.accepted.person
 		if isIndependent || (mayStay && source != nil) {
 			w.findFaceAgain(o, v)
+			for _, later := range filter(w.visitsOf(v), func(own *visit) bool { return own.wasAccepted() && own.inCase && !own.before.inCase }) {
+				later.accepted.isDisputed = true // it was compared with the revoked selfie, as the newest
+			}
 			continue
 		}
 		o.isRetired = true

@@ -86,6 +86,7 @@ func (w *world) checkReleased(ended []*finding) {
 		hasOtherCause := some(w.visitsOf(v), func(o *visit) bool {
 			return o.hasAlertCase || (o.inCase && o.isQuestioned) || some(w.findings, func(f *finding) bool { return f.kind != reached && w.mayShare(o, f) })
 		})
+		hasOtherCause = hasOtherCause || some(w.erased, func(f *finding) bool { return w.shares(v, f) }) // an erasure closes no case
 		mayStay := !wasHeld || hasOtherCause || w.hasLostAnything(v) || w.isFaded(v)
 		w.expect("J: a dismissal releases whom only that finding held", mayStay, "%s is %s: %s", v, v.state, objections{w, v})
 	}

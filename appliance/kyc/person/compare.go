@@ -131,7 +131,8 @@ func compareIdentity(r Record, p *Proposal) Changes {
 func (r Record) hasDocument(p *Proposal) bool {
 	return p.Typed == "" && r.Newest(func(e *Entry) bool {
 		isAccepted := !e.FromFile && !e.Replaced && len(e.Spellings) > 0
-		return isAccepted && slices.ContainsFunc(p.Documents, e.Holds) && p.differ(e.Spellings) == SameIdentity
+		isSame := p.differ(e.Spellings) == SameIdentity || (len(e.shown) > 0 && p.differ(e.shown) == SameIdentity)
+		return isAccepted && isSame && slices.ContainsFunc(p.Documents, e.Holds)
 	}) != nil
 }
 

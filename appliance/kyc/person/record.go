@@ -73,6 +73,9 @@ type Entry struct {
 	Replaced bool
 	// RevokedBy is Rules unless people have revoked it. Of a file, that retires only the face.
 	RevokedBy Approvers
+
+	// shown holds the spellings on its own document, if it keeps the customer's name instead.
+	shown []Identity
 }
 
 // IsLive reports whether the entry still says who the customer is.
@@ -94,6 +97,7 @@ func (r Record) Append(e Entry) Record {
 
 	if current := r.Current(); current != nil {
 		e.Name, e.Birth = current.Name, current.Birth
+		e.shown = e.Spellings
 		e.Spellings = current.Spellings
 		e.Corrected = current.Corrected
 	}

@@ -78,7 +78,7 @@ func similarityOf(k *measurement.KnownFace) person.Similarity {
 // findHolders compares the applicant with the other people who are on file with a document that is new to the applicant's record.
 func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, own person.Record) (holders []person.Holder, err error) {
 	isOwn := func(index []byte) bool {
-		return slices.ContainsFunc(own, func(e *person.Entry) bool { return e.Holds(index) && !e.Replaced })
+		return slices.ContainsFunc(own, func(e *person.Entry) bool { return e.Holds(index) && !e.Replaced && !r.hasLostDocument(e) })
 	}
 	documents := slices.DeleteFunc(slices.Clone(a.Documents), isOwn)
 	numbers := slices.DeleteFunc(slices.Clone(a.numbers), isOwn)
@@ -116,6 +116,12 @@ func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, 
 		holders = append(holders, holder)
 	}
 	return holders, nil
+}
+
+// hasLostDocument reports whether two people have given the document of an imported entry to somebody who still holds it. Approving
+// the import's case restores its face, but compares no document, so only a verification takes that back.
+func (r *Assessment) hasLostDocument(e *person.Entry) bool {
+	return e.FromFile && slices.ContainsFunc(r.others, func(other *Standing) bool { return other.Record.HasDisplaced(e.Session) })
 }
 
 // sessionsOfHolders adds to the sessions that were compared the others in which the same people have the applicant's document.
