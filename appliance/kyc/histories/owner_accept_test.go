@@ -109,7 +109,8 @@ func (m *model) disputeContradictions() {
 		contradicts := func(o *visit) bool {
 			if o.person == v.person {
 				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
-				isJoined := (o.subject != v.subject || v.accepted.isBorrowed) && o.wasAccepted() && (o.identity().isStrangerTo(v.identity()) || o.look() != v.look())
+				isOther := o.wasAccepted() && (o.identity().isStrangerTo(v.identity()) || o.look() != v.look())
+				isJoined := isOther && (o.subject != v.subject || v.accepted.isBorrowed)
 				isSeparated := o.accepted.isBorrowed && o.wasSeparated
 				isAppealed := o.id < v.id && o.wasRejected && v.accepted.isReplaced // the upgrade takes that for the earlier approval
 				return o.accepted.hasLapsed || isRetyped || isJoined || isSeparated || isAppealed
