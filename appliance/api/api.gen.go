@@ -3654,7 +3654,7 @@ type ModelLoad struct {
 
 // ModelMeasurement defines model for ModelMeasurement.
 type ModelMeasurement struct {
-	// Agreement Lower bound of the cosine between its outputs and the CPU's
+	// Agreement How its results agree with the CPU's: 1 if they are equal, below 0.999 if they are wrong. For a template, at most the cosine
 	Agreement float64 `json:"agreement"`
 
 	// Batch Pictures in that batch

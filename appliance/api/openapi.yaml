@@ -6494,7 +6494,7 @@ components:
         single_ms: {type: number, format: double, description: Time for one picture}
         per_picture_ms: {type: number, format: double, description: Time for each picture in a full batch}
         batch: {type: integer, description: Pictures in that batch}
-        agreement: {type: number, format: double, description: Lower bound of the cosine between its outputs and the CPU's}
+        agreement: {type: number, format: double, description: "How its results agree with the CPU's: 1 if they are equal, below 0.999 if they are wrong. For a template, at most the cosine"}
     StatusDevice:
       type: object
       required: [device, waiting, pictures, batches, failures]

@@ -74,6 +74,7 @@ func commands() []command {
 		{"keys", "replace the keys of 200,000 people", subsystem.Keys},
 		{"tiers", "simulate a year with a storage tier: how many bytes leave the nodes", subsystem.Tiers},
 		{"gpu", "count the CUDA provider's plans and memory over a stand-in; fails on a missed goal", subsystem.GPU},
+		{"fp16", "verify the camera pictures on a simulated GPU in FP16, and compare every inference with the CPU's", decisions.FP16},
 		{"gpu-share", "divide a verification's CPU time into what a GPU would take and what stays on the host", subsystem.GPUShare},
 		{"summary", "rewrite the summary, plots and README rows from figures.txt, without measuring",
 			func(context.Context, *figure.Report, rig.Options) error {
@@ -97,7 +98,7 @@ type target struct {
 func targets() []target {
 	return []target{
 		{name: "eval", commands: []string{"camera", "layouts", "decisions --seed 2000", "selfies", "chips", "proofs", "thumbnails",
-			"challenge --seed 3", "journeys", "liveness", "scripts", "accuracy", "barcodes"}},
+			"challenge --seed 3", "journeys", "liveness", "scripts", "accuracy", "barcodes", "fp16"}},
 		{name: "eval-zones", commands: []string{"zones"}},
 		{name: "eval-screening", commands: []string{"screening"}},
 		{name: "eval-clients", unpublished: true,

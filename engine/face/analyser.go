@@ -52,7 +52,8 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
 		if err := checkFixedInput(m, n.outputs); err != nil {
 			return nil, err
 		}
-		if *n.net = rt.NewNetwork(p, m); m.SeesScene() {
+		*n.net = rt.NewNetwork(p, m, comparisonFor(m))
+		if m.SeesScene() {
 			a.scene = *n.net
 		}
 	}
@@ -61,7 +62,7 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
 		if err := checkFixedInput(m, 1); err != nil {
 			return nil, err
 		}
-		a.liveness = append(a.liveness, rt.NewNetwork(p, m))
+		a.liveness = append(a.liveness, rt.NewNetwork(p, m, comparisonFor(m)))
 	}
 	if len(a.liveness) == 0 {
 		return nil, fmt.Errorf("model for %s %w", pack.FaceLiveness, pack.ErrMissing)
@@ -70,7 +71,7 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
 		if err := checkFixedInput(m, 1); err != nil {
 			return nil, err
 		}
-		a.recognisers = append(a.recognisers, rt.NewNetwork(p, m))
+		a.recognisers = append(a.recognisers, rt.NewNetwork(p, m, comparisonFor(m)))
 	}
 	if len(a.recognisers) == 0 {
 		return nil, fmt.Errorf("model for %s %w", pack.FaceEmbed, pack.ErrMissing)

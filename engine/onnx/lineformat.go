@@ -127,21 +127,44 @@ func (f *lineFormat) decode(o Output) []Step {
 	return steps
 }
 
-// scoreClasses returns o with each best class replaced by its probability in reference, or by 0 if it is not among the best two
-// there. Rounding may swap classes that are about equally likely, and their numbers would make that a large difference.
-func scoreClasses(o, reference Output) []Output {
-	o.Data = slices.Clone(o.Data)
-	for at := 0; at < len(o.Data); at += int(o.Shape[2]) {
-		got, want := o.Data[at:], reference.Data[at:]
-		switch got[rewrite.BestClass] {
-		case want[rewrite.BestClass]:
-			got[rewrite.BestClass] = want[rewrite.BestProbability]
-		case want[rewrite.SecondClass]:
-			got[rewrite.BestClass] = want[rewrite.SecondProbability]
-		default:
-			got[rewrite.BestClass] = 0
+// characterTolerance is how much a character's probability may differ. See Difference.Tolerance. It lets rounding swap characters that
+// are about equally likely, but never add, drop or replace one that a device is sure of.
+const characterTolerance = 0.5
+
+// compare is the Comparison for this format. It compares the probabilities of the characters that either device has read.
+func (f *lineFormat) compare(_ Shape, gpu, cpu []Output) []Difference {
+	its, ours := f.decode(gpu[0]), f.decode(cpu[0])
+	gap := max(f.excess(its, ours), f.excess(ours, its))
+	return []Difference{{"a character's probability", float64(gap), characterTolerance}}
+}
+
+// excess returns by how much, at least, a character of a line is more probable than at the same place of the other line. That place
+// includes the neighbouring steps, because rounding often moves a character by a step, which leaves the text as it is.
+func (f *lineFormat) excess(line, other []Step) (most float32) {
+	for t, step := range line {
+		near := other[max(t-1, 0):min(t+2, len(other))]
+		check := func(class int, probability float32, atMost func(Step) float32) {
+			var found float32
+			for _, s := range near {
+				found = max(found, atMost(s))
+			}
+			if class != 0 { // the blank
+				most = max(most, probability-found)
+			}
 		}
-		got[rewrite.SecondClass] = 0 // It may have swapped with the third, which neither output holds.
+		check(step.Best, step.BestProbability, func(s Step) float32 { return s.atMost(step.Best) })
+		check(step.Second, step.SecondProbability, func(s Step) float32 { return s.atMost(step.Second) })
+		for k, probability := range step.Kept {
+			check(f.kept[k], probability, func(s Step) float32 { return s.Kept[k] })
+		}
 	}
-	return []Output{o}
+	return most
+}
+
+// atMost returns an upper bound of a class's probability, which is exact for the best two.
+func (s Step) atMost(class int) float32 {
+	if class == s.Best {
+		return s.BestProbability
+	}
+	return s.SecondProbability
 }

@@ -53,6 +53,7 @@ func (r *Runtime) newLineNetwork(m *pack.Model, file []byte, keep func(string) (
 	}
 	s := r.NewSession(m.Name, file, m.Input.Name, m.Outputs, shapes...)
 	s.lines, s.adapt = &lineFormat{session: s, keep: keep}, adapt
+	s.compare = s.lines.compare
 	n := r.newNetwork(m, s)
 	n.Target.Height = height
 	return &LineNetwork{n}

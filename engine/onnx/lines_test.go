@@ -112,6 +112,7 @@ func TestRecogniserPassesItsTrial(t *testing.T) {
 	photo, err := picture.Decode(t.Context(), enginetest.Asset(t, "samples/obama2.jpg"), picture.DefaultLimits())
 	require.NoError(t, err, "decoding the sample")
 	rt, _ := withGPU(t, func(_ *standIn, c *onnx.Config) {
+		c.FP16 = true
 		c.Samples = func(pack.Task) ([]*picture.Picture, error) { return []*picture.Picture{photo, photo.Rotate(1)}, nil }
 	})
 	require.NoError(t, lineNetwork(t, rt, pack.MRZRecognise, keepBlankAndFiller).Warm(), "warming up")

@@ -208,7 +208,7 @@ func TestPackFitsTheGPU(t *testing.T) {
 func TestMedianSizeIsTheFirstShape(t *testing.T) {
 	p := enginetest.Pack(t)
 	sizes := []onnx.Size{{Width: 64, Height: 64}, {Width: 960, Height: 960}, {Width: 512, Height: 512}}
-	n := open(t, 1).NewNetwork(p, p.Find(pack.TextDetect)[0], sizes...)
+	n := open(t, 1).NewNetwork(p, p.Find(pack.TextDetect)[0], onnx.CompareVectors, sizes...)
 	defer n.Close()
 	assert.Equal(t, []onnx.Shape{{1, 3, 512, 512}, {1, 3, 960, 960}, {1, 3, 64, 64}}, n.DeclaredGPUShapes(), "shapes")
 }
@@ -277,7 +277,7 @@ func TestFailingGPUDoesNotReplaceAWorkingOne(t *testing.T) {
 	testtier.Full(t)
 	rt, d := withGPU(t, plainGPU)
 	p := enginetest.Pack(t)
-	n := rt.NewNetwork(p, p.Find(pack.FaceVisibility)[0])
+	n := rt.NewNetwork(p, p.Find(pack.FaceVisibility)[0], onnx.CompareVectors)
 	defer n.Close()
 	if err := n.Warm(); err != nil {
 		t.Fatal(err)

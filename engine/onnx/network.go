@@ -21,9 +21,11 @@ type Network struct {
 
 // NewNetwork prepares a model of a pack. Networks of the same model file share one session, so a second pack
 // needs memory only for the models in which it differs. For a model that accepts any size, gpuSizes lists the
-// sizes that may run on a GPU.
-func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model, gpuSizes ...Size) *Network {
-	return r.newNetwork(m, r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, gpuShapes(m.Input, gpuSizes)...))
+// sizes that may run on a GPU. compare checks a GPU's results.
+func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model, compare Comparison, gpuSizes ...Size) *Network {
+	s := r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, gpuShapes(m.Input, gpuSizes)...)
+	s.compare = compare
+	return r.newNetwork(m, s)
 }
 
 func (r *Runtime) newNetwork(m *pack.Model, fresh *Session) *Network {

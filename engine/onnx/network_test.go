@@ -19,7 +19,7 @@ func TestFeedRefusesAnotherBatch(t *testing.T) {
 	p := enginetest.Pack(t)
 	m := *p.Find(pack.FaceVisibility)[0]
 	m.Input.Batch = 1 // as in third-party packs
-	n := open(t, 1).NewNetwork(p, &m)
+	n := open(t, 1).NewNetwork(p, &m, onnx.CompareVectors)
 	t.Cleanup(func() { _ = n.Close() })
 	for _, count := range []int{0, 2} {
 		err := n.Feed(t.Context(), n.Target, count, func(int, []float32) { t.Error("it was fed") }, ignore)
@@ -36,7 +36,7 @@ func TestFeedOfAnyBatch(t *testing.T) {
 	if m.Input.Batch != 0 {
 		t.Fatalf("%s takes %d pictures a run, not any number", m.Name, m.Input.Batch)
 	}
-	n := open(t, 1).NewNetwork(p, m)
+	n := open(t, 1).NewNetwork(p, m, onnx.CompareVectors)
 	t.Cleanup(func() { _ = n.Close() })
 	fill := func(i int, dst []float32) {
 		for k := range dst {

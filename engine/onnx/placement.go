@@ -13,12 +13,12 @@ import (
 )
 
 // A GPU is not faster for every model, and FP16 is not accurate enough for every model. Before a model first runs
-// on a GPU, it is therefore timed there in both precisions, and its results are compared with the CPU's.
+// on a GPU, it is therefore timed there in each allowed precision, and its results are compared with the CPU's.
 
 const (
-	// minFP16Agreement is stricter than minCosine, because the samples are few, and other pictures must stay within
-	// minCosine too.
-	minFP16Agreement = 0.9999
+	// minFP16Agreement allows half of each tolerance, because the samples are few, and other pictures must stay within
+	// minAgreement too.
+	minFP16Agreement = 0.9995
 	// maxFP16TimeShare is the share of FP32's time above which FP16's gain may be noise, and not worth its rounding.
 	maxFP16TimeShare = 0.9
 )
@@ -46,11 +46,13 @@ type Placement struct {
 	// each picture in a full batch of Batch pictures. Batch is 0 if nothing was measured.
 	Single, PerPicture time.Duration
 	Batch              int
-	// Agreement is a lower bound of the cosine between its outputs and the CPU's.
+	// Agreement is the lowest Difference.Agreement of its results with the CPU's.
 	Agreement float64
 	Placed    bool // the model runs there
 	Wrong     bool // the device computes wrongly
 	Why       string
+
+	worst Difference
 }
 
 // placementState holds the outcome of placing one model on one GPU.
@@ -81,10 +83,10 @@ func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if full.Agreement < minCosine {
-		full.Wrong, full.Why = true, fmt.Sprintf("WRONG: agreement with the CPU is below %g", minCosine)
+	if full.Agreement < minAgreement {
+		full.Wrong, full.Why = true, "WRONG: "+full.worst.String()
 		q.report(full)
-		return nil, errGPUMismatch
+		return nil, fmt.Errorf("%w: %s", errGPUMismatch, full.worst)
 	}
 	half, halfModel, err := q.tryFP16(t, model)
 	if err != nil {
@@ -94,7 +96,7 @@ func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	switch cpu := t.cpu.time; {
 	case halfModel == nil:
 	case half.Agreement < minFP16Agreement:
-		half.Why = fmt.Sprintf("agreement with the CPU is below %g", minFP16Agreement)
+		half.Why = "rounding changes " + half.worst.What + " too much"
 	case float64(half.Single+half.PerPicture) > maxFP16TimeShare*float64(full.Single+full.PerPicture),
 		half.advantage(cpu, s.rt.Cores()) == "" && full.advantage(cpu, s.rt.Cores()) != "":
 		half.Why = "not clearly faster than fp32"
@@ -106,7 +108,11 @@ func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	}
 	best.Placed = model != nil
 	q.half.Store(half.Placed)
-	q.report(full, half)
+	if s.rt.allowsFP16 {
+		q.report(full, half)
+	} else {
+		q.report(full)
+	}
 	return model, nil
 }
 
@@ -123,6 +129,9 @@ func (p *Placement) advantage(cpu time.Duration, cores int) string {
 
 // tryFP16 measures the FP16 variant. If there is none that runs, it returns no model, and the row says why.
 func (q *batchQueue) tryFP16(t *trial, full []byte) (row Placement, model []byte, err error) {
+	if !q.session.rt.allowsFP16 {
+		return row, nil, nil
+	}
 	if q.halfFailed.Load() {
 		return q.newRow(FP16, false, "failed a later run or cross-check"), nil, nil
 	}

@@ -127,6 +127,7 @@ func warmLandmarks(t *testing.T, fp32, fp16 behaviour, change func(*onnx.Config)
 	}
 	c := enginetest.Runtime(t)
 	c.Workers, c.Devices, c.Now = 4, []onnx.Device{g}, g.Now
+	c.FP16 = true
 	c.Samples = func(pack.Task) ([]*picture.Picture, error) {
 		return []*picture.Picture{photo, photo.Rotate(1), photo.Rotate(2)}, nil
 	}
@@ -137,7 +138,7 @@ func warmLandmarks(t *testing.T, fp32, fp16 behaviour, change func(*onnx.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := rt.NewNetwork(p, m)
+	n := rt.NewNetwork(p, m, onnx.CompareVectors)
 	t.Cleanup(func() { _ = n.Close() })
 	if err := n.Warm(); err != nil {
 		t.Fatal(err)
@@ -187,8 +188,8 @@ func TestModelIsPlacedWhereItIsFaster(t *testing.T) {
 		"FP16 barely faster":  {millis(4, 32), millis(4, 30), "gpu:0 fp32", "not clearly faster"},
 		"FP16 faster":         {millis(4, 32), with(millis(2, 16), 0.005, nil, 0), "gpu:0 fp16", "fp16 is faster"},
 		"only FP16 is faster": {millis(12, 96), millis(6, 90), "gpu:0 fp16", "faster than a core"},
-		"FP16 inaccurate":     {millis(4, 32), with(millis(2, 16), 0.02, nil, 0), "gpu:0 fp32", "below 0.9999"},
-		"FP16 overflows":      {millis(4, 32), with(millis(2, 16), float32(math.Inf(1)), nil, 0), "gpu:0 fp32", "below 0.9999"},
+		"FP16 inaccurate":     {millis(4, 32), with(millis(2, 16), 0.02, nil, 0), "gpu:0 fp32", "rounding changes"},
+		"FP16 overflows":      {millis(4, 32), with(millis(2, 16), float32(math.Inf(1)), nil, 0), "gpu:0 fp32", "rounding changes"},
 		"FP16 does not run":   {millis(4, 32), with(millis(2, 16), 0, errors.New("no kernel"), 0), "gpu:0 fp32", "no kernel"},
 		"FP16 fails later":    {millis(4, 32), behaviour{badBatch: 8}, "gpu:0 fp32", "failed a later run"},
 		"needs more memory":   {with(millis(4, 32), 0, nil, 100<<20), millis(4, 32), "gpu:0 fp32", "faster than a core"},

@@ -45,6 +45,10 @@ type Config struct {
 	// nil, or SkipPlacement is set, models run on every GPU in FP32 without a measurement.
 	Samples       func(pack.Task) ([]*picture.Picture, error)
 	SkipPlacement bool
+	// FP16 lets a GPU run a model in FP16, if that is faster and agrees with the CPU.
+	FP16 bool
+	// Compared is nil except in measurements. It makes the CPU repeat every inference of a GPU, and receives the differences.
+	Compared func(model string, found []Difference)
 	// Placed is called with the rows of each model that has been measured on a GPU.
 	Placed func([]Placement)
 	// Now is the clock that times the models. If it is nil, it is time.Now.
@@ -69,6 +73,8 @@ type Runtime struct {
 
 	samples       func(pack.Task) ([]*picture.Picture, error)
 	skipPlacement bool
+	allowsFP16    bool
+	onCompared    func(model string, found []Difference)
 	onPlaced      func([]Placement)
 	now           func() time.Time
 
@@ -100,6 +106,7 @@ func Open(c Config) (*Runtime, error) {
 	r.wanted, r.abandon = context.WithCancelCause(context.Background())
 	r.dryRun, r.cache, r.onLoaded = c.DryRun, c.Cache, c.Loaded
 	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now
+	r.allowsFP16, r.onCompared = c.FP16, c.Compared
 	if r.now == nil {
 		r.now = time.Now
 	}

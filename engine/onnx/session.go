@@ -37,19 +37,20 @@ type Session struct {
 	queuesMu  sync.Mutex
 	queues    []*batchQueue // one per GPU
 
+	compare Comparison
 	samples sampler                       // nil: the model is placed without a measurement
 	cpuTime atomic.Pointer[time.Duration] // for one sample
 
 	shapes  shapeCache
 	buffers sync.Pool // pool of *[]float32, for outputs of known shape
 
-	runs, nanos atomic.Int64
+	runs, gpuRuns, nanos atomic.Int64
 }
 
 // NewSession returns a session for an ONNX model, whose bytes must stay in memory. Only inputs that fit into one of
 // gpuShapes may run on a GPU.
 func (r *Runtime) NewSession(name string, model []byte, input string, outputs []string, gpuShapes ...Shape) *Session {
-	return &Session{rt: r, name: name, model: model, input: input, outputs: outputs, gpuShapes: gpuShapes}
+	return &Session{rt: r, name: name, model: model, input: input, outputs: outputs, gpuShapes: gpuShapes, compare: CompareVectors}
 }
 
 // Warm initialises the session now, on the CPU and in each of its shapes on every GPU. What a GPU cannot load or run
@@ -222,6 +223,7 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 			return s.crossCheck(ctx, n, shape, data, out, use)
 		}
 		s.runs.Add(1)
+		s.gpuRuns.Add(1)
 		s.nanos.Add(int64(time.Since(start)))
 		return use(out)
 	})
@@ -339,6 +341,9 @@ func (s *Session) run(ctx context.Context, in ort.Value, out []ort.Value) error 
 func (s *Session) InferenceStats() (runs int64, total time.Duration) {
 	return s.runs.Load(), time.Duration(s.nanos.Load())
 }
+
+// GPUInferences returns the number of inferences whose result came from a GPU.
+func (s *Session) GPUInferences() int64 { return s.gpuRuns.Load() }
 
 // Close waits for running inferences and frees the session.
 func (s *Session) Close() error {

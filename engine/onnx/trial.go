@@ -19,6 +19,9 @@ const trialRuns = 3
 // sampleWidth and sampleHeight are the size at which a model that accepts any size is timed on the CPU.
 const sampleWidth, sampleHeight = 320, 64
 
+// maxSampleReduction is the factor by which a sample page can shrink and keep its text.
+const maxSampleReduction = 2
+
 // sampler returns count realistic pictures as one tensor of the given picture size.
 type sampler func(picture Shape, count int64) ([]float32, error)
 
@@ -46,8 +49,12 @@ func (r *Runtime) newSampler(m *pack.Model, withMargin bool) sampler {
 		data := make([]float32, count*one)
 		for i := range count {
 			p := pictures[int(i)%len(pictures)]
-			whole := picture.Crop(0, 0, float64(p.Width), float64(p.Height), t.Width, t.Height)
-			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, whole, picture.Replicate)
+			width, height := p.Width, p.Height
+			if task == pack.TextDetect { // A small input gets the page's lower left corner, in which it can still see text.
+				width, height = min(width, maxSampleReduction*t.Width), min(height, maxSampleReduction*t.Height)
+			}
+			part := picture.Crop(0, float64(p.Height-height), float64(width), float64(height), t.Width, t.Height)
+			p.Warp(data[i*one:][:t.Channels()*t.Height*t.Width], &t, part, picture.Replicate)
 			addMargin(data[i*one:][:one], t.Width, padded)
 		}
 		return data, nil
@@ -160,9 +167,9 @@ func (q *batchQueue) newTrial(fit []*gpuNetwork) (*trial, error) {
 // measure times and checks a model file on the GPU.
 func (t *trial) measure(model []byte, p Precision) (Placement, error) {
 	row := t.queue.newRow(p, false, "")
-	row.Batch, row.Agreement = int(t.large.shape[0]), 1
+	row.Batch = int(t.large.shape[0])
 	for _, n := range slices.Compact([]*gpuNetwork{t.small, t.large}) {
-		took, agreement, err := t.run(model, p, n)
+		took, found, err := t.run(model, p, n)
 		switch {
 		case err == nil:
 		case errors.Is(err, ErrLost):
@@ -179,25 +186,28 @@ func (t *trial) measure(model []byte, p Precision) (Placement, error) {
 		if n == t.small {
 			row.Single = took
 		}
-		row.PerPicture, row.Agreement = took/time.Duration(n.shape[0]), min(row.Agreement, agreement)
+		row.PerPicture = took / time.Duration(n.shape[0])
+		row.worst = largest(append(found, row.worst))
 	}
+	row.Agreement = row.worst.Agreement()
 	return row, nil
 }
 
 // run loads a model file in the place of a network, and runs full batches of samples. It returns the shortest time
-// of a batch, and the lowest agreement of any picture.
-func (t *trial) run(model []byte, p Precision, n *gpuNetwork) (fastest time.Duration, lowest float64, err error) {
+// of a batch, and the differences from the CPU.
+func (t *trial) run(model []byte, p Precision, n *gpuNetwork) (fastest time.Duration, found []Difference, err error) {
 	s := t.queue.session
 	loaded, err := s.loadOn(t.queue.gpu, model, p == FP16, n.shape, n.arena.Load())
 	if err != nil {
-		return 0, 0, err
+		return 0, nil, err
 	}
 	defer func() {
 		if !errors.Is(err, ErrLost) { // CUDA would not respond
 			err = errors.Join(err, loaded.Close())
 		}
 	}()
-	fastest, lowest = math.MaxInt64, 1
+	fastest = math.MaxInt64
+	one := append(Shape{1}, n.shape[1:]...)
 	for run := range int64(trialRuns) {
 		// Each run shifts the samples, so that outputs left over from the last one do not pass.
 		sample := func(i int64) int64 { return (run*t.small.shape[0] + i) % int64(len(t.cpu.inputs)) }
@@ -212,11 +222,11 @@ func (t *trial) run(model []byte, p Precision, n *gpuNetwork) (fastest time.Dura
 			err = checkBatch(out, n.shape[0])
 		}
 		if err != nil {
-			return 0, 0, fmt.Errorf("%w: %w", errWarmUp, err)
+			return 0, nil, fmt.Errorf("%w: %w", errWarmUp, err)
 		}
 		for i := range n.shape[0] {
-			lowest = min(lowest, s.agreement(outputsOf(out, i), t.cpu.outputs[sample(i)]))
+			found = append(found, s.differences(one, outputsOf(out, i), t.cpu.outputs[sample(i)])...)
 		}
 	}
-	return fastest, lowest, nil
+	return fastest, found, nil
 }

@@ -116,6 +116,28 @@ func textBoxes(probability []float32, w, h int) []geom.Box {
 	return found
 }
 
+// textBoxTolerance is the share of a box that may be text on one device only. See onnx.Difference.Tolerance.
+const textBoxTolerance = 0.2
+
+// compareTextBoxes is the detector's onnx.Comparison. It takes each box that either device finds, and measures how much their
+// probabilities differ in it. That is large for a box that is lost, added or moved, but not if rounding tips one over a threshold.
+func compareTextBoxes(input onnx.Shape, gpu, cpu []onnx.Output) (all []onnx.Difference) {
+	its, ours := gpu[0].Data, cpu[0].Data
+	w, h := int(input[3]), int(input[2])
+	if len(ours) != w*h { // Detect refuses such a model on every device.
+		return nil
+	}
+	gaps, either := make([]float32, len(ours)), make([]float32, len(ours))
+	for i := range ours {
+		gaps[i], either[i] = max(its[i]-ours[i], ours[i]-its[i]), max(its[i], ours[i])
+	}
+	for _, b := range append(textBoxes(its, w, h), textBoxes(ours, w, h)...) {
+		share := meanInside(gaps, w, h, b) / meanInside(either, w, h, b)
+		all = append(all, onnx.Difference{What: "a box of text", Size: share, Tolerance: textBoxTolerance})
+	}
+	return all
+}
+
 func meanInside(probability []float32, w, h int, b geom.Box) float64 {
 	x0, y0, x1, y1 := b.Bounds(w, h)
 	v := b.Across()

@@ -46,7 +46,7 @@ func New(rt *onnx.Runtime, p *pack.Pack, readFile func(name string) ([]byte, err
 	first := &pack.Model{Name: "text.first", File: pack.NewFile("first.onnx", firstFile), Task: pack.TextRecognise, Outputs: []string{"y"},
 		Input: pack.Input{Name: "x", Layout: pack.NCHW, Height: 24, Colour: pack.Grey, Mean: []float32{0}, Std: []float32{255}}}
 	m := &Models{
-		detector: rt.NewNetwork(p, detector, detectorSizes()...),
+		detector: rt.NewNetwork(p, detector, compareTextBoxes, detectorSizes()...),
 		spellers: &spellers{rt: rt, readFile: readFile, loaded: map[Script]*speller{}},
 		First:    newRecogniser(rt.NewLineNetwork(first, firstFile, mrzClasses), smallModelCost),
 		General:  newRecogniser(rt.NewLineNetwork(general, p.Bytes(general), mrzClasses), generalCost),
