@@ -98,16 +98,16 @@ func (p *pilot) loadEvidence(r *row) measurement.Evidence {
 	}
 }
 
-// verify decides as a node does that has no customers and no lists.
-func (p *pilot) verify(ctx context.Context, kind string, in measurement.Evidence, day time.Time) (*record, error) {
+// decide decides as a node does that has no customers and no lists.
+func (p *pilot) decide(ctx context.Context, kind string, in measurement.Evidence, day time.Time) (*measurement.Measurements, *measurement.Result, error) {
 	tenants := p.Verifier.WithPolicy(&p.Rules.policy.Policy).WithLayouts(p.Rules.policy.Layouts).WithTrust(p.Rules.settings.trust)
 	run, err := tenants.WithScope(measurement.Scope{Kind: kind}).WithPastDay(day).Start(ctx, in)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	m, err := run.Wait()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	m.SkipCounterfactual()
 	var nobody *measurement.SearchResult
@@ -115,6 +115,12 @@ func (p *pilot) verify(ctx context.Context, kind string, in measurement.Evidence
 		nobody = &measurement.SearchResult{Applicants: &measurement.ListResult{}, Documents: 1, MaxDocuments: 2}
 	}
 	result, err := m.WithConnectorAnswers(p.Rules.answersFor(m.Document(), in.Selfie != nil)).Decide(ctx, nobody)
+	return m, result, err
+}
+
+// verify returns what the working file keeps of a decision.
+func (p *pilot) verify(ctx context.Context, kind string, in measurement.Evidence, day time.Time) (*record, error) {
+	m, result, err := p.decide(ctx, kind, in, day)
 	if err != nil {
 		return nil, err
 	}

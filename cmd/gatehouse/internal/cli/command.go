@@ -100,6 +100,7 @@ type CommonFlags struct {
 	Models      string
 	Device      string
 	CUDA        cudaFiles
+	FP16        bool
 	Workers     int
 	Node        NodeFlags
 }
@@ -120,6 +121,7 @@ func (c *Command) FlagSet(call *Call) *flag.FlagSet {
 	fs.StringVar(&call.Models, "models", "", "use the model pack in this `DIR|FILE`, or the built-in one of this name")
 	fs.StringVar(&call.Device, "device", "cpu", "run the models on this `DEVICE`: cpu, cuda:0 for the first GPU, or several: cpu,cuda:0,cuda:1")
 	fs.StringVar(&call.CUDA.Pack, "runtime", "", "CUDA pack `FILE` of this release, required for a GPU")
+	fs.BoolVar(&call.FP16, "fp16", false, "let a GPU run a model in FP16, if that is faster and agrees with the CPU")
 	fs.IntVar(&call.Workers, "workers", 0, "run at most `N` models at a time (default: one per core)")
 	return fs
 }

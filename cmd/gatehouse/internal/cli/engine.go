@@ -146,7 +146,7 @@ func withRemedy(err error, remedy string) error {
 }
 
 func (c *Call) loadRuntimeConfig() (onnx.Config, error) {
-	cfg := onnx.Config{Workers: c.Workers, Cache: c.Build.Inferences, Loaded: assets.Release}
+	cfg := onnx.Config{Workers: c.Workers, FP16: c.FP16, Cache: c.Build.Inferences, Loaded: assets.Release}
 	for _, l := range []struct {
 		asset assets.Asset
 		name  string

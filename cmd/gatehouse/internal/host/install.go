@@ -37,7 +37,7 @@ command. It never prompts, and needs no network.
 
 The flags of 'gatehouse run' go into the configuration file. Without them the node serves
 on all addresses (port 8443, and 8444 for other nodes), and clients can reach it by the
-server's name and address. Only --device and --runtime change an existing
+server's name and address. Only --device, --runtime and --fp16 change an existing
 configuration. For other settings, edit it, run 'gatehouse config check', and restart
 the service.
 

@@ -31,7 +31,7 @@ func (r *runFlags) gpuNumbers() (all []int) {
 func (in *installFlags) takeGPUFlags(i *installer.Installation) (changes map[string]string, err error) {
 	changes = map[string]string{}
 	in.flags.Visit(func(f *flag.Flag) {
-		if f.Name == "device" || f.Name == "runtime" {
+		if f.Name == "device" || f.Name == "runtime" || f.Name == "fp16" {
 			changes[f.Name] = f.Value.String()
 		}
 	})
@@ -71,7 +71,7 @@ func changeSettings(file string, changes map[string]string, i *installer.Install
 		return nil, err
 	}
 	text := string(b)
-	for _, key := range []string{"device", "runtime"} {
+	for _, key := range []string{"device", "runtime", "fp16"} {
 		value, changed := changes[key]
 		if !changed {
 			continue

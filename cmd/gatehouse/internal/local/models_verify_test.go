@@ -46,7 +46,10 @@ func TestModelsVerifyReportsAWrongGPU(t *testing.T) {
 	verify := func(flags cli.CommonFlags) []byte {
 		var out, errOut bytes.Buffer
 		call := &cli.Call{Out: &cli.Output{W: &out}, Err: &errOut, CommonFlags: flags}
-		err := verifyModels(t.Context(), call, e, true)
+		r, err := verifyModels(t.Context(), call, e, true)
+		if err == nil {
+			r.conclude(call)
+		}
 		if err != nil || call.Exit != cli.ExitFailure || !strings.Contains(errOut.String(), "differ from the CPU's") {
 			t.Fatalf("%v, exit code %d: %s", err, call.Exit, &errOut)
 		}

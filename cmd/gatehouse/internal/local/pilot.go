@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/appliance/workstation/pilot"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/engine"
 	"gatehouse/engine/pack"
 )
 
@@ -54,10 +55,8 @@ Examples:
   gatehouse pilot --example bank
   gatehouse pilot bank/customers.csv --by branch --accept-specimens`,
 		Flags: func(fs *flag.FlagSet) {
-			cli.DefineAcceptSpecimens(fs)
 			fs.StringVar(&o.out, "out", "pilot", "write the results into this `DIR`")
-			fs.StringVar(&o.rules, "rules", "", "decide by the rule set in this `FILE` (default: the built-in rules)")
-			fs.StringVar(&o.settings, "settings", "", "decide by the tenant's settings in this `FILE` (default: the built-in ones)")
+			o.definePolicy(fs)
 			o.pilotInput.define(fs)
 			o.trusted.define(fs)
 			fs.BoolVar(&o.example, "example", false, "draw invented customers into the new folder FILE, and judge nothing")
@@ -71,6 +70,13 @@ type pilotOptions struct {
 	trusted              trustFlags
 	out, rules, settings string
 	example              bool
+}
+
+// definePolicy defines the flags that say how a customer is judged.
+func (o *pilotOptions) definePolicy(fs *flag.FlagSet) {
+	cli.DefineAcceptSpecimens(fs)
+	fs.StringVar(&o.rules, "rules", "", "decide by the rule set in this `FILE` (default: the built-in rules)")
+	fs.StringVar(&o.settings, "settings", "", "decide by the tenant's settings in this `FILE` (default: the built-in ones)")
 }
 
 func (o *pilotOptions) run(ctx context.Context, c *cli.Call, args []string) error {
@@ -102,40 +108,55 @@ func (o *pilotOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 }
 
 func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Config) (*pilot.Report, error) {
-	acceptSpecimens, err := c.AcceptsSpecimens()
-	if err != nil {
-		return nil, err
-	}
-	rules, err := readPolicyFile(o.rules)
-	if err != nil {
-		return nil, err
-	}
-	settingsText, err := readPolicyFile(o.settings)
-	if err != nil {
-		return nil, err
-	}
-	trusted, err := o.trusted.load(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if config.Engine, err = c.OpenEngine(); err != nil {
+	if err := o.prepare(ctx, c, &config, c.OpenEngine); err != nil {
 		return nil, err
 	}
 	defer config.Engine.Close()
+	return pilot.Run(ctx, config)
+}
+
+// prepare gives config its engine, which the caller must close, and its rules and verifier. It reads the files first, because
+// opening an engine with a GPU takes long.
+func (o *pilotOptions) prepare(ctx context.Context, c *cli.Call, config *pilot.Config, open func() (*engine.Engine, error)) (err error) {
+	acceptSpecimens, err := c.AcceptsSpecimens()
+	if err != nil {
+		return err
+	}
+	rules, err := readPolicyFile(o.rules)
+	if err != nil {
+		return err
+	}
+	settingsText, err := readPolicyFile(o.settings)
+	if err != nil {
+		return err
+	}
+	trusted, err := o.trusted.load(ctx)
+	if err != nil {
+		return err
+	}
+
+	if config.Engine, err = open(); err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			config.Engine.Close()
+		}
+	}()
 	warnOfStarter(c, config.Engine.Pack())
 	calibration := &config.Engine.Pack().Calibration
 	settings, err := pilot.ReadSettings(settingsText, calibration)
 	if err != nil {
-		return nil, &cli.InputError{File: o.settings, Err: err}
+		return &cli.InputError{File: o.settings, Err: err}
 	}
 	if config.Rules, err = pilot.ReadRules(ctx, rules, settings.WithTrust(trusted), calibration); err != nil {
-		return nil, &cli.InputError{File: o.rules, Err: err}
+		return &cli.InputError{File: o.rules, Err: err}
 	}
 	config.Verifier = measurement.New(config.Engine, nil, time.Now)
 	if acceptSpecimens {
 		config.Verifier = config.Verifier.WithSpecimenWaiver()
 	}
-	return pilot.Run(ctx, config)
+	return nil
 }
 
 // readPolicyFile returns nil only if no file is named, so that an empty one is refused.

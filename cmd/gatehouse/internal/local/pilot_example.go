@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/workstation/pilot"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/internal/assets"
+	"gatehouse/engine"
 	"gatehouse/engine/picture"
 )
 
@@ -21,6 +22,15 @@ func drawExample(ctx context.Context, c *cli.Call, dir string) error {
 		return err
 	}
 	defer e.Close()
+	if err := writeExample(ctx, e, dir); err != nil {
+		return err
+	}
+	file := filepath.Join(dir, pilot.ExampleFile)
+	c.Showf(map[string]string{"file": file}, "%s: invented customers with one face; their documents need --accept-specimens\n", file)
+	return nil
+}
+
+func writeExample(ctx context.Context, e *engine.Engine, dir string) (err error) {
 	var example pilot.Example
 	for asset, to := range map[assets.Asset]**picture.Picture{assets.Portrait: &example.Portrait, assets.Selfie: &example.Selfie} {
 		content, err := asset.Open()
@@ -37,10 +47,5 @@ func drawExample(ctx context.Context, c *cli.Call, dir string) error {
 	if example.Font, err = assets.OCRB.Open(); err != nil {
 		return err
 	}
-	if err := example.Write(ctx, dir); err != nil {
-		return err
-	}
-	file := filepath.Join(dir, pilot.ExampleFile)
-	c.Showf(map[string]string{"file": file}, "%s: invented customers with one face; their documents need --accept-specimens\n", file)
-	return nil
+	return example.Write(ctx, dir)
 }

@@ -53,7 +53,15 @@ func (o *pilotInput) checkUnset(dir string) error {
 	return nil
 }
 
-func (o *pilotInput) readFile(ctx context.Context, c *cli.Call, r archive.Request) (in *pilot.Input, file *archive.File, err error) {
+func (o *pilotInput) readFile(ctx context.Context, c *cli.Call, r archive.Request) (*pilot.Input, *archive.File, error) {
+	in, file, err := o.readQuietly(ctx, r)
+	if err == nil {
+		warnOfFile(c, file)
+	}
+	return in, file, err
+}
+
+func (o *pilotInput) readQuietly(ctx context.Context, r archive.Request) (in *pilot.Input, file *archive.File, err error) {
 	r.Pilot, r.GroupBy = true, o.groupBy
 	r.Check = func(f *list.CustomerFile) (err error) {
 		in, err = pilot.FromFile(f, time.Now())
@@ -62,7 +70,6 @@ func (o *pilotInput) readFile(ctx context.Context, c *cli.Call, r archive.Reques
 	if file, err = o.archive.Read(ctx, r); err != nil {
 		return nil, nil, err
 	}
-	warnOfFile(c, file)
 	return in, file, nil
 }
 
