@@ -140,7 +140,7 @@ func (o *pilotOptions) prepare(ctx context.Context, c *cli.Call, config *pilot.C
 	}
 	defer func() {
 		if err != nil {
-			config.Engine.Close()
+			_ = config.Engine.Close() // The first error says more.
 		}
 	}()
 	warnOfStarter(c, config.Engine.Pack())
