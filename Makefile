@@ -40,7 +40,7 @@ MEASUREMENTS := eval $(addprefix eval-,zones screening clients schema) gpu-check
 
 .PHONY: gatehouse run install cluster deps asset-tool assets manual libraries goflags generate references screenshots lint-quick lint quick test test-full test-times fuzz interop $(MEASUREMENTS) \
 	chaos $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby release-check release reproduce cuda-pack \
-	field field-install field-peers field-release field-container field-packages clean
+	field field-install field-peers field-release field-container field-packages field-next clean
 
 # Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
 gatehouse: asset-tool
@@ -161,8 +161,7 @@ cuda-pack: assets
 field: field-install field-peers field-release field-container
 
 # Installs this release on three fresh servers, then upgrades and rolls back while verifications run.
-field-install: field-packages
-	go run ./cmd/release field next
+field-install: field-next
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
 
 # Takes three bare servers to production among HAProxy, Prometheus, rsyslog, Keycloak and SoftHSM. It needs no release.
@@ -176,14 +175,16 @@ field-release: field-packages
 	go run ./cmd/chaos release --binary build/field/now/gatehouse
 
 # Runs the image under rootless runc as the chart describes it: founding, new addresses, lost volumes, a rollout and a restore.
-field-container: field-packages
-	go run ./cmd/release field next
+field-container: field-next
 	@sh cmd/deps.sh container
 	go run ./cmd/chaos container --binary build/field/now/gatehouse
 
 field-packages: assets
 	@sh cmd/deps.sh field
 	go run ./cmd/release field now
+
+field-next: field-packages
+	go run ./cmd/release field next
 
 clean:
 	rm -rf build gatehouse $(EMBEDDED) cmd/gatehouse/internal/manual/archive/built/manual.zip

@@ -133,10 +133,7 @@ func (k *kubernetes) startEmpty() {
 	k.stopNodes(0, 1, 2)
 	k.startNodes(0, 1, 2)
 	k.requireWaiting(0, 1, 2)
-
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", k.pod(0).process.PID()))
-	must(err)
-	require(strings.Contains(string(status), fmt.Sprintf("Uid:\t%d\t%[1]d", hostRoot)), "runc is not rootless:\n%s", status)
+	k.pod(0).requireConfined()
 }
 
 func (k *kubernetes) found() {

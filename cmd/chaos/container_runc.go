@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -163,4 +164,24 @@ func (p *pod) limitCPU(group string) {
 	must(os.Mkdir(p.cgroup, 0o755))
 	must(os.WriteFile(filepath.Join(p.cgroup, file), fmt.Append(nil, cores*period), 0))
 	must(os.WriteFile(filepath.Join(p.cgroup, "cgroup.procs"), fmt.Append(nil, p.process.PID()), 0))
+}
+
+// requireConfined asks the kernel whether runc and the container are as restricted as the trial claims.
+func (p *pod) requireConfined() {
+	requireIn := func(pid int, file string, patterns ...string) {
+		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
+		must(err)
+		for _, pattern := range patterns {
+			require(regexp.MustCompile("(?m)"+pattern).Match(text), "want %s in the %s of process %d, got:\n%s", pattern, file, pid, text)
+		}
+	}
+	state, err := os.ReadFile(filepath.Join(p.dir, "runc", p.name, "state.json"))
+	must(err)
+	node := decode[struct {
+		PID int `json:"init_process_pid"`
+	}](string(state)).PID
+
+	requireIn(p.process.PID(), "status", fmt.Sprintf(`^Uid:(\t%d){4}$`, hostRoot))
+	requireIn(node, "status", fmt.Sprintf(`^Uid:(\t%d){4}$`, hostUser), `^CapBnd:\t0+$`, `^CapEff:\t0+$`, `^NoNewPrivs:\t1$`, `^Seccomp:\t2$`, `^NSpid:.*\t1$`)
+	requireIn(node, "mountinfo", `^(\S+ ){4}/ ro,`)
 }
