@@ -290,6 +290,9 @@ func (w *world) displaceUnapproved(o *visit, by verdict, isElsewhere bool) {
 	if o.owns && o.before.state == state.Rejected && by.earlierHolder == state.EarlierImpostor {
 		w.raise(o, fraud, possible)
 	}
+	if o.kind != imported && o.before.state == state.Rejected && o.accepted.replacedIn == w.now && by.earlierHolder != "" && w.hasRecords() {
+		o.owns = false
+	}
 }
 
 // overrule notes the findings and the look-alikes in view of which staff have approved a session.

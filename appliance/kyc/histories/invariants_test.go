@@ -243,6 +243,9 @@ func (w *world) checkErasure(v *visit) {
 // checkReach checks that a customer gets a case for a confirmed finding, and keeps their approval otherwise.
 func (w *world) checkReach(v *visit) {
 	for _, f := range w.against(v) {
+		if v.state == state.Unmonitored && w.isOwn(v, f) && !some(w.visitsOf(v), func(o *visit) bool { return o.state == state.Approved }) {
+			continue // nobody is left to question
+		}
 		isNew := f.since == w.now || w.finalised == w.now && topics[f.entry] == "sanction" // the upgrade only reports the others
 		isWithdrawn := v.kind == imported && v.accepted.isReplaced && w.isOwn(v, f)
 		if f.confirmed && isNew && !isWithdrawn && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
@@ -334,6 +337,7 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		}
 	}
 	hasCause := some(w.judgements, func(j *judgement) bool { return j.accepted && w.visit(j.source).person == v.person }) // rightly or not
+	hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.wasRetaken && o.has("document.set_aside") }) // it may keep a suspicion
 	faces := filter(w.owners(v), func(o *visit) bool { return o.face != "" && !o.accepted.hasEnded() })
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }

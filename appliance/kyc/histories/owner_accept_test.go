@@ -117,6 +117,9 @@ func (m *model) disputeContradictions() {
 			}
 			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
 		}
+		if o := m.ownerOf(v); o != nil && v.wasRejected && v.accepted.read == o.anchor { // the upgrade dates an appeal by its session
+			o.anchor = identity{}
+		}
 		if v.inCase && some(m.visits, contradicts) {
 			v.accepted.isDisputed = true
 			m.ownerOf(v).isNameOpen = true

@@ -45,7 +45,7 @@ func (w *world) checkNoticed(v *visit) {
 
 	for _, o := range filter(w.visits, func(o *visit) bool { return o.state == state.Monitored && o.person != v.person }) {
 		isKnown := some(w.visitsOf(v), func(own *visit) bool { return own.accepted.read.number == v.document || own.kind == imported })
-		if same(o.read.number, v.document) && !isKnown {
+		if same(o.read.number, v.document) && !isKnown && !o.accepted.isReplaced {
 			w.expectOfRecord("I: an imported document under a new reference is noticed", isHeld, "%s has that of %s", v, o)
 		}
 	}
