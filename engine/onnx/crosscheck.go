@@ -44,7 +44,7 @@ func (n *gpuNetwork) judge(found []Difference, failures int64) {
 		n.queue.rejectFP16()
 		n.queue.moveToCPU(fmt.Errorf("%w: %s", errGPUMismatch, worst))
 	case len(found) == 0: // A picture without a face or text shows nothing, so the next one is repeated too.
-		n.agreed.Store(0)
+		n.queue.runs.Store(repeatEvery - 1)
 	default:
 		n.agreed.Store(failures + 1)
 	}
