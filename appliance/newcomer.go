@@ -65,13 +65,16 @@ func (c *Config) findSelf() error {
 // keyOwner is the name by which a peer claims the place of its key file.
 func (c *Config) keyOwner() string { return cmp.Or(c.Name, c.Peer) }
 
-// checkPeers checks the settings of a node that starts from a list of peers, and fills in its own address.
-func (c *Config) checkPeers() (all settingErrors) {
+// checkPeers checks the settings of a node that starts from a list of peers, and fills in its own address. node may be nil.
+func (c *Config) checkPeers(node *datadir.NodeFile) (all settingErrors) {
 	if err := c.Peers.Check(); err != nil {
 		all.add("peers", err)
 		return all
 	}
 	all.add("peers", c.findSelf())
+	if node != nil && len(all) == 0 && node.Peer != c.Peer && slices.Contains(c.Peers.Addresses, node.Peer) {
+		all.add("data", fmt.Errorf("%s holds the node of %s, but this is %s: give each node its own volumes", c.Data, node.Peer, c.Peer))
+	}
 	if c.Demo {
 		all.add("demo", errors.New("a demo has no peers"))
 	}
@@ -91,7 +94,7 @@ func (c *Config) checkPeers() (all settingErrors) {
 
 // Newcomer returns the node as one that has yet to find its cluster among its peers.
 func (c Config) Newcomer() (*offline.Newcomer, error) {
-	if refusals := c.checkPeers(); len(refusals) > 0 {
+	if refusals := c.checkPeers(nil); len(refusals) > 0 {
 		return nil, refusals[0]
 	}
 	join := offline.JoinOptions{
@@ -124,7 +127,13 @@ func AwaitCluster(ctx context.Context, c Config, waiting func(address string)) e
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(disk.MkdirAll(c.Data), datadir.MarkKeyOwner(c.SealFile, c.keyOwner())); err != nil {
+	newcomer.Process = rand.Text()
+	claim, err := datadir.ClaimKeyPlace(c.SealFile, c.keyOwner())
+	if err != nil {
+		return err
+	}
+	defer claim.Close()
+	if err := disk.MkdirAll(c.Data); err != nil {
 		return err
 	}
 
@@ -186,7 +195,7 @@ func (c *Config) answerPeers(cert tls.Certificate, newcomer *offline.Newcomer) (
 	}
 	identity := func() (*peer.Identity, error) { return &peer.Identity{Certificate: cert}, nil }
 	port := peer.New(peer.Config{Listener: l, Identity: identity, Directory: noMembers{}, Log: c.Log, Now: c.Now})
-	port.Serve(peer.Join, c.Peers.WaitingHandler(newcomer.WasMember))
+	port.Serve(peer.Join, c.Peers.WaitingHandler(newcomer.Describe))
 	go func() { _ = port.Run() }() // returns nil when the port closes
 	return port, nil
 }

@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -277,7 +278,7 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	if err := errors.Join(n.raft.WaitReady(ctx), n.awaitTime(ctx), <-n.loaded); err != nil {
 		return err
 	}
-	if err := n.fences.Check(ctx); err != nil { // before the first request is served
+	if err := cmp.Or(n.fences.Check(ctx), n.members.CheckNotRemoved(ctx)); err != nil { // before the first request is served
 		return err
 	}
 	if err := n.retryWithLeader(ctx, n.bootstrap); err != nil {

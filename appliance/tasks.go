@@ -41,6 +41,9 @@ func (n *Node) coreTasks() []task.Task {
 	if n.port != nil {
 		tasks = append(tasks, task.Critical("peer listener", func(context.Context) error { return n.port.Run() }))
 	}
+	if n.Peers.IsSet() {
+		tasks = append(tasks, task.Critical("removal", n.members.WatchRemoval))
+	}
 	for _, server := range n.httpServers() {
 		tasks = append(tasks, task.Critical("https listener", func(context.Context) error { return server.Serve() }))
 	}

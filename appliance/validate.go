@@ -71,7 +71,7 @@ func (c *Config) validate() (*datadir.NodeFile, settingErrors) {
 	}
 	all.add("data", err)
 	if c.Peers.IsSet() {
-		all = append(all, c.checkPeers()...)
+		all = append(all, c.checkPeers(node)...)
 	}
 	if node != nil {
 		c.Peer, c.PeerListen, c.Name = cmp.Or(c.Peer, node.Peer), cmp.Or(c.PeerListen, node.PeerListen), cmp.Or(c.Name, node.Name)

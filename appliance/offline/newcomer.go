@@ -22,6 +22,10 @@ import (
 // ErrNotFounded is returned if a cluster must not be founded now.
 var ErrNotFounded = errors.New("no cluster was founded")
 
+// ErrFoundedBefore is the ErrNotFounded of a node that has a cluster.
+var ErrFoundedBefore = fmt.Errorf("%w: this node belongs to one already. For 24 hours after the founding, the first peer prints the profile again "+
+	"if the flags are the same; later, see 'gatehouse help emergency-access'", ErrNotFounded)
+
 // rejoinPause spares the leader, which may walk all pictures before it refuses a join.
 const rejoinPause = 5 * time.Second
 
@@ -30,6 +34,8 @@ const rejoinPause = 5 * time.Second
 type Newcomer struct {
 	JoinOptions // without a token
 	Peers       membership.Peers
+	// Process is a random name of the process that waits. It is empty in the one that gives the order to found.
+	Process string
 
 	invitation *membership.Token // unused so far; only a few can be open, so a refused join tries the same one again
 	failure    error             // of the last join
@@ -46,9 +52,10 @@ func exists(path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// WasMember reports whether something outside the data directory shows that it once held a node.
-func (n *Newcomer) WasMember() bool {
-	return exists(n.SealFile) || datadir.CheckNeverMember(n.Data, n.SealFile) != nil
+// Describe returns the node's answer to its peers.
+func (n *Newcomer) Describe() *membership.PeerAnswer {
+	wasMember := exists(n.SealFile) || datadir.CheckNeverMember(n.Data, n.SealFile) != nil
+	return &membership.PeerAnswer{WasMember: wasMember, Process: n.Process}
 }
 
 // Step tries once to get a node that can be started. Its error says what it is waiting for.
@@ -124,7 +131,7 @@ func (n *Newcomer) join(ctx context.Context, members []string) error {
 func (n *Newcomer) requestInvitation(ctx context.Context, members []string) (err error) {
 	var refusals []string
 	for _, address := range members {
-		if n.invitation, err = n.Peers.RequestInvitation(ctx, address, n.Peer); err == nil {
+		if n.invitation, err = n.Peers.RequestInvitation(ctx, address, n.Peer, n.Process); err == nil {
 			return nil
 		}
 		refusals = append(refusals, fmt.Sprintf("%s: %v", address, err))
@@ -133,7 +140,7 @@ func (n *Newcomer) requestInvitation(ctx context.Context, members []string) (err
 }
 
 // OrderFounding tells the waiting node of this directory to found a cluster, and returns the code with which to set it up.
-// If that was ordered before and is not complete, it returns the same code. Error: ErrNotFounded.
+// If that was ordered before, it returns the same code. Error: ErrNotFounded.
 func (n *Newcomer) OrderFounding(ctx context.Context) (string, error) {
 	if !exists(n.Data) {
 		return "", fmt.Errorf("%w: %s does not exist: start all nodes first", ErrNotFounded, n.Data)
@@ -144,7 +151,7 @@ func (n *Newcomer) OrderFounding(ctx context.Context) (string, error) {
 	}
 	if HasNode(n.Data) {
 		if code == "" {
-			return "", fmt.Errorf("%w: this node belongs to one already", ErrNotFounded)
+			return "", ErrFoundedBefore
 		}
 		return code, nil
 	}
@@ -183,6 +190,9 @@ func (n *Newcomer) askPeers(ctx context.Context) peerReplies {
 	for i, address := range n.Peers.Addresses {
 		asking.Go(func() {
 			answer, err := n.Peers.Ask(ctx, address)
+			if err == nil && address == n.Peer && n.Process != "" && answer.Process != n.Process {
+				err = errors.New("another process answers at this node's address")
+			}
 			replies[i] = peerReply{address, answer, err}
 		})
 	}

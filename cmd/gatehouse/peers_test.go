@@ -3,6 +3,7 @@ package main_test
 import (
 	"crypto/rand"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -44,6 +45,16 @@ func newPods(t *testing.T, secret string) []*pod {
 	return all
 }
 
+// clone returns an empty node with the same name, to which that name does not lead.
+func (p *pod) clone(t *testing.T) *pod {
+	t.Helper()
+	c := &pod{config: filepath.Join(t.TempDir(), "gatehouse.yaml"), listen: p.listen, peer: p.peer}
+	c.dataVolume, c.keyVolume = t.TempDir(), t.TempDir()
+	text := strings.NewReplacer(p.dataVolume+"/", c.dataVolume+"/", p.keyVolume+"/", c.keyVolume+"/").Replace(string(readFile(t, p.config)))
+	writeFile(t, c.config, []byte(text+"peer-listen: "+testport.Reserve(t)+"\n"))
+	return c
+}
+
 // start mounts the volumes as fsGroup does, and starts the node.
 func (p *pod) start(t *testing.T) {
 	t.Helper()
@@ -67,6 +78,16 @@ func (p *pod) loseData(t *testing.T) {
 	p.Kill()
 	require.NoError(t, os.RemoveAll(p.dataVolume))
 	require.NoError(t, os.Mkdir(p.dataVolume, 0o700))
+}
+
+// recoverAlone makes the stopped node the only member of its cluster.
+func (p *pod) recoverAlone(t *testing.T) {
+	t.Helper()
+	data, survivors := p.dataVolume+"/data", p.config+".survivors"
+	writeFile(t, survivors, []byte(mustRun(t, "data", "recover", "--data", data)))
+	cluster := decodeOne[struct{ Cluster string }](t, string(readFile(t, data+"/node.json"))).Cluster
+	o := gatehouse(t, "data", "recover", "--data", data, "--peers", survivors, "--cluster", cluster)
+	require.Zero(t, o.code, "exit code of the recovery: %+v", o)
 }
 
 // probe returns the status and the body of a probe. Like a kubelet, it checks no certificate.
@@ -140,14 +161,21 @@ func TestPeersFromOneConfiguration(t *testing.T) {
 	require.NoError(t, os.WriteFile(profile, []byte(founded.stdout), 0o600))
 	awaitAll("200 OK")
 	before := voters()
-	first.assertNotFounded(t, "belongs to one already")
+	assert.Equal(t, founded.stdout, first.found(t).stdout, "the profile that a repetition prints")
+	pods[1].assertNotFounded(t, "belongs to one already")
+	other := gatehouse(t, "cluster", "found", "--config", first.config, "--organisation", "Second Bank")
+	other.assertErrorLine(t, "belongs to one already")
 
 	for _, p := range pods {
 		require.NoError(t, p.Stop())
 	}
-	for _, p := range pods {
-		p.start(t)
-	}
+	first.start(t)
+	pods[1].start(t)
+	clone := pods[2].clone(t)
+	clone.start(t)
+	clone.awaitReadiness(t, "it does not reach this node at "+clone.peer)
+	clone.Kill()
+	pods[2].start(t)
 	awaitAll("200 OK")
 	assert.Equal(t, before, voters(), "the members after a restart")
 
@@ -166,16 +194,35 @@ func TestPeersFromOneConfiguration(t *testing.T) {
 		assert.NotEqual(t, formerKey, readFile(t, file), "%s holds the former key", file)
 	}
 
-	// Without a majority nobody joins, and without any data nobody founds.
+	// Without a majority nobody joins, and two volumes that return after a recovery serve nobody.
 	for _, p := range pods[:2] {
-		p.loseData(t)
+		p.Kill()
+		require.NoError(t, os.Rename(p.dataVolume+"/data", p.dataVolume+"/away"))
+		p.start(t)
 	}
-	first.start(t)
-	pods[1].start(t)
 	first.awaitReadiness(t, "its cluster has no majority")
 	first.assertNotFounded(t, "is a member of cluster")
-	pods[2].loseData(t)
+	for _, p := range pods {
+		p.Kill()
+	}
+	pods[2].recoverAlone(t)
 	pods[2].start(t)
+	pods[2].awaitReadiness(t, "200 OK")
+	for _, p := range pods[:2] {
+		require.NoError(t, errors.Join(os.RemoveAll(p.dataVolume+"/data"), os.Rename(p.dataVolume+"/away", p.dataVolume+"/data")))
+		p.start(t)
+	}
+	for _, p := range pods[:2] {
+		assert.ErrorContains(t, p.Wait(testwait.Timeout), "exit status 14", "a node of the former cluster")
+	}
+
+	// Without any data nobody founds.
+	for _, p := range pods {
+		p.loseData(t)
+	}
+	for _, p := range pods {
+		p.start(t)
+	}
 	awaitAll("the key of a former member is left")
 	first.assertNotFounded(t, "mount the data volumes")
 }
@@ -186,6 +233,8 @@ func TestMistakesInThePeersSettings(t *testing.T) {
 	secret := filepath.Join(dir, "secret")
 	require.NoError(t, os.WriteFile(secret, []byte(strings.Repeat("s", 32)), 0o600))
 	writeFile(t, filepath.Join(dir, "shared.owner"), []byte("b\n"))
+	writeFile(t, filepath.Join(dir, "shared"), nil)
+	writeFile(t, filepath.Join(dir, "key.owner"), []byte("b\n")) // from a start under a wrong name
 	writeFile(t, filepath.Join(dir, "foreign"), nil)
 	good := fmt.Sprintf("data: %[1]s/data\nlisten: %[2]s\npeer-listen: %[3]s\nnode-name: a\npeers: [a.bank:1, b.bank:1, c.bank:1]\n"+
 		"peers-secret: %[1]s/secret\nseal-file: %[1]s/key\n", dir, testport.Reserve(t), testport.Reserve(t))

@@ -82,6 +82,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
 	case v.has("match.other_person"), // a re-authentication on appeal
+		v.wasRetaken && v.has("document.set_aside"), // it keeps the suspicion of the pictures in between
 		some(own, hasOtherFace) && (w.old || !w.conflicts(v).name),
 		some(onFile, func(o *visit) bool { return o.hasShown(v.document) && (o.look() != v.look() || o.wasRetaken) }):
 		w.raise(v, suspicion, possible)

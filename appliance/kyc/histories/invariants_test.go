@@ -337,7 +337,6 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		}
 	}
 	hasCause := some(w.judgements, func(j *judgement) bool { return j.accepted && w.visit(j.source).person == v.person }) // rightly or not
-	hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.wasRetaken && o.has("document.set_aside") }) // it may keep a suspicion
 	faces := filter(w.owners(v), func(o *visit) bool { return o.face != "" && !o.accepted.hasEnded() })
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }

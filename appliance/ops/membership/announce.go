@@ -15,7 +15,7 @@ import (
 )
 
 // ErrRemoved means that the node is no longer a member.
-var ErrRemoved = errors.New("this node was removed from its cluster: wipe its directory; the server can then join again as a new node, with an invitation")
+var ErrRemoved = errors.New("this node was removed from its cluster: wipe its directory; the server can then join again as a new node")
 
 // ownMemberRow returns this node's member row, or nil if the cluster has no members yet. Error: ErrRemoved.
 func (s *Service) ownMemberRow() (*command.Member, error) {

@@ -10,12 +10,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/cluster/peer"
-	"gatehouse/store/state"
 )
 
 // A node without data asks its peers at peersPath of the Join channel: GET says what the peer is, and POST asks a member for an
@@ -39,6 +36,10 @@ type PeerAnswer struct {
 	Cluster string `json:"cluster,omitempty"`
 	// WasMember is set if such a peer has traces of a former membership. Its disk may only be missing.
 	WasMember bool `json:"was_member,omitempty"`
+	// Process tells such a peer from another process with the same configuration.
+	Process string `json:"process,omitempty"`
+	// IsRemoved is set if the peer's cluster has removed the member that asks.
+	IsRemoved bool `json:"is_removed,omitempty"`
 	// Token is the invitation, if one was asked for.
 	Token string `json:"token,omitempty"`
 }
@@ -59,9 +60,9 @@ func (p Peers) Ask(ctx context.Context, address string) (*PeerAnswer, error) {
 	return p.call(ctx, http.MethodGet, address, nil)
 }
 
-// RequestInvitation asks the member at an address to invite the peer whose address is own.
-func (p Peers) RequestInvitation(ctx context.Context, address, own string) (*Token, error) {
-	answer, err := p.call(ctx, http.MethodPost, address, url.Values{"address": {own}})
+// RequestInvitation asks the member at an address to invite the process that waits at the address own.
+func (p Peers) RequestInvitation(ctx context.Context, address, own, process string) (*Token, error) {
+	answer, err := p.call(ctx, http.MethodPost, address, url.Values{"address": {own}, "process": {process}})
 	if err != nil {
 		return nil, err
 	}
@@ -122,60 +123,9 @@ func (p Peers) serve(answer func(*http.Request) (*PeerAnswer, error), denied fun
 }
 
 // WaitingHandler returns the Join channel's handler of a node without data.
-func (p Peers) WaitingHandler(wasMember func() bool) http.Handler {
-	answer := func(*http.Request) (*PeerAnswer, error) { return &PeerAnswer{WasMember: wasMember()}, nil }
+func (p Peers) WaitingHandler(describe func() *PeerAnswer) http.Handler {
+	answer := func(*http.Request) (*PeerAnswer, error) { return describe(), nil }
 	mux := http.NewServeMux()
 	mux.Handle("GET "+peersPath, p.serve(answer, func(context.Context, error) {})) // the asker reports it, and there is no audit log yet
 	return mux
-}
-
-// handlePeers registers a member's answers to its peers.
-func (s *Service) handlePeers(mux *http.ServeMux) {
-	denied := func(ctx context.Context, err error) {
-		if err != nil {
-			s.secretLog.Do(func() { s.Log.Warn("this node cannot admit its peers", "error", err) })
-		}
-		s.recordDenial(ctx)
-	}
-	describe := func(*http.Request) (*PeerAnswer, error) { return &PeerAnswer{Cluster: s.Cluster}, nil }
-	invite := func(r *http.Request) (*PeerAnswer, error) {
-		token, err := s.invitePeer(r.Context(), r.URL.Query().Get("address"))
-		if err != nil {
-			return nil, err
-		}
-		return &PeerAnswer{Cluster: s.Cluster, Token: token.String()}, nil
-	}
-	mux.Handle("GET "+peersPath, s.Peers.serve(describe, denied))
-	mux.Handle("POST "+peersPath, s.Peers.serve(invite, denied))
-}
-
-// invitePeer invites the peer at an address, in place of the member that had it. The secret alone thus admits nobody to a
-// cluster that is complete and running.
-func (s *Service) invitePeer(ctx context.Context, address string) (*Token, error) {
-	if !slices.Contains(s.Peers.Addresses, address) {
-		return nil, problem.New(problem.ClusterState, "its --peers does not list %q: give all nodes the same list", truncateForLog(address))
-	}
-	if err := s.Raft.Read(ctx); err != nil {
-		return nil, problem.New(problem.Unavailable, "its cluster has no majority: start the other nodes or, if two disks are lost, "+
-			"see 'gatehouse help data recover'").WithCause(err)
-	}
-	setUp, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.IsSetUp(), nil })
-	if err != nil {
-		return nil, err
-	}
-	if !setUp { // only a node that is alone renews its setup code
-		return nil, problem.New(problem.ClusterState, "its cluster is not set up yet: if 'gatehouse cluster found' was interrupted, repeat it")
-	}
-
-	s.Directory.UpdateFromState(s.State)
-	former := ""
-	for _, m := range s.Directory.All() {
-		if !m.Removed && m.Address == address {
-			former = m.Node
-		}
-	}
-	if former != "" && s.IsUp(former) {
-		return nil, problem.New(problem.ClusterState, "the member at %s has answered in the last few seconds", address)
-	}
-	return s.Invite(ctx, access.Caller{}, former, false)
 }

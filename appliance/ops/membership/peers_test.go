@@ -50,15 +50,15 @@ func serveJoinChannel(t *testing.T, h http.Handler) string {
 func TestPeersBelieveOnlyWhoHasTheSecret(t *testing.T) {
 	secret := strings.Repeat("s", 32)
 	asker := peersWithSecret(t, "\ufeff"+secret+"\r\n", 0o440)
-	wasMember := func() bool { return true }
-	honest := serveJoinChannel(t, peersWithSecret(t, secret, 0o600).WaitingHandler(wasMember))
+	describe := func() *membership.PeerAnswer { return &membership.PeerAnswer{WasMember: true} }
+	honest := serveJoinChannel(t, peersWithSecret(t, secret, 0o600).WaitingHandler(describe))
 	answer, err := asker.Ask(t.Context(), honest)
 	require.NoError(t, err)
 	assert.Equal(t, &membership.PeerAnswer{WasMember: true}, answer)
 
 	relayed := make(chan int, 1)
 	for name, h := range map[string]http.HandlerFunc{
-		"another secret": peersWithSecret(t, secret+"x", 0o600).WaitingHandler(wasMember).ServeHTTP,
+		"another secret": peersWithSecret(t, secret+"x", 0o600).WaitingHandler(describe).ServeHTTP,
 		"the asker's own proof": func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Gatehouse-Proof", r.Header.Get("Gatehouse-Proof"))
 			_, _ = io.WriteString(w, "{}")

@@ -19,7 +19,7 @@ import (
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
@@ -46,7 +46,8 @@ them wait. That node founds the cluster, and the others join it.
 
 The command also does the work of 'gatehouse setup': it creates the first tenant, and
 prints its administrator's profile. Save that output with mode 600. It holds the only
-copy of the key. If the command is interrupted, repeat it with the same flags.
+lasting copy of the key. For 24 hours, the same command prints it again, and changes
+nothing.
 
 Nothing is founded if a peer does not answer, has another secret, is a member, or has
 the key file of a former member. See docs/operations/containers.md.
@@ -55,7 +56,7 @@ Exit codes: 0 founded; 1 failure; 2 wrong usage; 3 nothing was founded: the mess
 says why.
 
 Example:
-  (umask 077; kubectl exec gatehouse-0 -- gatehouse cluster found --organisation "First Bank" >admin.json)`,
+  (umask 077; set -C; kubectl exec gatehouse-0 -- gatehouse cluster found --organisation "First Bank" >admin.json)`,
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.file, "config", installer.ConfigFile, "the node's configuration `FILE`")
 			fs.StringVar(&o.request.Organisation, "organisation", "", "`NAME` of the first tenant")
@@ -95,6 +96,9 @@ func (o *foundOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	}
 
 	profile, err := o.setUp(ctx, &r.config, newcomer.Peer)
+	if refusal, ok := errors.AsType[*client.Problem](err); ok && isSetUpAlready(refusal) {
+		return c.FailWithCode(offline.ErrFoundedBefore, cli.ExitRefused)
+	}
 	if err != nil {
 		return fmt.Errorf("the cluster is not set up: %w; then repeat this command", err)
 	}
@@ -105,8 +109,14 @@ func (o *foundOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if _, err := fmt.Fprintf(c.Out, "%s\n", text); err != nil {
 		return fmt.Errorf("the profile cannot be printed: %w; repeat this command within 24 hours", err)
 	}
-	fmt.Fprintln(c.Err, "The cluster is founded, and the other nodes join it now. Keep the profile: it holds the only copy of the administrator's key.")
-	return datadir.EndFounding(r.config.Data)
+	fmt.Fprintln(c.Err, "The cluster is founded, and the other nodes join it. Keep the profile: after 24 hours, it holds the only copy of the key.")
+	return nil
+}
+
+// isSetUpAlready reports whether a setup was refused because an earlier one has succeeded, long ago or with other flags.
+func isSetUpAlready(p *client.Problem) bool {
+	kind := problem.Kind(strings.TrimPrefix(p.Type, "urn:gatehouse:problem:"))
+	return kind == problem.SetUpAlready || kind == problem.KeyReused
 }
 
 // setUp creates the first tenant as soon as the node serves, and returns its administrator's profile.
