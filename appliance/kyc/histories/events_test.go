@@ -254,7 +254,7 @@ func (w *world) displace(approved []*visit, by verdict) {
 	for _, o := range filter(w.visits, func(o *visit) bool { return o.customer && o.state != state.Erased && !slices.Contains(approved, o) }) {
 		isDisplaced := some(approved, func(v *visit) bool {
 			hasOtherFace := o.look() != v.look() || o.wasRetaken || v.wasRetaken || w.isFaded(o) || w.isFaded(v)
-			return hasOtherFace && (o.person == v.person || o.hasShown(v.document) || same(o.read.number, v.document))
+			return hasOtherFace && (o.person == v.person || o.hasShown(v.document) || same(o.read.number, v.document) || v.hasShown(o.document))
 		})
 		if !isDisplaced {
 			continue

@@ -141,6 +141,7 @@ func (w *world) checkCauses(v *visit) {
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasLostAnything(v) && !w.ownerOf(v).hasStandingFace())
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasRevokedName(v))
 		isRevoked = isRevoked || (v.has("finding.shared") && w.hasOnlyDisputedFaces(v))
+		isRevoked = isRevoked || (v.has("finding.shared") && w.hasLostAnything(v) && some(w.owners(v), func(o *visit) bool { return o.faceless }))
 		w.expect(rule, isRevoked || some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held: %s", v, objections{w, v})
 	}
 	if v.has("duplicate.face") {
@@ -247,7 +248,7 @@ func (w *world) checkReach(v *visit) {
 			continue // nobody is left to question
 		}
 		isNew := f.since == w.now || w.finalised == w.now && topics[f.entry] == "sanction" // the upgrade only reports the others
-		isWithdrawn := v.kind == imported && v.accepted.isReplaced && w.isOwn(v, f)
+		isWithdrawn := v.kind == imported && v.accepted.isReplaced
 		if f.confirmed && isNew && !isWithdrawn && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
 			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
 		}

@@ -122,7 +122,13 @@ func (m *model) disputeContradictions() {
 		}
 		if v.inCase && some(m.visits, contradicts) {
 			v.accepted.isDisputed = true
-			m.ownerOf(v).isNameOpen = true
+			for _, o := range m.ownersOf(v) {
+				o.isNameOpen = true
+			}
+		}
+		if o := m.ownerOf(v); o != nil && o.isRetired && v.state == state.Approved && same(o.face, v.face) && m.visit(o.faceFrom).detached {
+			v.accepted.hasLapsed = false // nothing is left that it contradicts
+			o.giveFace(v)
 		}
 	}
 }

@@ -15,6 +15,9 @@ func (w *world) revoke(v *visit) {
 	}
 
 	v.accepted.hasLapsed = true
+	for _, o := range filter(w.visitsOf(v), func(o *visit) bool { return o.id > v.id && o.wasAccepted() && same(o.face, v.face) }) {
+		o.accepted.isDisputed = o.accepted.isDisputed || (o.inCase && !o.before.inCase) // it may have been compared with that selfie
+	}
 	mayName := func(o *visit) bool { // a file's newer name has only waited, and without records a joined customer's returns
 		return o.read.differsFrom(v.accepted.read) && (o.kind == imported || (!w.hasRecords() && o.subject != v.subject))
 	}
@@ -30,9 +33,6 @@ func (w *world) revoke(v *visit) {
 		isIndependent := source != nil && source.wasAccepted() && source.subject != v.subject && source.accepted.person != v.accepted.person
 		if isIndependent || (mayStay && source != nil) {
 			w.findFaceAgain(o, v)
-			for _, later := range filter(w.visitsOf(v), func(own *visit) bool { return own.wasAccepted() && own.inCase && !own.before.inCase }) {
-				later.accepted.isDisputed = true // it was compared with the revoked selfie, as the newest
-			}
 			continue
 		}
 		o.isRetired = true
@@ -115,9 +115,9 @@ func (w *world) separateOwners(together []*visit) {
 }
 
 // returnBorrowedFace takes in that the source of the owner's face has left v's person. A retired face stays so, unless they have
-// no picture of their own.
+// no picture of their own, or one that still stands.
 func (m *model) returnBorrowedFace(o *owner, v *visit) {
-	if !some(m.visitsOf(v), (*visit).hasBroughtPictures) {
+	if !some(m.visitsOf(v), (*visit).hasBroughtPictures) || m.sourceOfFace(o, v) != nil {
 		o.isRetired = false
 	}
 	if !o.isRetired {

@@ -98,9 +98,10 @@ func (w *world) endImportedFraud(v *visit) {
 // withdrewPhotograph takes in that the imported face of a record is going. An open suspicion against somebody who has shown a matching
 // document may have had no other cause.
 func (m *model) withdrewPhotograph(record *visit) {
-	for _, f := range filter(m.findings, func(f *finding) bool { return f.kind == suspicion || f.kind == similar }) {
+	for _, f := range filter(m.findings, func(f *finding) bool { return f.kind == suspicion || f.kind == similar || f.kind == doubt }) {
 		v := m.visit(f.source)
 		isCompared := v.person == record.person || record.hasShown(v.look()) || record.hasShown(v.document) || v.wasRetaken || v.reference == ""
+		isCompared = isCompared && (f.kind != doubt || m.find(v, suspicion) != nil) // a session has one finding
 		if isCompared && v.application == nil && v.live && (v.face == v.portrait || v.face == "") {
 			f.certain = false
 		}
