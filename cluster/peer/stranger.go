@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -56,15 +57,14 @@ func DialStranger(ctx context.Context, address string) (*Stranger, error) {
 		s.Binding, err = bindingOf(s.conn)
 	}
 	if err != nil {
-		c.Close()
-		return nil, err
+		return nil, errors.Join(err, c.Close())
 	}
 	return s, nil
 }
 
 // Do sends the connection's one request, and returns the response with its body. The whole response may have limit bytes.
 func (s *Stranger) Do(r *http.Request, limit int64) (*http.Response, []byte, error) {
-	defer context.AfterFunc(r.Context(), func() { s.conn.NetConn().Close() })()
+	defer context.AfterFunc(r.Context(), func() { _ = s.conn.NetConn().Close() })() // the read or the write then fails
 	if err := r.Write(s.conn); err != nil {
 		return nil, nil, err
 	}

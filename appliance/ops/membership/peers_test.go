@@ -43,7 +43,7 @@ func serveJoinChannel(t *testing.T, h http.Handler) string {
 	port := peer.New(peer.Config{Listener: l, Identity: func() (*peer.Identity, error) { return identity, nil }, Log: slog.New(slog.DiscardHandler)})
 	port.Serve(peer.Join, h)
 	go func() { _ = port.Run() }()
-	t.Cleanup(func() { port.Close() })
+	t.Cleanup(func() { assert.NoError(t, port.Close()) })
 	return l.Addr().String()
 }
 
