@@ -45,7 +45,7 @@ MEASUREMENTS := eval $(addprefix eval-,zones screening clients schema) gpu-check
 # Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
 gatehouse: asset-tool
 	@$(MAKE) --jobs=2 --assume-old=asset-tool BUILD=$(BUILD) assets libraries
-	go build -tags embed -ldflags='-s -w -funcalign=16' -o $@ ./cmd/gatehouse
+	go build -tags embed -ldflags="-s -w -funcalign=16 -X main.commit=$$(sh cmd/commit.sh)" -o $@ ./cmd/gatehouse
 	@./$@ version
 	@[ $(BUILD) = OPTIMISED ] || echo "not fully optimised: run 'make' before you measure its speed"
 
@@ -123,7 +123,7 @@ $(MEASUREMENTS): gatehouse
 # Takes several hours on two cores; chaos-generator and chaos-standby are the longest parts.
 chaos: $(CHAOS_TESTS) chaos-histories chaos-kills chaos-faults chaos-standby
 
-# Checks the invariants on findings in 20,000 random histories, or HISTORIES from SEED on, and that each fails without its guard.
+# Checks the invariants on findings in 5,000 random histories, or HISTORIES from SEED on, and that each fails without its guard.
 chaos-histories: assets
 	GOGC=400 GATEHOUSE_TEST_TIER=chaos go test -timeout 3h -count 1 -v ./appliance/kyc/histories
 

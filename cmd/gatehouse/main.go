@@ -13,10 +13,11 @@ import (
 	"gatehouse/cmd/gatehouse/internal/manual/archive"
 )
 
-// Set by the linker: a version, for tests of an upgrade, and the release keys that this
+// Set by the linker: a version, for tests of an upgrade; the commit; and the release keys that this
 // program trusts, as bundle.ParseKeys reads them ('make release').
 var (
-	version     = "0.6.0"
+	version     = "0.7.0"
+	commit      = ""
 	releaseKeys = ""
 )
 
@@ -24,6 +25,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
-	build := cli.Build{Version: version, ReleaseKeys: releaseKeys, Manual: archive.Open(), Inferences: inferenceCache()}
+	build := cli.Build{Version: version, Commit: commit, ReleaseKeys: releaseKeys, Manual: archive.Open(), Inferences: inferenceCache()}
 	os.Exit(app.Run(ctx, build, os.Args[1:], os.Stdout, os.Stderr))
 }

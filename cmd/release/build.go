@@ -121,6 +121,11 @@ func (r release) compile(sources, program string, env ...string) error {
 		}
 	}
 	link := "-s -w -funcalign=16 -buildid= -X main.releaseKeys=" + strings.Join(strings.Fields(string(keys)), ",")
+	commit, err := output("sh", "cmd/commit.sh") // of this checkout, also for the copy that reproduces it
+	if err != nil {
+		return err
+	}
+	link += " -X main.commit=" + strings.TrimSpace(string(commit))
 	if r.version != "" {
 		link += " -X main.version=" + r.version
 	}

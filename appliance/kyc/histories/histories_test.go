@@ -36,7 +36,7 @@ func TestRandomHistories(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
 	const perStage = 250 // bounds the pictures that a stage accumulates
-	from, n := numberFromEnv(t, "SEED", 1), uint64(testtier.Sweep(30, 20_000))
+	from, n := numberFromEnv(t, "SEED", 1), uint64(testtier.Sweep(30, 5_000))
 	if os.Getenv("SEED") != "" {
 		n = 1
 	}

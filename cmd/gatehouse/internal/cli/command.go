@@ -86,6 +86,8 @@ func (c *Call) IsSet(name string) bool { return IsSet(c.flags, name) }
 // Build identifies the release that the program was built as.
 type Build struct {
 	Version string
+	// Commit ends with "-dirty" if the sources had changes. It is empty if they were no Git checkout.
+	Commit string
 	// ReleaseKeys lists the keys whose releases the program accepts, in the format of bundle.ParseKeys.
 	ReleaseKeys string
 	// Manual holds the pages and the site of the release's manual. It is nil if the program was built without them.

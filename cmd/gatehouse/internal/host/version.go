@@ -26,15 +26,16 @@ func VersionCommand() cli.Command {
 Prints the version of this program and the minimum version of the C library (glibc) that
 it needs. There are two minimums: one for hosts that have a C++ library, and one for
 hosts where the built-in copy is used. It then lists the release keys that the program
-trusts for upgrades. With --json it also prints the newest command version that it
-supports, the glibc version that each embedded file needs, and the hash that identifies
-its CUDA pack.`,
+trusts for upgrades, and the commit of its sources, if the build knew it. With --json it
+also prints the newest command version that it supports, the glibc version that each
+embedded file needs, and the hash that identifies its CUDA pack.`,
 		WrongArgs: "expected no arguments", Run: printVersion,
 	}
 }
 
 type versions struct {
 	Version string `json:"version"`
+	Commit  string `json:"commit,omitempty"`
 	Go      string `json:"go"`
 	// Libc is the minimum glibc version if the host has libstdc++, and LibcAlone if it does not.
 	Libc      string `json:"libc_min"`
@@ -61,8 +62,12 @@ func printVersion(_ context.Context, c *cli.Call, _ []string) error {
 	if keys.Threshold() > 0 {
 		accepts = fmt.Sprintf("accepts releases that are signed by %d of: %s", keys.Threshold(), strings.Join(v.ReleaseKeys, ", "))
 	}
-	c.Showf(v, "gatehouse %s (%s)\nneeds glibc %s if the host has a C++ library, %s if not; this machine has %s\n%s\n",
-		v.Version, v.Go, v.Libc, v.LibcAlone, v.HostLibc, accepts)
+	source := ""
+	if v.Commit != "" {
+		source = "built from commit " + v.Commit + "\n"
+	}
+	c.Showf(v, "gatehouse %s (%s)\nneeds glibc %s if the host has a C++ library, %s if not; this machine has %s\n%s\n%s",
+		v.Version, v.Go, v.Libc, v.LibcAlone, v.HostLibc, accepts, source)
 	return nil
 }
 
@@ -85,6 +90,7 @@ func readVersions(build cli.Build) (*versions, error) {
 	}
 	v := &versions{Version: build.Version, Go: runtime.Version(), HostLibc: onnx.LibcVersion(), Files: map[string]string{},
 		Commands: commandlog.Version, ReleaseKeys: append([]string{}, keys.Names()...)}
+	v.Commit = build.Commit
 	if v.CUDAPack, err = ownPackSum(); err != nil {
 		return nil, err
 	}
