@@ -3,6 +3,7 @@ package appliance
 import (
 	"context"
 	"path/filepath"
+	"time"
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models"
@@ -12,6 +13,9 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
+
+// gpuPatience is how long a start waits for one model on a GPU. One that hangs, or builds its plans, must not keep the node down.
+const gpuPatience = 10 * time.Second
 
 // openModels loads the inference runtime, and the packs that the state named when the node stopped.
 func (n *Node) openModels(ctx context.Context) (err error) {
@@ -23,6 +27,7 @@ func (n *Node) openModels(ctx context.Context) (err error) {
 	}
 	c.Pack = nil // the engine would keep that pack's models in memory after its retirement
 	c.Runtime.Placed = n.logPlacements
+	c.Runtime.Patience = gpuPatience
 	if n.engine, err = engine.Open(c); err != nil {
 		return err
 	}

@@ -176,6 +176,7 @@ func TestWrongGPUsAreCaught(t *testing.T) {
 			require.Empty(t, e.Devices()[0].Fault(), "fault of the sound GPU")
 			require.NotZero(t, e.Devices()[0].Networks, "networks on the sound GPU")
 
+			c.use(t, e) // the CPU repeats these first runs, and then no longer
 			isBroken.Store(true)
 			got := c.use(t, e)
 			assert.Contains(t, faults(e), fault, "faults after the first use")

@@ -22,7 +22,7 @@ import (
 func TestConfigExample(t *testing.T) {
 	t.Parallel()
 	example := mustRun(t, "config", "example")
-	flags := regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(mustRun(t, "help", "run"), -1)
+	flags := regexp.MustCompile(`(?m)^  --([a-z0-9-]+)`).FindAllStringSubmatch(mustRun(t, "help", "run"), -1)
 	if len(flags) < 20 {
 		t.Fatalf("flags %q", flags)
 	}

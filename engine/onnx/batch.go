@@ -158,37 +158,61 @@ func (q *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 	if n.loaded == nil {
 		return errNotLoaded
 	}
-	q.inputs = append(q.inputs, make([]float32, n.shape.Values()-shape.Values())...)
 	begun := time.Now()
-	out, err := n.loaded.Run(n.shape, q.inputs)
+	err := q.runControlled(n, batch, shape[0])
 	took := time.Since(begun)
 	q.gpu.busy.Add(int64(took))
 	for _, a := range batch {
 		q.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(shape[0]))
 	}
-	if errors.Is(err, ErrLost) { // A call that hangs may still read them.
+
+	switch {
+	case err == nil:
+		q.gpu.batches.Add(1)
+		q.gpu.pictures.Add(shape[0])
+		q.gpu.recordSuccess()
+	case errors.Is(err, ErrLost): // A call that hangs may still read them.
 		q.inputs = nil
-	}
-	if errors.Is(err, ErrMemoryLimit) { // It gets more when it is loaded again.
+	case errors.Is(err, ErrMemoryLimit): // It gets more when it is loaded again.
 		n.arena.Store(2 * n.arena.Load())
 		n.loadedAt.Store(0)
 		q.gpu.outdated.Store(true)
+	case errors.Is(err, errGPUMismatch):
+		q.rejectFP16()
+		q.moveToCPU(err)
+		return errNotLoaded
 	}
+	return err
+}
+
+// runControlled runs the pictures in q.inputs with the network's control, which takes the first free place of the batch, or
+// else follows it. The caller holds n.mu.
+func (q *batchQueue) runControlled(n *gpuNetwork, batch []*inferenceRequest, pictures int64) error {
+	hasRoom := pictures < n.shape[0]
+	if n.control != nil && hasRoom {
+		q.inputs = append(q.inputs, n.control.input...)
+	}
+	q.inputs = append(q.inputs, make([]float32, n.shape.Values()-int64(len(q.inputs)))...)
+	out, err := n.loaded.Run(n.shape, q.inputs)
 	if err == nil {
 		err = checkBatch(out, n.shape[0])
 	}
 	if err != nil {
 		return err
 	}
-	q.gpu.batches.Add(1)
-	q.gpu.pictures.Add(shape[0])
-	q.gpu.recordSuccess()
+
 	at := int64(0)
 	for _, a := range batch {
 		a.ranOn, a.out = n, q.copyOutputs(out, at, a.shape[0], n.shape[0])
 		at += a.shape[0]
 	}
-	return nil
+	switch {
+	case n.control == nil:
+		return nil
+	case hasRoom:
+		return n.control.check(q.session, out, pictures)
+	}
+	return n.control.runAlone(q.session, n.loaded, n.shape)
 }
 
 // checkBatch returns an error unless every output has one part for each picture.

@@ -8,7 +8,7 @@ import (
 )
 
 // A GPU can return wrong results without an error, and face templates are stored for years. The CPU therefore
-// repeats some of the GPU's inferences as a cross-check.
+// repeats some of the GPU's inferences as a cross-check, which finds the faults that spare the control.
 
 // repeatEvery is the sampling interval of the cross-check, chosen by us.
 const repeatEvery = 1000

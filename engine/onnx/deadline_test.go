@@ -115,6 +115,17 @@ func TestModelIsWarmedWithoutAGPUThatHangs(t *testing.T) {
 	assert.NoError(t, s.Run(t.Context(), four, count, ignore), "running on the CPU")
 }
 
+func TestStartDoesNotWaitForASlowGPU(t *testing.T) {
+	rt, h := withHangingGPU(t)
+	h.hangsIn.Store("Run")
+	rt.SetPatience(time.Millisecond)
+	s := warmOnGPU(t, rt, h.standIn)
+	<-h.entered
+	assert.NoError(t, s.Run(t.Context(), four, count, ignore), "running on the CPU")
+	assert.Empty(t, h.lost, "lost GPUs, while the first run may still build its plans")
+	rt.AbandonDevices()
+}
+
 func TestHealthCheckDoesNotWaitForTheDriver(t *testing.T) {
 	rt, h := withHangingGPU(t)
 	require.NotNil(t, rt.Devices()[0].Health, "the health of a GPU that answers")

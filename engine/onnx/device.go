@@ -66,8 +66,9 @@ type gpu struct {
 	onLost func(device string, cause error)
 	limit  int64 // bytes of its memory that this process may use
 
-	loading  sync.Mutex  // held while networks are placed, loaded or unloaded
-	outdated atomic.Bool // arrange may have work to do
+	loading   sync.Mutex  // held while networks are placed, loaded or unloaded
+	outdated  atomic.Bool // arrange may have work to do
+	arranging atomic.Bool // a call of arrangeWithin has not ended
 
 	waiting, running                  atomic.Int64 // pictures
 	batches, pictures, failures, busy atomic.Int64
@@ -181,10 +182,14 @@ func (g *gpu) checkHealth(limit time.Duration) *Health {
 	return h
 }
 
-// Devices returns the status of all GPUs. It also suspends any that has reached its thermal limit.
+// Devices returns the status of all GPUs. It also suspends any that has reached its thermal limit, and tries those again whose
+// suspension has ended, so that an alarm ends without a customer.
 func (r *Runtime) Devices() (all []DeviceStatus) {
 	for _, c := range r.gpus() {
 		all = append(all, c.status())
+		if all[len(all)-1].Fault() != "" {
+			c.refresh()
+		}
 	}
 	return all
 }
@@ -296,7 +301,7 @@ func (r *Runtime) warmAllOn(c *gpu) error {
 	r.mu.Unlock()
 	for _, s := range sessions {
 		s.mu.RLock()
-		err := s.warmOn(c)
+		err := s.warmOn(c, 0)
 		s.mu.RUnlock()
 		if err != nil {
 			return err

@@ -78,3 +78,6 @@ func (r *Runtime) SetDeadline(d time.Duration) {
 		c.deadline = d
 	}
 }
+
+// SetPatience sets Config.Patience.
+func (r *Runtime) SetPatience(limit time.Duration) { r.patience = limit }

@@ -32,8 +32,9 @@ type gpuNetwork struct {
 	agreed   atomic.Int64 // the GPU's failure count + 1 when it last agreed with the CPU; 0 after loading
 	unusable bool         // the model does not take this shape; guarded by gpu.loading
 
-	mu     sync.Mutex // held while it runs
-	loaded LoadedModel
+	mu      sync.Mutex // held while it runs
+	loaded  LoadedModel
+	control *control // may be nil
 }
 
 // isReady reports whether the network is warm, and its GPU has not failed since it was loaded.
@@ -62,15 +63,28 @@ func (n *gpuNetwork) load() error {
 	if err := n.unload(); err != nil { // in case it has just outgrown its limit
 		return err
 	}
+	control, err := s.newControl(n.shape)
+	if err != nil {
+		return err
+	}
+
 	failures := c.failures.Load()
 	loaded, err := s.loadOn(c, n.queue.model, n.queue.half.Load(), n.shape, n.arena.Load())
+	if err == nil && control != nil {
+		if err = control.runAlone(s, loaded, n.shape); err != nil && !errors.Is(err, ErrLost) {
+			err = errors.Join(err, loaded.Close())
+		}
+	}
 	switch {
 	case err == nil:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.loaded = loaded
+		n.loaded, n.control = loaded, control
 		n.agreed.Store(0)
 		n.loadedAt.Store(failures + 1)
+		if control != nil {
+			c.recordSuccess()
+		}
 	case errors.Is(err, ErrLost), errors.Is(err, ErrOutOfMemory), errors.Is(err, ErrUnusable):
 		return err
 	case errors.Is(err, ErrMemoryLimit):
@@ -233,4 +247,27 @@ func (q *batchQueue) close() (err error) {
 	}
 	c.outdated.Store(true)
 	return err
+}
+
+// arrangeWithin is arrange for a caller that goes on after limit, unless that is zero. Later callers do not wait for a GPU that
+// is still busy with that.
+func (g *gpu) arrangeWithin(limit time.Duration) error {
+	if limit == 0 {
+		return g.arrange()
+	}
+	if !g.arranging.CompareAndSwap(false, true) {
+		return nil // The running call, or the next refresh, finds the new networks.
+	}
+	done := make(chan error, 1)
+	go func() {
+		err := g.arrange()
+		g.arranging.Store(false)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(limit):
+		return nil
+	}
 }

@@ -39,6 +39,8 @@ type Config struct {
 	SuspendedUntil map[string]time.Time
 	// Deadline is how long a device may take for a batch before it counts as lost. Zero means ten seconds.
 	Deadline time.Duration
+	// Patience is how long warming a model waits for a GPU, which then goes on loading while the CPU serves. Zero means no limit.
+	Patience time.Duration
 	// Lost is called when a device becomes unusable for this process.
 	Lost func(device string, cause error)
 	// Samples returns at least one realistic picture for a task, on which its models are timed and checked. If it is
@@ -67,6 +69,7 @@ type Runtime struct {
 	workers  *workerPool
 	onLost   func(device string, cause error)
 	deadline time.Duration
+	patience time.Duration
 	dryRun   bool
 	cache    Cache
 	onLoaded func()
@@ -103,6 +106,7 @@ func Open(c Config) (*Runtime, error) {
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
 	r.deadline = cmp.Or(c.Deadline, defaultDeadline)
+	r.patience = c.Patience
 	r.wanted, r.abandon = context.WithCancelCause(context.Background())
 	r.dryRun, r.cache, r.onLoaded = c.DryRun, c.Cache, c.Loaded
 	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now

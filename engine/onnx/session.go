@@ -63,20 +63,20 @@ func (s *Session) Warm() error {
 		return err
 	}
 	for _, c := range s.rt.gpus() {
-		if err := s.warmOn(c); err != nil {
+		if err := s.warmOn(c, s.rt.patience); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// warmOn loads the model on a GPU. The caller holds s.mu.
-func (s *Session) warmOn(c *gpu) error {
+// warmOn loads the model on a GPU, and waits for that at most limit, unless that is zero. The caller holds s.mu.
+func (s *Session) warmOn(c *gpu, limit time.Duration) error {
 	if s.closed || len(s.gpuShapes) == 0 {
 		return nil
 	}
 	s.queueOn(c)
-	return c.arrange()
+	return c.arrangeWithin(limit)
 }
 
 // DeclaredGPUShapes returns the shapes in which the model may run on a GPU. The caller must not change them.

@@ -126,10 +126,12 @@ func (c *Config) runOnCPU(ctx context.Context, r *Report) (map[int]finding, erro
 	if err := c.Pilot.Engine.SetDevices(nil, true); err != nil {
 		return nil, err
 	}
-	reference := map[int]finding{}
+	reference, unjudged := map[int]finding{}, map[int]bool{}
 	run, err := c.load(ctx, spread(c.Pilot.Input.Len()), false, func(row int, f finding) {
 		if f.isJudged() {
 			reference[row] = f
+		} else {
+			unjudged[row] = true
 		}
 	})
 	if err != nil {
@@ -138,7 +140,7 @@ func (c *Config) runOnCPU(ctx context.Context, r *Report) (map[int]finding, erro
 	if len(reference) == 0 {
 		return nil, errors.New("no customer can be judged; 'gatehouse pilot' says why for each row")
 	}
-	r.Customers = len(reference)
+	r.Customers, r.LeftOut = len(reference), len(unjudged)
 	r.Runs = append(r.Runs, run)
 	return reference, nil
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -95,6 +96,7 @@ func TestSoundGPUIsAccepted(t *testing.T) {
 	require.NoError(t, err, "testing")
 	assert.Empty(t, r.Problems, "problems")
 	assert.Equal(t, 1, r.Customers, "customers")
+	assert.Contains(t, r.Summary(), "Left out, because their pictures cannot be judged: 1. 'gatehouse pilot' says why.", "summary")
 	assert.Equal(t, fmt.Sprintf("Shapes that ran on a GPU: %d of %[1]d. Shapes that differ from the CPU: 0.", declared), r.Summary()[0], "summary")
 	require.Len(t, r.Runs, 3, "runs")
 	for i, devices := range []string{"cpu", "cuda:0", "cpu,cuda:0"} {
@@ -116,13 +118,21 @@ func TestSoundGPUIsAccepted(t *testing.T) {
 func TestGPUThatChangesDecisionsIsRefused(t *testing.T) {
 	testtier.Sequential(t)
 	testtier.Full(t)
-	var isBroken atomic.Bool
+	var hasStarted, isBroken atomic.Bool
+	var samples sync.Map // their results stay right, so that no control notices
 	dir, _ := writeCustomers(t)
 	c := newConfig(t, dir, &onnxtest.GPU{Spoil: func(model string, out []onnx.Output) {
-		if isBroken.Load() && strings.HasPrefix(model, "face.liveness") {
+		if !strings.HasPrefix(model, "face.liveness") {
+			return
+		}
+		if !hasStarted.Load() {
+			samples.Store(out[0].Data[0], true)
+		}
+		if _, isSample := samples.Load(out[0].Data[0]); isBroken.Load() && !isSample {
 			slices.Reverse(out[0].Data[:2])
 		}
 	}})
+	hasStarted.Store(true)
 	c.Progress = func(step string) {
 		if strings.Contains(step, "on cuda:0") {
 			_, _, err := c.Pilot.Replay(t.Context(), 0)
@@ -141,12 +151,14 @@ func TestGPUThatIsWrongInOneShapeIsRefused(t *testing.T) {
 	testtier.Sequential(t)
 	testtier.Full(t)
 	dir, _ := writeCustomers(t)
+	var isBroken atomic.Bool
 	c := newConfig(t, dir, &onnxtest.GPU{Spoil: func(model string, out []onnx.Output) {
-		if model == "text.detector" && out[0].Shape[3] == 128 { // the smallest, which placing the model does not try
+		if isBroken.Load() && model == "text.detector" && out[0].Shape[3] == 128 {
 			clear(out[0].Data)
 		}
 	}})
 	require.Empty(t, Faults(c.Pilot.Engine.Devices()), "faults after the start")
+	isBroken.Store(true)
 
 	r, err := Test(t.Context(), c)
 	require.NoError(t, err, "testing")

@@ -25,6 +25,7 @@ type Report struct {
 	IsExample bool   `json:"example"`
 	// Customers is the number that the CPU has judged, and each GPU after it.
 	Customers int     `json:"customers"`
+	LeftOut   int     `json:"left_out"` // because the CPU could not judge them
 	Shapes    []Shape `json:"shapes,omitempty"`
 	// Runs begins with the CPU's.
 	Runs     []Run    `json:"runs,omitempty"`
@@ -78,7 +79,10 @@ func (r *Report) Summary() (all []string) {
 		whose = "Invented customers, whose drawn documents take less time than real ones"
 	}
 	all = append(all, fmt.Sprintf("%s: %d.", whose, r.Customers))
-	if len(r.Runs) == 1 {
+	if r.LeftOut > 0 {
+		all = append(all, fmt.Sprintf("Left out, because their pictures cannot be judged: %d. 'gatehouse pilot' says why.", r.LeftOut))
+	}
+	if len(r.Runs) == 1 || len(r.Problems) > 0 { // the rate of a GPU that has failed is the CPU's
 		return all
 	}
 

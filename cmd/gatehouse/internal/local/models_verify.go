@@ -106,7 +106,11 @@ type modelsVerifyResult struct {
 
 // verifyModels loads the models and describes them to a person, with the table of placements if measure is set.
 func verifyModels(ctx context.Context, c *cli.Call, e *engine.Engine, measure bool) (*modelsVerifyResult, error) {
-	if err := e.Warm(); err != nil {
+	defer context.AfterFunc(ctx, e.AbandonDevices)()
+	if len(e.Devices()) > 0 && !c.JSON && !c.JSONL {
+		fmt.Fprintln(c.Err, "loading the models on each GPU; one that hangs is given up after five minutes")
+	}
+	if err := cmp.Or(e.Warm(), ctx.Err()); err != nil {
 		return nil, err
 	}
 	r := &modelsVerifyResult{Pack: e.Pack().ID, Version: e.Pack().Version}
