@@ -215,6 +215,9 @@ func TestPeersFromOneConfiguration(t *testing.T) {
 	for _, p := range pods[:2] {
 		assert.ErrorContains(t, p.Wait(testwait.Timeout), "exit status 14", "a node of the former cluster")
 	}
+	pods[2].Kill()
+	first.start(t)
+	assert.ErrorContains(t, first.Wait(testwait.Timeout), "exit status 14", "the same node, while the survivor is down")
 
 	// Without any data nobody founds.
 	for _, p := range pods {

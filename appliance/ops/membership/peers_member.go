@@ -2,9 +2,12 @@ package membership
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,6 +16,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/task"
+	"gatehouse/store/disk"
 	"gatehouse/store/state"
 )
 
@@ -31,7 +35,8 @@ func (s *Service) handlePeers(mux *http.ServeMux) {
 	}
 	describe := func(r *http.Request) (*PeerAnswer, error) {
 		isAsker := func(m Member) bool { return m.Removed && m.Node == r.URL.Query().Get("node") }
-		return &PeerAnswer{Cluster: s.Cluster, IsRemoved: slices.ContainsFunc(s.Directory.All(), isAsker)}, nil
+		isRemoved := slices.ContainsFunc(s.Directory.All(), isAsker) && !s.State.IsCopy() // a trial restore has replaced nobody
+		return &PeerAnswer{Cluster: s.Cluster, IsRemoved: isRemoved}, nil
 	}
 	invite := func(r *http.Request) (*PeerAnswer, error) {
 		token, err := s.invitePeer(r.Context(), r.URL.Query().Get("address"), r.URL.Query().Get("process"))
@@ -67,13 +72,13 @@ func (s *Service) invitePeer(ctx context.Context, address, process string) (*Tok
 
 	former := s.formerSelf(address)
 	if former != "" && s.IsUp(former) {
-		return nil, problem.New(problem.ClusterState, "the member at %s has answered in the last few seconds", address)
+		return nil, problem.New(problem.ClusterState, "%s, whose place this node would take, has answered in the last few seconds", s.Directory.Name(former))
 	}
 	return s.Invite(ctx, access.Caller{}, former, false)
 }
 
-// formerSelf returns the member whose place the peer at an address takes, or "". A voter that is down, and is none of the peers, has
-// lost its data before its first start with them.
+// formerSelf returns the member whose place the peer at an address takes, or "". A voter that is none of the peers has
+// lost its data before its first start with them, or has yet to be restarted; the caller waits for one that answers.
 func (s *Service) formerSelf(address string) (node string) {
 	s.Directory.UpdateFromState(s.State)
 	for _, m := range s.Directory.All() {
@@ -81,7 +86,7 @@ func (s *Service) formerSelf(address string) (node string) {
 		case m.Removed:
 		case m.Address == address:
 			return m.Node
-		case !m.NoVote && !slices.Contains(s.Peers.Addresses, m.Address) && !s.IsUp(m.Node):
+		case !m.NoVote && !slices.Contains(s.Peers.Addresses, m.Address) && (node == "" || !s.IsUp(m.Node)):
 			node = m.Node
 		}
 	}
@@ -97,18 +102,34 @@ func (s *Service) CheckNotRemoved(ctx context.Context) error {
 	var asking errgroup.Group
 	for _, address := range s.Peers.Addresses {
 		isConnected := func(m Member) bool { return !m.Removed && m.Address == address && s.IsUp(m.Node) }
-		if address == s.Address || slices.ContainsFunc(s.Directory.All(), isConnected) {
-			continue
+		if address != s.Address && !slices.ContainsFunc(s.Directory.All(), isConnected) {
+			asking.Go(func() error { return s.askRemoved(ctx, address) })
 		}
-		asking.Go(func() error {
-			answer, err := s.Peers.call(ctx, http.MethodGet, address, url.Values{"node": {s.Node}})
-			if err == nil && answer.IsRemoved {
-				return fmt.Errorf("%s says that %w", address, ErrRemoved)
-			}
-			return nil // a peer that does not answer proves nothing
-		})
 	}
 	return asking.Wait()
+}
+
+// askRemoved returns ErrRemoved if the peer at an address has removed this node. Its word stands across restarts until it answers
+// otherwise, as it does once a mistaken recovery has been wiped.
+func (s *Service) askRemoved(ctx context.Context, address string) error {
+	note := filepath.Join(filepath.Dir(s.Directory.path), "removed-by")
+	noted, _ := os.ReadFile(note) // there is usually none
+	hasSaid := string(noted) == address+"\n"
+
+	answer, err := s.Peers.call(ctx, http.MethodGet, address, url.Values{"node": {s.Node}})
+	switch {
+	case err == nil && answer.IsRemoved:
+		return errors.Join(removedError(address), disk.WriteFile(note, []byte(address+"\n"), 0o600))
+	case err != nil && hasSaid:
+		return removedError(address)
+	case hasSaid:
+		_ = os.Remove(note) // the next round tries again
+	}
+	return nil
+}
+
+func removedError(address string) error {
+	return fmt.Errorf("unless the node at %s was recovered or restored by mistake, and must be wiped instead, %w", address, ErrRemoved)
 }
 
 // WatchRemoval repeats CheckNotRemoved until it fails, or ctx ends.
