@@ -180,7 +180,7 @@ func (q *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 	case errors.Is(err, errGPUMismatch):
 		q.rejectFP16()
 		q.moveToCPU(err)
-		return errNotLoaded
+		return errors.Join(errNotLoaded, err)
 	}
 	return err
 }

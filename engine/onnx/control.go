@@ -16,6 +16,12 @@ type control struct {
 	outputs []Output
 }
 
+// controlError is the errGPUMismatch of a control.
+type controlError struct{ worst Difference }
+
+func (e controlError) Error() string { return fmt.Sprintf("%v: %s", errGPUMismatch, e.worst) }
+func (e controlError) Unwrap() error { return errGPUMismatch }
+
 // newControl returns the control for batches of a shape. It returns nil if there are no samples, or if the model takes no
 // single picture; only the cross-check then remains.
 func (s *Session) newControl(batch Shape) (*control, error) {
@@ -40,7 +46,7 @@ func (s *Session) newControl(batch Shape) (*control, error) {
 // check returns errGPUMismatch unless the picture at an index of a batch has the control's outputs.
 func (c *control) check(s *Session, batch []Output, index int64) error {
 	if worst := largest(s.differences(c.shape, outputsOf(batch, index), c.outputs)); worst.Agreement() < minAgreement {
-		return fmt.Errorf("%w: %s", errGPUMismatch, worst)
+		return controlError{worst}
 	}
 	return nil
 }

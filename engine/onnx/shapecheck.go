@@ -1,6 +1,9 @@
 package onnx
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // ShapeCheck reports how one shape of a model did on one GPU.
 type ShapeCheck struct {
@@ -49,7 +52,9 @@ func (n *gpuNetwork) check(ctx context.Context, result *ShapeCheck) error {
 			return nil
 		})
 	})
-	if failed != nil {
+	if wrong, ok := errors.AsType[controlError](failed); ok {
+		result.Ran, result.Worst = true, wrong.worst
+	} else if failed != nil {
 		q.moveToCPU(failed)
 	}
 	return err
