@@ -64,7 +64,7 @@ func ListFolder(ctx context.Context, c *cli.Call, dir, out string) (string, erro
 // readHolders returns a row for each person. One without a name says why.
 func readHolders(ctx context.Context, c *cli.Call, people []folder.Person, pictures *folder.Folder) ([][]string, error) {
 	c.Device = "cpu"
-	engine, err := c.OpenEngine()
+	engine, err := c.OpenEngine(ctx)
 	if err != nil {
 		return nil, err
 	}

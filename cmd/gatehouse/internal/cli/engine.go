@@ -19,8 +19,8 @@ import (
 )
 
 // OpenEngine checks the files inside the binary and opens the engine over the
-// built-in model pack, or the one that --models names.
-func (c *Call) OpenEngine() (*engine.Engine, error) {
+// built-in model pack, or the one that --models names. It stops waiting for a GPU when ctx ends.
+func (c *Call) OpenEngine(ctx context.Context) (*engine.Engine, error) {
 	config, err := c.EngineConfig()
 	if err != nil {
 		return nil, err
@@ -30,7 +30,10 @@ func (c *Call) OpenEngine() (*engine.Engine, error) {
 	assets.Release()
 	debug.FreeOSMemory() // of the runtime's library, which would otherwise let the heap grow by twice its size
 	if err == nil && hasGPU {
-		err = e.Warm()
+		context.AfterFunc(ctx, e.AbandonDevices)
+		if err = cmp.Or(e.Warm(), ctx.Err()); err != nil {
+			return nil, errors.Join(err, e.Close())
+		}
 		for _, d := range e.Devices() {
 			if d.Fault() != "" {
 				fmt.Fprintf(c.Err, "gatehouse: warning: the CPU takes over from %s: %s\n", d.Name, OneLine(d.Fault()))

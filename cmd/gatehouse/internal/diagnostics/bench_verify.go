@@ -111,7 +111,7 @@ func (b *verifyBench) run(ctx context.Context, c *cli.Call, _ []string) (err err
 	if err != nil {
 		return err
 	}
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (l *loadTest) loadPeople(ctx context.Context, c *cli.Call) ([]testPerson, e
 	}
 	fmt.Fprintln(c.Err, "drawing the specimen")
 	c.Device = "cpu"
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func (o *configOptions) runCheck(ctx context.Context, c *cli.Call, args []string
 		}
 		refused, warned := r.config.Preflight()
 		bad := &ConfigError{file: r.file}
-		bad.addSettings(append(refused, r.preflightEngine()...), where, result.User)
+		bad.addSettings(append(refused, r.preflightEngine(ctx)...), where, result.User)
 		if err := bad.sortedOrNil(); err != nil {
 			return err
 		}
@@ -90,10 +90,10 @@ func (e *ConfigError) addSettings(all []*appliance.SettingError, where map[strin
 
 // preflightEngine loads the model pack on the CPU and checks the CUDA pack. It only counts the GPUs, as the
 // running node may need all of their memory.
-func (r *runFlags) preflightEngine() (all []*appliance.SettingError) {
+func (r *runFlags) preflightEngine(ctx context.Context) (all []*appliance.SettingError) {
 	if r.call.Models != "" {
 		onCPU := cli.Call{CommonFlags: cli.CommonFlags{Models: r.call.Models, Device: "cpu", Workers: 1}}
-		e, err := onCPU.OpenEngine()
+		e, err := onCPU.OpenEngine(ctx)
 		if err == nil {
 			err = errors.Join(e.Warm(), e.Close())
 		}

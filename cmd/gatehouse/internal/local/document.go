@@ -80,7 +80,7 @@ func (o *documentOptions) run(ctx context.Context, c *cli.Call, args []string) e
 	if err != nil {
 		return err
 	}
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}

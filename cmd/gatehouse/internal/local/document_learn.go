@@ -89,7 +89,7 @@ func (o *learnOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 		return &cli.InputError{File: file.Pictures, Err: err}
 	}
 	defer pictures.Close()
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ type inspectedFace struct {
 }
 
 func runFaceInspect(ctx context.Context, c *cli.Call, files []string) error {
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func embedFile(ctx context.Context, e *engine.Engine, file string) (face.Templat
 }
 
 func runFaceCompare(ctx context.Context, c *cli.Call, files []string) error {
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ type embedResult struct {
 }
 
 func runFaceEmbed(ctx context.Context, c *cli.Call, files []string) error {
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}

@@ -134,7 +134,7 @@ func (m *modelsEval) evaluate(ctx context.Context, c *cli.Call, name string) (*e
 
 func (m *modelsEval) evaluateSet(ctx context.Context, c *cli.Call, name string, set *evaluation.Dataset) (_ *evaluation.Result, err error) {
 	config := evaluation.Config{Set: set, Calibrate: m.out != "", Progress: c.Progress("pictures"), Warn: func(text string) { c.Warn(text) }}
-	if config.Engine, err = m.openEngine(c); err != nil {
+	if config.Engine, err = m.openEngine(ctx, c); err != nil {
 		return nil, err
 	}
 	defer config.Engine.Close()
@@ -168,13 +168,13 @@ func withModels(c *cli.Call, models string) *cli.Call {
 }
 
 // openEngine also opens a draft, if it is to be calibrated.
-func (m *modelsEval) openEngine(c *cli.Call) (*engine.Engine, error) {
-	e, err := c.OpenEngine()
+func (m *modelsEval) openEngine(ctx context.Context, c *cli.Call) (*engine.Engine, error) {
+	e, err := c.OpenEngine(ctx)
 	var draft *pack.DraftError
 	if m.out == "" || !errors.As(err, &draft) {
 		return e, err
 	}
-	builtin, err := withModels(c, "").OpenEngine()
+	builtin, err := withModels(c, "").OpenEngine(ctx)
 	if err != nil {
 		return nil, err
 	}

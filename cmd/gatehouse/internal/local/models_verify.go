@@ -54,7 +54,7 @@ func (o *acceptOptions) run(ctx context.Context, c *cli.Call, _ []string) error 
 		}
 		return o.accept(ctx, c, acceptance.Config{GPUs: gpus, UsesCPU: usesCPU}, c.OpenEngine)
 	}
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (o *acceptOptions) run(ctx context.Context, c *cli.Call, _ []string) error 
 }
 
 // accept verifies the models, and then runs the acceptance test on the devices in config.
-func (o *acceptOptions) accept(ctx context.Context, c *cli.Call, config acceptance.Config, open func() (*engine.Engine, error)) (err error) {
+func (o *acceptOptions) accept(ctx context.Context, c *cli.Call, config acceptance.Config, open func(context.Context) (*engine.Engine, error)) (err error) {
 	var dir string
 	if o.customers != "" {
 		if config.Pilot.Input, dir, err = o.readCustomers(ctx, o.customers); err != nil {
@@ -106,11 +106,7 @@ type modelsVerifyResult struct {
 
 // verifyModels loads the models and describes them to a person, with the table of placements if measure is set.
 func verifyModels(ctx context.Context, c *cli.Call, e *engine.Engine, measure bool) (*modelsVerifyResult, error) {
-	defer context.AfterFunc(ctx, e.AbandonDevices)()
-	if len(e.Devices()) > 0 && !c.JSON && !c.JSONL {
-		fmt.Fprintln(c.Err, "loading the models on each GPU; one that hangs is given up after five minutes")
-	}
-	if err := cmp.Or(e.Warm(), ctx.Err()); err != nil {
+	if err := e.Warm(); err != nil {
 		return nil, err
 	}
 	r := &modelsVerifyResult{Pack: e.Pack().ID, Version: e.Pack().Version}

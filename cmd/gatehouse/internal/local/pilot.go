@@ -117,7 +117,7 @@ func (o *pilotOptions) judge(ctx context.Context, c *cli.Call, config pilot.Conf
 
 // prepare gives config its engine, which the caller must close, and its rules and verifier. It reads the files first, because
 // opening an engine with a GPU takes long.
-func (o *pilotOptions) prepare(ctx context.Context, c *cli.Call, config *pilot.Config, open func() (*engine.Engine, error)) (err error) {
+func (o *pilotOptions) prepare(ctx context.Context, c *cli.Call, config *pilot.Config, open func(context.Context) (*engine.Engine, error)) (err error) {
 	acceptSpecimens, err := c.AcceptsSpecimens()
 	if err != nil {
 		return err
@@ -135,7 +135,7 @@ func (o *pilotOptions) prepare(ctx context.Context, c *cli.Call, config *pilot.C
 		return err
 	}
 
-	if config.Engine, err = open(); err != nil {
+	if config.Engine, err = open(ctx); err != nil {
 		return err
 	}
 	defer func() {

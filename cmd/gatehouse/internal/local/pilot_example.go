@@ -17,7 +17,7 @@ func drawExample(ctx context.Context, c *cli.Call, dir string) error {
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
 		return cli.Refusef(dir, "the folder is not empty; name a new one for the example")
 	}
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (s *specimenOptions) run(ctx context.Context, c *cli.Call, args []string) e
 	case ext != ".png" && ext != ".jpg" && ext != ".jpeg":
 		return cli.Usagef("--out must end in .png, .jpg or .jpeg")
 	}
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}

@@ -117,7 +117,7 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, args []string) error
 	if err != nil {
 		return err
 	}
-	e, err := c.OpenEngine()
+	e, err := c.OpenEngine(ctx)
 	if err != nil {
 		return err
 	}
