@@ -22,10 +22,10 @@ type controlError struct{ worst Difference }
 func (e controlError) Error() string { return fmt.Sprintf("%v: %s", errGPUMismatch, e.worst) }
 func (e controlError) Unwrap() error { return errGPUMismatch }
 
-// newControl returns the control for batches of a shape. It returns nil if there are no samples, or if the model takes no
+// newControl returns the control for batches of a shape. It returns nil if the runtime measures no models, or if this one takes no
 // single picture; only the cross-check then remains.
 func (s *Session) newControl(batch Shape) (*control, error) {
-	if s.samples == nil || s.rt.dryRun {
+	if s.samples == nil || s.rt.skipPlacement || s.rt.dryRun {
 		return nil, nil
 	}
 	c := &control{shape: append(Shape{1}, batch[1:]...)}

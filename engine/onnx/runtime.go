@@ -44,7 +44,7 @@ type Config struct {
 	// Lost is called when a device becomes unusable for this process.
 	Lost func(device string, cause error)
 	// Samples returns at least one realistic picture for a task, on which its models are timed and checked. If it is
-	// nil, or SkipPlacement is set, models run on every GPU in FP32 without a measurement.
+	// nil, or SkipPlacement is set, models run on every GPU in FP32 without a measurement or a control.
 	Samples       func(pack.Task) ([]*picture.Picture, error)
 	SkipPlacement bool
 	// FP16 lets a GPU run a model in FP16, if that is faster and agrees with the CPU.
