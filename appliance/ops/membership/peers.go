@@ -34,9 +34,7 @@ func (p Peers) IsSet() bool { return len(p.Addresses) > 0 }
 // Check returns an error unless every peer can get a vote, and can be told from the others.
 func (p Peers) Check() error {
 	for i, address := range p.Addresses {
-		host, port, err := net.SplitHostPort(address)
-		number, _ := strconv.ParseUint(port, 10, 16)
-		if err != nil || host == "" || number == 0 || strings.ContainsAny(host, ", ") || net.ParseIP(host).IsUnspecified() {
+		if !isDialable(address) {
 			return fmt.Errorf("%q must be one HOST:PORT that the other nodes can reach", address)
 		}
 		if slices.Contains(p.Addresses[:i], address) {
@@ -47,6 +45,19 @@ func (p Peers) Check() error {
 		return fmt.Errorf("list 3, 5 or 7 nodes, including this one, and not %d: the number of voters is odd", n)
 	}
 	return nil
+}
+
+// isDialable reports whether an address names one host and one port.
+func isDialable(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return false
+	}
+	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
+		return false
+	}
+	isList := strings.ContainsAny(host, ", ")
+	return host != "" && !isList && !net.ParseIP(host).IsUnspecified()
 }
 
 // Find returns the address of the one peer whose host has this name, in full or as its first label.

@@ -107,6 +107,7 @@ func TestWrongListsOfPeers(t *testing.T) {
 		"a:1 b:1 c:1 d:1":   "3, 5 or 7",
 		"a:1 b:1 a:1":       "listed twice",
 		"a:1 b:1 c":         "HOST:PORT",
+		"a:1 b:1 c:70000":   "HOST:PORT",
 		"a:1 b:1 c:0":       "HOST:PORT",
 		"a:1 b:1 0.0.0.0:1": "HOST:PORT",
 		"a:1,b:1,c:1":       "one HOST:PORT",
