@@ -126,7 +126,7 @@ func (n *Node) createKeys(f *datadir.NodeFile) (err error) {
 	}
 	for _, left := range []string{filepath.Join(n.Data, "keyring"), f.SealFile} {
 		// Rename rather than delete, so that a wrong guess cannot destroy a key.
-		if err := os.Rename(left, left+".left"); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := datadir.SetAside(left); err != nil {
 			return err
 		}
 	}

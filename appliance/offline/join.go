@@ -150,7 +150,7 @@ func retireKeyFile(path, address string, members []membership.Member) error {
 	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Removed && m.Address == address }) {
 		return os.Remove(path)
 	}
-	return os.Rename(path, path+".left")
+	return datadir.SetAside(path)
 }
 
 // requestAdmission asks to join. If the cluster has protected tenants, the node first proves that it could serve them.

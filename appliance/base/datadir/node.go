@@ -184,6 +184,22 @@ func CheckNewKeyFile(path string) error {
 	return nil
 }
 
+// SetAside renames a key file, if it exists, to PATH.left or else to the first free one of PATH.left.2, PATH.left.3 and so on.
+// It replaces no file, because each may be all that opens some disk.
+func SetAside(path string) error {
+	aside := path + ".left"
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(aside); err != nil {
+			break
+		}
+		aside = fmt.Sprintf("%s.left.%d", path, n)
+	}
+	if err := os.Rename(path, aside); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("moving a former key aside: %w", err)
+	}
+	return nil
+}
+
 // IsUnfinished reports whether a join or a restore into dir is running, or was interrupted.
 func IsUnfinished(dir string) bool {
 	_, joining := os.Lstat(filepath.Join(dir, JoinMarker))
