@@ -16,7 +16,7 @@ import (
 
 func run(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	var out, errOut strings.Builder
-	code = app.Run(t.Context(), cli.Build{Version: "1.2.3"}, args, &out, &errOut)
+	code = app.Run(t.Context(), cli.Build{Version: "1.2.3", Commit: "0123456789ab"}, args, &out, &errOut)
 	return code, out.String(), errOut.String()
 }
 
@@ -28,6 +28,8 @@ func TestDispatch(t *testing.T) {
 	}{
 		{"--version", 0, "gatehouse 1.2.3 ("},
 		{"-version --json", 0, `"version": "1.2.3"`},
+		{"version", 0, "\nbuilt from commit 0123456789ab\n"},
+		{"version --json", 0, `"commit": "0123456789ab"`},
 		{"help backup", 0, "\n  backup verify "},
 		{"backup --help", 0, "\n  backup verify "},
 		{"-h backup", 0, "\n  backup verify "},
