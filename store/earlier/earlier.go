@@ -44,14 +44,15 @@ func ExtractSource(t testing.TB, commit, dir string, paths ...string) {
 }
 
 // Environment returns the variables for building an earlier release. The default folder of models is relative to the repository's
-// root, so a build elsewhere would take other models than the release had.
+// root, so a build elsewhere would take other models than the release had. An earlier Makefile sorts the words of GOFLAGS, which would
+// tear apart the quoted ones of this one.
 func Environment(root string) ([]string, error) {
 	models := cmp.Or(os.Getenv("MODELS"), "../shared/data/models")
 	if !filepath.IsAbs(models) {
 		models = filepath.Join(root, models)
 	}
 	models, err := filepath.Abs(models)
-	return []string{"MODELS=" + models, "ORT_DISABLE_TELEMETRY=1"}, err
+	return []string{"MODELS=" + models, "ORT_DISABLE_TELEMETRY=1", "GOFLAGS="}, err
 }
 
 // Program returns the program of a commit, which it builds once and keeps in build/earlier. It has its own models. The other
