@@ -158,10 +158,8 @@ func (f *lossFinder) findErasures() error {
 		case own.Blocked != "" && lost.ErasedNs != 0:
 			f.add(own.Tenant, audit.BlocklistRemove, "blocklist_entry", own.Blocked, &command.Reapply{Unblock: own.Blocked})
 		case !IsPerson(own) || isLivePerson(f.lost, lost):
-		case lost.Outlived:
-			f.add(own.Tenant, audit.RetentionDelete, "subject", own.Id, &command.Reapply{Erase: own.Id, Outlived: true})
-		default:
-			f.add(own.Tenant, audit.SubjectEraseRequest, "subject", own.Id, &command.Reapply{Erase: own.Id})
+		default: // auditors know every erasure by this action
+			f.add(own.Tenant, audit.SubjectEraseRestrict, "subject", own.Id, &command.Reapply{Erase: own.Id, Outlived: lost.Outlived})
 		}
 		return nil
 	})

@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/store/audit"
+	"gatehouse/store/audit/sample"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/testtier"
@@ -40,6 +42,11 @@ func (w *world) reapplyFrom(lost *world) (changes int) {
 		l.Event.Id = c.Events[0].Id
 		c.Events = []*command.Event{l.Event}
 		require.Empty(w.t, w.do(c).Refusal, "refusal of %v", l.Payload)
+		if l.Payload.Erase+l.Payload.Detach != "" {
+			leaf := &audit.Leaf{Action: audit.Action(l.Event.Action), Reason: l.Event.Reason, Result: audit.OK}
+			file := sample.File{Events: []*audit.Leaf{leaf}}
+			assert.NotNil(w.t, file.Erasure(), "want an auditor to take %s for an erasure", leaf.Action)
+		}
 		changes++
 		return nil
 	}))

@@ -74,7 +74,7 @@ func (f *File) Outcome() string {
 // Erasure returns the event with which the whole session went, or nil.
 func (f *File) Erasure() *audit.Leaf {
 	return f.last(func(l *audit.Leaf) bool {
-		isDetached := l.Action == audit.SessionDetach && l.Reason == "approve"
+		isDetached := l.Action == audit.SessionDetach && (l.Reason == "approve" || l.Reason == "rolled_back")
 		return l.Action == audit.SubjectEraseRestrict || isDetached || (l.Action == audit.RetentionDelete && l.Reason == "load_test")
 	})
 }
