@@ -64,6 +64,7 @@ func (s ConnectorScope) Covers(kind string) bool {
 
 // RulesFor returns the policy's rules for a kind of session and a holder.
 func (p *Policy) RulesFor(kind string, of Attributes) *Rules {
+	of.HasRecording = of.HasRecording || !state.NeedsDocument(kind) // a rule that demands one is about the onboarding
 	own := *p.Rules.WithAttributes(of)
 	own.scopes, own.proofs = p.ConnectorScopes, p.Proofs.For(of)
 	return own.ForKind(kind)
