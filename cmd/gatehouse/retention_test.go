@@ -81,3 +81,21 @@ func TestRetentionCommands(t *testing.T) {
 		assert.Contains(t, o.stderr, says, args)
 	}
 }
+
+func TestRetentionPreviewCountsOnlyWhatIsDue(t *testing.T) {
+	t.Parallel()
+	const later = "2100-01-01T00:00:00Z"
+	due := map[string]any{
+		"subject":       subjectID,
+		"pictures":      2,
+		"pictures_at":   later,
+		"recordings":    1,
+		"recordings_at": fixedTime,
+		"templates_at":  later,
+		"results_at":    later,
+		"bytes":         1 << 30,
+	}
+	preview := map[string]any{"until": "2030-01-01T00:00:00Z", "subjects": []any{due}}
+	n := newFakeNode(t, map[string]reply{"GET /v1/retention/preview": {200, preview}})
+	assert.Contains(t, n.run(t, "retention", "preview").stdout, "1 subject, 0 pictures, 1 recording, at most 1.00 GiB", "the total")
+}

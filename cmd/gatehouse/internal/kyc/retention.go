@@ -149,26 +149,19 @@ func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []stri
 		return err
 	}
 	c.JSONL = c.JSON // one JSON object per line
-	var people, pictures, recordings int
-	var bytes int64
+	var total dueTotal
 	for cursor := ""; ; {
 		page, err := n.PreviewRetention(ctx, given, cli.ValueOr(o.until, time.Time{}), cursor)
 		if err != nil {
 			return err
 		}
 		for _, u := range page.Subjects {
-			people++
-			recordings += cli.ValueOr(u.Recordings, 0)
-			pictures, bytes = pictures+u.Pictures, bytes+u.Bytes
+			total.add(&u, page.Until)
 			cli.Show(c, &u, func(u *api.SubjectDue) string { return describeDueDeletion(u, page.Until) })
 		}
 		if page.Next == nil {
 			if !c.JSON {
-				files := cli.Plural(pictures, "picture")
-				if recordings > 0 {
-					files += ", " + cli.Plural(recordings, "recording")
-				}
-				fmt.Fprintf(c.Out, "%s, %s, %s; kept: %s\n", cli.Plural(people, "subject"), files, cli.GiB(bytes), describePeriods(&page.Periods))
+				fmt.Fprintf(c.Out, "%s; kept: %s\n", total, describePeriods(&page.Periods))
 			}
 			return nil
 		}
@@ -256,6 +249,44 @@ func describeRetentionHistory(r *api.Retention) string {
 		}
 	}
 	return describeRetention(r) + w.String()
+}
+
+// dueTotal sums up what a preview would delete.
+type dueTotal struct {
+	people, pictures, recordings int
+	bytes                        int64
+	isUpperBound                 bool // the bytes include files that stay, because a subject has one size for all of them
+}
+
+func (t *dueTotal) add(u *api.SubjectDue, until time.Time) {
+	pictures, recordings := u.Pictures, cli.ValueOr(u.Recordings, 0)
+	all := pictures + recordings
+	if u.PicturesAt.After(until) {
+		pictures = 0
+	}
+	if u.RecordingsAt != nil && u.RecordingsAt.After(until) {
+		recordings = 0
+	}
+
+	t.people++
+	t.pictures += pictures
+	t.recordings += recordings
+	if due := pictures + recordings; due > 0 {
+		t.bytes += u.Bytes
+		t.isUpperBound = t.isUpperBound || due < all
+	}
+}
+
+func (t dueTotal) String() string {
+	parts := []string{cli.Plural(t.people, "subject"), cli.Plural(t.pictures, "picture")}
+	if t.recordings > 0 {
+		parts = append(parts, cli.Plural(t.recordings, "recording"))
+	}
+	size := cli.GiB(t.bytes)
+	if t.isUpperBound {
+		size = "at most " + size
+	}
+	return strings.Join(append(parts, size), ", ")
 }
 
 func describeDueDeletion(u *api.SubjectDue, until time.Time) string {
