@@ -3708,7 +3708,7 @@ type DecideCase struct {
 	Location      *Location              `protobuf:"bytes,166,opt,name=location,proto3" json:"location,omitempty"`                                // of the proposer
 	Diligence     []byte                 `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"`                               // of an approval, sealed: the enhanced due diligence on a true match
 	Delisted      []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`                                 // as Complete.delisted
-	Followers     []string               `protobuf:"bytes,45,rep,name=followers,proto3" json:"followers,omitempty"`                               // of an approval: the sessions that follow the case, and whose hits were checked
+	Followers     []string               `protobuf:"bytes,45,rep,name=followers,proto3" json:"followers,omitempty"`                               // the sessions that follow the case, and were checked; of a rejection, they count from version 8
 	Bases         []*Basis               `protobuf:"bytes,260,rep,name=bases,proto3" json:"bases,omitempty"`                                      // of an approval
 	Weighed       []string               `protobuf:"bytes,261,rep,name=weighed,proto3" json:"weighed,omitempty"`                                  // of an approval: as Past.weighed
 	Second        bool                   `protobuf:"varint,262,opt,name=second,proto3" json:"second,omitempty"`                                   // of an approval: it takes two people

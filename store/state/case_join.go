@@ -16,6 +16,9 @@ import (
 // case, and gets its decision.
 const sinceJoinedCases = 5
 
+// sinceComparedFollowers is the version from which a rejection too covers only the followers that its command names.
+const sinceComparedFollowers = 8
+
 // CaseJoined is the state of a case that is in no queue, because it follows another case of the same person.
 const CaseJoined = "joined"
 
@@ -272,7 +275,7 @@ func (a *applier) logCaseEvent(tenant string, e *command.Event) (err error) {
 }
 
 // concludeWithFollowers concludes a case with the reviewers' decision, and settles the person's other sessions.
-// An approval covers the followers whose hits the proposer has checked. A rejection covers them if the case was
+// An approval covers the followers that the proposer has checked. A rejection covers them if the case was
 // only about hits; otherwise it says nothing about them. A rejection as listed covers the whole person.
 func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) error {
 	if !a.isVersionActive(sinceJoinedCases) || c.Desk != QueueCompliance {
@@ -282,11 +285,12 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 	if err != nil {
 		return err
 	}
+	if p.Outcome == Approved || a.isVersionActive(sinceComparedFollowers) {
+		covered = slices.DeleteFunc(covered, func(f *command.Case) bool { return !slices.Contains(p.Followers, f.Session) })
+	}
 	onlyHits, err := isOnlyAboutHits(a, c)
 	switch {
-	case err != nil:
-	case p.Outcome == Approved:
-		covered = slices.DeleteFunc(covered, func(f *command.Case) bool { return !slices.Contains(p.Followers, f.Session) })
+	case err != nil, p.Outcome == Approved:
 	case p.Reason == ReasonListed:
 		covered, err = a.unrejectedCases(c)
 	case !onlyHits:

@@ -25,6 +25,7 @@ var passports = map[string]banktest.Person{
 	"forger":           passport("forger", "CASPAR WINTERBOTTOM", "1983-09-30", "FW6402971"),
 	"forger-second":    passport("forger", "LUDOVIC PRZYBYLSKI", "1969-04-22", "LP8857130"),
 	"forger-as-emeka":  passport("forger", "EMEKA ZOLTOWSKA", "1974-08-12", banktest.Emeka.Number),
+	"forger-as-ingrid": passport("forger", "INGRID HALVORSEN", "1988-03-27", banktest.Ingrid.Number), // only for stories
 	"listed":           passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VD4471209"),
 	"listed-aadhaar":   passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "AA9186524"),
 	"listed-ktp":       passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "KT2059846"),

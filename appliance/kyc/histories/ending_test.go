@@ -63,7 +63,7 @@ func (w *world) putRight() {
 }
 
 // verifyUnderReview plays the one verification that the officers may have to approve, and reports whether that has settled it. It has
-// not if a stranger's approval has followed its case, so that one decision has rejected both. Nor can the vote that accepts a true
+// not if a replaced approval has followed its case, so that one decision has rejected both. Nor can the vote that accepts a true
 // match also name a look-alike.
 func (w *world) verifyUnderReview(who string) bool {
 	v := w.comeAgain(who, "shows %[1]s and the face %[1]s")

@@ -19,6 +19,23 @@ func (w *world) expectOfRecord(rule string, holds bool, format string, args ...a
 	}
 }
 
+// checkFollowers checks that the decision of a case has settled no stranger's session along with its own. An approval also returns
+// those that are on the record, a replaced approval has no case of its own, and a rejection as listed is about the whole reference.
+func (w *world) checkFollowers(decided *visit, reason string) {
+	showsSomebody := func(v *visit) bool { return v.look() != "" && !v.wasRetaken && !w.isFaded(v) && !v.accepted.isReplaced }
+	settled := filter(w.visits, func(v *visit) bool {
+		return v.before.inCase && !v.inCase && v.before.decidedIn == state.CaseID(decided.id) && showsSomebody(v)
+	})
+	applications := filter(settled, func(v *visit) bool { return !v.isOnRecord() && v.kind != imported })
+	for _, v := range applications {
+		for _, o := range settled {
+			isReplacement := v == decided && decided.state != state.Rejected && !slices.Contains(applications, o)
+			isApart := reason != state.ReasonListed && !isReplacement && v.look() != o.look() && (o == decided || v == decided)
+			w.expectOfRecord("I: one decision is about one person", !isApart, "%s was decided together with %s", v, o)
+		}
+	}
+}
+
 // checkAuthority checks that enough people have approved what v changes. current may be nil.
 func (w *world) checkAuthority(v *visit, by verdict, current *owner, holders []*visit) {
 	if len(holders) > 0 {

@@ -186,6 +186,11 @@ func (w *world) leftUnfinished(v *visit) {
 	w.named(v, v.read)
 	w.compareWithFile(v)
 	v.live = false
-	v.victims = nil // no usable face shows that it is a stranger's
+	v.victims = nil
+	for _, o := range w.owners(v) { // the portrait shows that it is a stranger's
+		if o.face != "" && o.face != v.portrait {
+			v.victims = append(v.victims, o.id)
+		}
+	}
 	w.raise(v, suspicion, possible)
 }

@@ -137,6 +137,9 @@ func onCase(act func(w *world, by access.Caller, of string, s step) error) func(
 
 func (w *world) vote(by access.Caller, of string, s step) error {
 	d := review.Decision{Outcome: state.Approved, Reason: s.words["APPROVAL"], EarlierHolder: s.words["EARLIER"]}
+	if !w.hasRecords() { // nobody is asked that
+		d.EarlierHolder = ""
+	}
 	switch d.Reason {
 	case "":
 		d.Outcome, d.Reason = state.Rejected, s.words["REJECTION"]
@@ -154,6 +157,7 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 		return nil
 	}
 
+	w.checkFollowers(s.visit, d.Reason)
 	verdict := verdict{reason: d.Reason, earlierHolder: d.EarlierHolder}
 	for _, vote := range state.Votes(c.Case) {
 		if vote.Outcome == d.Outcome {

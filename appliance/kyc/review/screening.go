@@ -126,7 +126,7 @@ func (s *Service) Verdict(ctx context.Context, c *Case) (*standing.Verdict, erro
 	if err != nil && ctx.Err() == nil {
 		s.store.Log.Warn("the findings of a case cannot be compared", "case", c.ID, "error", err)
 		unknown := standing.Objection{Reason: "duplicate.not_searched", Text: "the findings cannot be compared at present, so the case cannot be approved"}
-		return &standing.Verdict{Objections: []standing.Objection{unknown}}, nil
+		return &standing.Verdict{Objections: []standing.Objection{unknown}, Followers: c.Followers}, nil
 	}
 	return v, err
 }

@@ -112,11 +112,11 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	}
 	for {
 		p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason, Location: command.NewLocation(s.store.Here())}
+		if p.Followers, err = s.followersFor(ctx, row, d.Outcome); err != nil { // first, so that their hits are checked
+			return nil, err
+		}
 		if d.Outcome == state.Approved {
 			p.EarlierHolder = d.EarlierHolder
-			if p.Followers, err = s.store.Followers(c.Tenant, row.Session); err != nil { // first, so that their hits are checked
-				return nil, err
-			}
 			if err := s.checkComplete(ctx, c.Tenant, append([]string{row.Session}, p.Followers...)); err != nil {
 				return nil, err
 			}
@@ -157,6 +157,15 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 			return out, err
 		}
 	}
+}
+
+// followersFor returns the sessions that follow a case. For a rejection, it leaves out other people's, as weigh does for an approval.
+func (s *Service) followersFor(ctx context.Context, c *command.Case, outcome string) ([]string, error) {
+	followers, err := s.store.Followers(c.Tenant, c.Session)
+	if err != nil || outcome == state.Approved {
+		return followers, err
+	}
+	return s.standing.RejectedWith(ctx, c.Tenant, c.Session, followers)
 }
 
 // weigh asks the standing about an approval. A caller who has not claimed the case is told that first.

@@ -24,6 +24,8 @@ type Applicant struct {
 	SameAs  string // a subject that the approval would link it to, or empty
 	// Face is the selfie or, in a document check, the portrait. It may be nil.
 	Face *faces.Probe
+	// Portrait is that of the document, while the rules decide. It may be nil.
+	Portrait *faces.Probe
 	// Found is the result of a search for the selfie, or nil.
 	Found     *measurement.SearchResult
 	Documents [][]byte // as DocumentIndex returns them

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -17,8 +18,9 @@ type Contradiction struct {
 	Objection
 }
 
-// Contradictions returns the approvals that a confirmed finding or a conflict stands against, which earlier versions have allowed.
-// The most serious come first, and then the oldest. It changes nothing. Its time grows with the number of customers.
+// Contradictions returns the approvals that a confirmed finding or a conflict stands against, which earlier versions have allowed,
+// or a later import has brought. The most serious come first, and then the oldest. It changes nothing. Its time grows with the
+// number of customers.
 func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradiction, error) {
 	if _, isFiled, err := s.filing(tenant); err != nil || !isFiled {
 		return nil, cmp.Or(err, ErrNotFiled)
@@ -74,6 +76,89 @@ func (s *Service) contradictionsOf(ctx context.Context, u *command.Subject, add 
 		}
 	}
 
+	ofImports, err := s.importedHolders(ctx, u.Tenant, p)
+	if err != nil {
+		return err
+	}
+	own = slices.Concat(own, ofImports, p.withoutFace())
+
 	reaching := slices.DeleteFunc(slices.Clone(p.Findings), func(f *Finding) bool { return !p.reaches(f) })
 	return cmp.Or(add(own), s.eachSharer(ctx, u.Tenant, p, reaching, add))
+}
+
+// importedHolders returns a person's approvals with a document whose number an imported customer with another face has. Nothing has
+// compared the two if the import came later.
+func (s *Service) importedHolders(ctx context.Context, tenant string, p *Standing) (all []Contradiction, err error) {
+	held := slices.DeleteFunc(slices.Clone(p.Record.Entries), func(e *command.PersonEntry) bool {
+		return e.FromFile || !state.HasFace(e) || len(e.Documents) == 0
+	})
+	if len(held) == 0 {
+		return nil, nil
+	}
+	record, err1 := s.Store.OpenRecord(tenant, held)
+	t, err2 := s.Store.TenantKey(tenant)
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+
+	for _, e := range record {
+		numbers, err := records.NumberIndexes(t, []string{e.Document.Number})
+		if err != nil {
+			return nil, err
+		}
+		changes, err := s.compareWithImports(ctx, tenant, p, e, numbers)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(changes, func(c person.Change) bool { return c.Kind == person.ImportedHolder }); i >= 0 {
+			all = append(all, Contradiction{p.session(e.Session), objectionTo(changes[i])})
+		}
+	}
+	return all, nil
+}
+
+// compareWithImports returns what an entry of p would change for the imported customers who have one of some numbers.
+func (s *Service) compareWithImports(ctx context.Context, tenant string, p *Standing, e *person.Entry, numbers [][]byte) (person.Changes, error) {
+	isShared, err := state.Read(s.Store.State, func(v *state.View) (bool, error) {
+		isOther := func(subject string) bool { return !slices.Contains(p.Subjects, subject) }
+		return slices.ContainsFunc(numbers, func(index []byte) bool { return slices.ContainsFunc(v.Sharers(tenant, index), isOther) }), nil
+	})
+	if !isShared { // most customers need no face
+		return nil, err
+	}
+
+	a, err := s.applicantOfEntry(ctx, tenant, e)
+	if err != nil {
+		return nil, err
+	}
+	a.numbers = numbers
+	r := &Assessment{applicant: a}
+	if err := s.Store.State.View(r.read); err != nil {
+		return nil, err
+	}
+
+	proposal := &person.Proposal{Claims: [][]person.Identity{e.Spellings}}
+	if proposal.Holders, err = s.findHolders(ctx, r, a, nil); err != nil {
+		return nil, err
+	}
+	return person.Compare(nil, proposal), nil
+}
+
+// withoutFace returns the approval of a customer whose face was replaced by one that was revoked since. No case tells staff of that,
+// and earlier versions have put the first face back.
+func (p *Standing) withoutFace() []Contradiction {
+	if len(p.Record.Faces()) > 0 {
+		return nil
+	}
+	for _, e := range slices.Backward(p.Record.Entries) {
+		x := p.session(e.Session)
+		if e.Face == state.FaceSelfie && e.ReplacedAs != "" && x.GetState() == state.Approved {
+			o := Objection{
+				Reason: state.ReasonSharedFinding,
+				Text:   "this face is retired, and the customer has no other, so they must verify again before they can re-authenticate",
+			}
+			return []Contradiction{{x, o}}
+		}
+	}
+	return nil
 }

@@ -18,14 +18,22 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 	a, isApproved := r.applicant, d.Outcome == state.Approved
 	c := checks{Decision: d, session: a.Session, otherHolder: r.Has(ReasonOtherHolder), otherPortrait: r.otherPortrait, setAside: a.SetAside}
 	c.isReplay = r.isReplay
+	if c.lacksUsableSelfie() {
+		if c.isStrangersDocument, err = s.showsStranger(ctx, r); err != nil {
+			return err
+		}
+	}
 	if c.failed(ruleset.Unique) {
 		if c.sameHolder, err = s.isKnownHolder(r); err != nil {
 			return err
 		}
 	}
+	// A case that has only alerts is decided together with the customer's other cases, so it must not hide a conflict.
+	hasOnlyAlerts := len(cmd.Reasons) > 0 && !slices.ContainsFunc(cmd.Reasons, func(code string) bool { return !state.IsHitReason(code) })
 	for _, o := range r.Objections {
 		isOwn := o.Finding != nil && o.Finding.Source == a.Session.Id
-		if cmd.Outcome == state.Rejected || isOwn || (!isApproved && r.isSeenByRules(o, cmd)) {
+		mayBeSeen := !isApproved && (!hasOnlyAlerts || o.Reason == screening.HitReason)
+		if cmd.Outcome == state.Rejected || isOwn || (mayBeSeen && r.isSeenByRules(o, cmd)) {
 			continue
 		}
 		if err := s.hold(a.Session.Tenant, o, d, cmd); err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
@@ -18,16 +19,22 @@ import (
 // the keys to which version 7 binds a vote.
 
 // bindByKeys adds the keys of a verdict's changes to a vote, where their hash cannot bind it: before the state keeps records, beside
-// a vote from that time, and for a link.
+// a vote from that time, and for a link. It refuses an answer that only records can take.
 func (s *Service) bindByKeys(x *command.Session, v *Verdict, p *command.DecideCase) error {
 	c, err1 := s.caseOf(x)
 	keepsRecords, err2 := state.Read(s.Store.State, func(v *state.View) (bool, error) { return v.KeepsRecords(x.Tenant), nil })
 	isUnbound := func(vote *command.Step) bool { return vote.Outcome == state.Approved && len(vote.ChangeSum) == 0 }
 
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	if !keepsRecords && p.EarlierHolder != "" {
+		return problem.NotFinalised("a vote cannot say what the earlier holder was", "vote without that, and then reopen and reject their approval")
+	}
 	if !keepsRecords || p.SameAs != "" || slices.ContainsFunc(state.Votes(c), isUnbound) {
 		v.weighed = append(v.weighed, v.changeKeys...)
 	}
-	return errors.Join(err1, err2)
+	return nil
 }
 
 // changeKeys returns the keys in Past.weighed with which version 7 says that people have accepted the changes of a session.

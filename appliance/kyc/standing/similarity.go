@@ -45,6 +45,21 @@ func (s *Service) compareFace(ctx context.Context, a *Applicant, record person.R
 	return nil, nil
 }
 
+// showsStranger reports whether the portrait of the applicant's document clearly differs from the face on file.
+func (s *Service) showsStranger(ctx context.Context, r *Assessment) (bool, error) {
+	if r.applicant.Portrait == nil || r.isTest {
+		return false, nil
+	}
+	record, err := s.recordOf(r)
+	if err != nil {
+		return false, err
+	}
+
+	var p person.Proposal
+	_, err = s.compareFace(ctx, &Applicant{Session: r.applicant.Session, Face: r.applicant.Portrait}, record, &p)
+	return p.Similarity == person.Different, err
+}
+
 // compareWithUnproven compares the applicant with the last selfie that came with a wallet. That proves nobody, but two faces cannot
 // both be the customer's.
 func (s *Service) compareWithUnproven(ctx context.Context, a *Applicant, record person.Record, p *person.Proposal) error {

@@ -47,6 +47,8 @@ type checks struct {
 	otherHolder, sameHolder bool
 	otherPortrait, isReplay bool // as in Assessment
 	setAside                []records.SetAside
+	// isStrangersDocument means that no usable selfie has come, and the portrait clearly differs from the face on file.
+	isStrangersDocument bool
 }
 
 func (c checks) signal(name string) engine.Signal {
@@ -76,8 +78,14 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	m.OtherFace = c.failed(ruleset.SameFace) && c.signal(ruleset.SameFace).FMR != nil || state.IsReauthentication(c.session) && c.failed(ruleset.Match)
 	// Without a face on file, whoever is not the holder of the customer's document is not the customer either.
 	isStolen := c.passed(ruleset.SameIdentity) && c.failed(ruleset.PossibleFace) && !c.passed(ruleset.SameFace)
-	m.OtherFace = m.OtherFace || isStolen || c.otherPortrait && c.showsHolder()
+	m.OtherFace = m.OtherFace || isStolen || c.isStrangersDocument || (c.otherPortrait && c.showsHolder())
 	return m
+}
+
+// lacksUsableSelfie reports whether a verification has no selfie that shows who has come.
+func (c checks) lacksUsableSelfie() bool {
+	isCompared := c.passed(ruleset.Match) || c.failed(ruleset.Match) || c.passed(ruleset.SameFace)
+	return state.NeedsSelfie(c.session.Kind) && !isCompared
 }
 
 // showsHolder reports whether the face that was compared with those on file is the document's.

@@ -24,8 +24,9 @@ type Verdict struct {
 	// EarlierHolders holds the sessions whose face or document the approval would displace. If there are any, ask the voter what
 	// their holder was.
 	EarlierHolders []string
+	// Followers holds the sessions that follow the case, and that its decision covers.
+	Followers []string
 
-	followers           []string // that the approval covers
 	proposed            []*proposed
 	changeKeys          []string // see bindByKeys
 	bases               []*command.Basis
@@ -34,32 +35,16 @@ type Verdict struct {
 	verifications       []*command.Session // whose faces the approval puts on file
 }
 
-const swappedText = "the new selfie shows another person than the one before it"
-
-// AssessCase assesses a session in review together with those that follow its case. sameAs is a subject that the approval would
-// link it to, or empty.
-//
-// One decision replaces a face only once. A follower that would bring a face which a later session replaces again is left out, and
-// keeps its own case: what the voters say of the earlier holder would otherwise also hit the customer whom they accept.
-func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
-	for {
-		v, err := s.assessTogether(ctx, tenant, sessions, sameAs)
-		if err != nil {
-			return nil, err
-		}
-
-		replacing := slices.DeleteFunc(slices.Clone(v.proposed), func(p *proposed) bool { return !p.changes().ReplacesFace() })
-		if len(replacing) < 2 {
-			v.followers = sessions[1:]
-			return v, nil
-		}
-		sessions = slices.DeleteFunc(slices.Clone(sessions), func(id string) bool { return id == replacing[0].entry.Session })
-	}
-}
+const (
+	swappedText      = "the new selfie shows another person than the one before it"
+	lostDocumentText = "the imported face is retired, because two people have given this customer's document or reference to somebody else; " +
+		"approving this case does not undo that, but a new verification of the customer can"
+)
 
 func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
-	out := &Verdict{}
+	out := &Verdict{Followers: sessions[1:]}
 	var group []*command.Session
+	var keepsRecords bool
 	err := s.Store.State.View(func(v *state.View) error {
 		for _, id := range slices.Concat(sessions[1:], sessions[:1]) { // the case's own session has the last word
 			x, err := v.Session(tenant, id)
@@ -70,6 +55,7 @@ func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []
 				group = append(group, x)
 			}
 		}
+		keepsRecords = v.KeepsRecords(tenant)
 		if len(group) > 0 { // before the searches, so that a finding that they miss has changed it
 			out.bases = append(out.bases, v.Basis(tenant, []string{group[0].Subject}, nil))
 		}
@@ -101,6 +87,9 @@ func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []
 		}
 		out.add(r, sessions)
 	}
+	if !keepsRecords { // the state could not act on an answer
+		out.EarlierHolders = nil
+	}
 	return out, nil
 }
 
@@ -117,6 +106,9 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 	if p := r.proposed; p != nil {
 		v.proposed = append(v.proposed, p)
 		v.EarlierHolders = slices.Concat(v.EarlierHolders, p.replaced, p.changes().EarlierHolders())
+	}
+	if e := r.own[0].Record.Entry(x.Id); e.GetFromFile() && e.ReplacedAs != "" && len(r.own[0].Record.Faces()) == 0 {
+		r.Objections = append(r.Objections, Objection{Reason: ReasonImportedDocument, Text: lostDocumentText})
 	}
 	if x.Past.GetRejected() {
 		r.Objections = append(r.Objections, Objection{
@@ -190,7 +182,7 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 		return err
 	}
 	slices.Sort(v.weighed)
-	p.Followers = v.followers
+	p.Followers = v.Followers
 	p.Bases = v.bases
 	p.Weighed = slices.Compact(v.weighed)
 	p.Second = v.Second

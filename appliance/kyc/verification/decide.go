@@ -75,10 +75,13 @@ func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
 			}
 			v.applicant.Documents = append(v.applicant.Documents, index...)
 		}
-		if portrait := v.measured.PortraitTemplate(); v.probe.Vector != nil {
+		if portrait := v.measured.PortraitTemplate(); portrait.Vector != nil {
+			v.applicant.Portrait = &faces.Probe{Template: portrait}
+		}
+		if v.probe.Vector != nil {
 			v.applicant.Face = &v.probe
-		} else if portrait.Vector != nil && !state.NeedsSelfie(v.session.Kind) {
-			v.applicant.Face = &faces.Probe{Template: portrait}
+		} else if !state.NeedsSelfie(v.session.Kind) {
+			v.applicant.Face = v.applicant.Portrait
 		}
 	}
 	v.applicant.HasSignedFace = state.HasWallet(v.session) && v.measured.WithPolicy(&v.policy.Policy).MatchesPortrait()

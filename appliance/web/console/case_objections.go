@@ -43,6 +43,7 @@ func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screeni
 			d.Nearest = "" // the rules' nearest outcome ignores them
 		}
 	}
+	p.AlsoDecides = verdict.Followers
 	p.NeedsTwo, p.NeedsCompliance = verdict.Second || len(earlier) > 0, verdict.Compliance
 	if asksForEarlierHolder(verdict) {
 		p.EarlierHolders = verdict.EarlierHolders

@@ -73,6 +73,7 @@ func (s *Server) addObjections(r *request, out *api.Case, c *review.Case) error 
 	all, err := s.Subjects.Objections(verdict.Objections...)
 	out.Objections, out.NeedsCompliance = opt.Slice(all), opt.Of(verdict.Compliance)
 	out.EarlierHolders = opt.Slice(verdict.EarlierHolders)
+	out.OtherSessions = opt.Slice(verdict.Followers)
 	return err
 }
 

@@ -1,0 +1,60 @@
+package standing_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/store/state"
+)
+
+func TestCaseNamesARivalAndLeavesItOut(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+	own := b.Onboard("K-1", emeka)
+	forged := b.Onboard("K-1", impostor)
+	again := b.Onboard("K-1", emeka)
+
+	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(own))
+	require.NoError(t, err)
+	assert.Equal(t, []string{again.Id}, verdict.Followers, "the sessions that the case decides")
+	require.Len(t, verdict.Objections, 1, "objections")
+	assert.Equal(t, forged.Id, verdict.Objections[0].Session, "the session to compare with")
+
+	b.Judge(b.Officer, own, "p-1", "false_positive")
+	approveByTwo(t, b, own, "not_listed")
+	assert.Equal(t, state.Approved, b.State(again), "the customer's second session")
+	b.Reject(b.Officer, forged, state.ReasonForged)
+	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
+	assert.False(t, passes(b, "K-1", impostor), "the impostor passes")
+}
+
+func TestImportedCustomersAlertApprovesOneFace(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+	b.Import(emeka.Row("K-1"))
+	own := b.Onboard("K-1", emeka)
+	forged := b.Onboard("K-1", impostor)
+
+	require.NotEqual(t, own.Id, b.Case(own).Session, "want the imported record to lead the case")
+	b.Judge(b.Officer, own, "p-1", "false_positive")
+	b.Approve(b.Officer, own, "not_listed")
+	b.Approve(b.SecondOfficer, own, "not_listed")
+	assert.Equal(t, state.Approved, b.State(own), "the first face")
+	assert.Equal(t, state.InReview, b.State(forged), "the other face")
+}
+
+func TestForgedDocumentCheckKeepsItsReasonBesideAnAlert(t *testing.T) {
+	b := banktest.New(t)
+	own := b.Onboard("K-1", emeka)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+
+	forged := b.Submit(b.Create(state.KindDocument, "K-1"), impostor.Passport())
+	assert.Contains(t, forged.Reasons, standing.ReasonOtherFace, "the reasons of the forgery")
+	b.Reject(b.Officer, forged, state.ReasonForged)
+	assert.Equal(t, state.CaseOpen, b.Case(own).State, "the customer's own case")
+	assert.Equal(t, standing.UnderReview, record(t, b, own).Standing.Status, "the customer's status")
+}
