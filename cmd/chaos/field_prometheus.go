@@ -129,7 +129,7 @@ func (t *trial) checkQueries() {
 	}
 	t.figures.info("peers_alerts", float64(len(rules)), "alerts")
 	for _, metric := range regexp.MustCompile(`\b(gatehouse|process)_\w+`).FindAllString(strings.Join(queries, " "), -1) {
-		if len(t.promQL(metric)) == 0 {
+		if !strings.HasPrefix(metric, "gatehouse_device_") && len(t.promQL(metric)) == 0 { // these servers have no GPU
 			faults = append(faults, "no node has the metric "+metric)
 		}
 	}
