@@ -292,7 +292,7 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 	switch {
 	case err != nil, p.Outcome == Approved:
 	case p.Reason == ReasonListed:
-		covered, err = a.unrejectedCases(c)
+		covered, err = a.unrejectedCases(c, p.Followers)
 	case !onlyHits:
 		covered = nil
 	case c.Disputed:
@@ -310,8 +310,9 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 }
 
 // unrejectedCases returns a case for each other session of c's person that is approved or in review. For an
-// approved session that had none, it makes one, to hold the decision.
-func (a *applier) unrejectedCases(c *command.Case) (all []*command.Case, err error) {
+// approved session that had none, it makes one, to hold the decision. It leaves out an applicant who follows c and is not among
+// those that the proposer has found to be the same person.
+func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*command.Case, err error) {
 	if is, err := a.mayBeAboutStranger(c); is || err != nil {
 		return nil, err
 	}
@@ -330,6 +331,10 @@ func (a *applier) unrejectedCases(c *command.Case) (all []*command.Case, err err
 		}
 		if err != nil {
 			return nil, err
+		}
+		isRival := f.State == CaseJoined && f.Follows == c.Session && !IsOnFile(s) && !slices.Contains(same, id)
+		if isRival && a.isVersionActive(sinceComparedFollowers) {
+			continue
 		}
 		if f.State == CaseOpen {
 			onlyHits, err := isOnlyAboutHits(a, f)

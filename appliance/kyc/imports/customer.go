@@ -251,8 +251,8 @@ func (a *attempt) resolve(c standing.ImportConflicts) {
 	case a.pictures.face == nil:
 	case c.Face:
 		a.pictures.leaveOut("this reference is on file with another face")
-	case c.Holder:
-		a.pictures.leaveOut("this document is on file with another face")
+	case c.Holder != "":
+		a.pictures.leaveOut("this document is on file with another face, so check session " + c.Holder)
 	case a.bar == state.BarVerified:
 		a.pictures, a.out.Notes = &pictures{}, append(a.out.Notes, "the customer keeps their verified face")
 	case a.bar == state.BarEvidence:

@@ -86,8 +86,8 @@ func (s *Service) contradictionsOf(ctx context.Context, u *command.Subject, add 
 	return cmp.Or(add(own), s.eachSharer(ctx, u.Tenant, p, reaching, add))
 }
 
-// importedHolders returns a person's approvals with a document whose number an imported customer with another face has. Nothing has
-// compared the two if the import came later.
+// importedHolders returns a person's approvals with a document whose number an imported customer has, unless the faces match or enough
+// people have accepted it. Nothing has compared the two if the import came later.
 func (s *Service) importedHolders(ctx context.Context, tenant string, p *Standing) (all []Contradiction, err error) {
 	held := slices.DeleteFunc(slices.Clone(p.Record.Entries), func(e *command.PersonEntry) bool {
 		return e.FromFile || !state.HasFace(e) || len(e.Documents) == 0
@@ -110,7 +110,10 @@ func (s *Service) importedHolders(ctx context.Context, tenant string, p *Standin
 		if err != nil {
 			return nil, err
 		}
-		if i := slices.IndexFunc(changes, func(c person.Change) bool { return c.Kind == person.ImportedHolder }); i >= 0 {
+		isUnaccepted := func(c person.Change) bool {
+			return (c.Kind == person.ImportedHolder || c.Kind == person.ImportedDocument) && c.Kind.Approvers() > e.AcceptedBy
+		}
+		if i := slices.IndexFunc(changes, isUnaccepted); i >= 0 {
 			all = append(all, Contradiction{p.session(e.Session), objectionTo(changes[i])})
 		}
 	}
@@ -141,6 +144,7 @@ func (s *Service) compareWithImports(ctx context.Context, tenant string, p *Stan
 	if proposal.Holders, err = s.findHolders(ctx, r, a, nil); err != nil {
 		return nil, err
 	}
+	proposal.Holders = slices.DeleteFunc(proposal.Holders, func(h person.Holder) bool { return h.Similarity == person.Same })
 	return person.Compare(nil, proposal), nil
 }
 

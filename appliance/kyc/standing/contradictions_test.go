@@ -31,6 +31,11 @@ func TestReportNamesAForgerWhoCameBeforeTheImport(t *testing.T) {
 	b.Import(emeka.Row("K-3", emeka.Selfie()), ingrid.Row("K-4", ingrid.Selfie()))
 	assert.Equal(t, map[string]string{forged.Id: standing.ReasonImportedDocument}, contradicted(t, b), "contradictions")
 
+	scanned := b.Onboard("K-5", rafael.WithFaceOf(banktest.Yuki))
+	_, rows := b.Import(rafael.Row("K-6", rafael.Passport()))
+	assert.Contains(t, *rows[0].Problem, scanned.Id, "the problem of a scan that is left out")
+	assert.Contains(t, contradicted(t, b), scanned.Id, "contradictions after such a row")
+
 	revoke(b, forged, state.ReasonForged)
 	assert.NotContains(t, contradicted(t, b), forged.Id, "contradictions after the rejection")
 }

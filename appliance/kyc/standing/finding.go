@@ -152,9 +152,9 @@ func (p *Standing) addFraud(v *state.View) error {
 }
 
 // isOfStranger reports whether a suspicion concerns somebody who came under the reference of an earlier customer, or whom
-// the customer has displaced.
+// the customer has displaced, or who has an impostor's record because their face is not the customer's.
 func (p *Standing) isOfStranger(f *Finding) bool {
-	if p.Record.HasDisplaced(f.Source) {
+	if p.Record.HasDisplaced(f.Source) || (f.KeptIn != "" && p.faceOnFile() != nil) {
 		return true
 	}
 

@@ -10,7 +10,7 @@ import (
 // This file keeps one decision to one person. Sessions follow a case because they share a reference, but until one of them is on the
 // record, nothing has compared them with each other.
 
-const rivalText = "another session under this reference has another face or identity, and gets a case of its own after this one"
+const rivalText = "the sessions under this reference show different people, so the other session gets a case of its own afterwards"
 
 // AssessCase assesses a session in review together with those that follow its case. sameAs is a subject that the approval would
 // link it to, or empty. It leaves out each follower that may be another person's, which then keeps its own case.
@@ -20,15 +20,34 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 		return v, err
 	}
 
-	own := sessions[0]
-	if v, err = s.assessTogether(ctx, tenant, []string{own}, sameAs); err != nil {
+	v, rivals, err := s.assessOneByOne(ctx, tenant, sessions, sameAs)
+	if err != nil {
 		return nil, err
 	}
-	var rivals []Objection
+	// Staff judge the case's own session. If that shows no face, the first to have come must not win.
+	if own := sessions[0]; len(rivals) > 0 && !v.proposes(own) {
+		for _, p := range v.proposed {
+			rivals = append(rivals, Objection{Reason: rivals[0].Reason, Text: rivalText, Session: p.entry.Session})
+		}
+		onRecord := slices.DeleteFunc(v.Followers, v.proposes)
+		if v, err = s.assessTogether(ctx, tenant, append([]string{own}, onRecord...), sameAs); err != nil {
+			return nil, err
+		}
+	}
+	v.addRivals(rivals)
+	return v, nil
+}
+
+// assessOneByOne assesses a session with each further follower that agrees. It returns an objection for those that show somebody else.
+func (s *Service) assessOneByOne(ctx context.Context, tenant string, sessions []string, sameAs string) (v *Verdict, rivals []Objection, err error) {
+	own := sessions[0]
+	if v, err = s.assessTogether(ctx, tenant, []string{own}, sameAs); err != nil {
+		return nil, nil, err
+	}
 	for _, follower := range sessions[1:] {
 		with, err := s.assessTogether(ctx, tenant, slices.Concat([]string{own}, v.Followers, []string{follower}), sameAs)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		changes := with.disagreement(own)
 		if changes == nil {
@@ -37,8 +56,7 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 			rivals = append(rivals, Objection{Reason: objectionTo(changes[i]).Reason, Text: rivalText, Session: follower})
 		}
 	}
-	v.addRivals(rivals)
-	return v, nil
+	return v, rivals, nil
 }
 
 // disagreement returns the changes that keep the sessions of a verdict from being decided together, or nil. A change that takes two
@@ -83,7 +101,10 @@ func (s *Service) RejectedWith(ctx context.Context, tenant, session string, foll
 		return nil, ctx.Err()
 	}
 
-	if len(v.proposed) > 0 && slices.ContainsFunc(v.proposed[0].changes(), isOtherPerson) {
+	switch {
+	case v.isSwapped: // the rejection is about whoever has sent the new pictures
+		return nil, nil
+	case len(v.proposed) > 0 && slices.ContainsFunc(v.proposed[0].changes(), isOtherPerson):
 		return slices.DeleteFunc(v.Followers, func(id string) bool { return !v.proposes(id) }), nil
 	}
 	return v.Followers, nil

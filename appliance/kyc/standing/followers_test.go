@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 )
 
@@ -30,21 +31,26 @@ func TestCaseNamesARivalAndLeavesItOut(t *testing.T) {
 	b.Reject(b.Officer, forged, state.ReasonForged)
 	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
 	assert.False(t, passes(b, "K-1", impostor), "the impostor passes")
+	require.NoError(t, b.CatchUp(t.Context()))
+	assert.Equal(t, "low", record(t, b, own).Risk, "the customer's risk")
 }
 
-func TestImportedCustomersAlertApprovesOneFace(t *testing.T) {
+func TestImportedCustomersAlertApprovesNeitherOfTwoFaces(t *testing.T) {
 	b := banktest.New(t)
 	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
 	b.Import(emeka.Row("K-1"))
-	own := b.Onboard("K-1", emeka)
 	forged := b.Onboard("K-1", impostor)
+	own := b.Onboard("K-1", emeka)
 
 	require.NotEqual(t, own.Id, b.Case(own).Session, "want the imported record to lead the case")
 	b.Judge(b.Officer, own, "p-1", "false_positive")
 	b.Approve(b.Officer, own, "not_listed")
-	b.Approve(b.SecondOfficer, own, "not_listed")
-	assert.Equal(t, state.Approved, b.State(own), "the first face")
-	assert.Equal(t, state.InReview, b.State(forged), "the other face")
+	assert.Equal(t, state.InReview, b.State(forged), "the first face")
+	assert.Equal(t, state.InReview, b.State(own), "the second face")
+
+	b.Reject(b.Officer, forged, state.ReasonForged)
+	approveByTwo(t, b, own, "confirmed")
+	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
 }
 
 func TestForgedDocumentCheckKeepsItsReasonBesideAnAlert(t *testing.T) {
@@ -57,4 +63,41 @@ func TestForgedDocumentCheckKeepsItsReasonBesideAnAlert(t *testing.T) {
 	b.Reject(b.Officer, forged, state.ReasonForged)
 	assert.Equal(t, state.CaseOpen, b.Case(own).State, "the customer's own case")
 	assert.Equal(t, standing.UnderReview, record(t, b, own).Standing.Status, "the customer's status")
+}
+
+func TestRejectingAStrangerAsListedSparesTheCustomersOwnAlert(t *testing.T) {
+	for name, isVerified := range map[string]bool{"a customer": true, "an applicant": false} {
+		t.Run(name, func(t *testing.T) {
+			b := banktest.New(t)
+			list := func() { b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("p-2", rafael, "sanctions")) }
+			var own, stranger *session.Session
+			if isVerified {
+				own = b.Onboard("K-1", emeka)
+				list()
+				stranger = b.Onboard("K-1", rafael)
+			} else {
+				list()
+				stranger = b.Onboard("K-1", rafael)
+				own = b.Onboard("K-1", emeka)
+			}
+
+			b.Judge(b.Officer, stranger, "p-2", "true_match")
+			b.Reject(b.Officer, stranger, state.ReasonListed)
+			assert.Equal(t, state.Rejected, b.State(stranger), "the stranger's session")
+			assert.Equal(t, state.InReview, b.State(own), "the other session")
+		})
+	}
+}
+
+func TestListedCustomerDoesNotHideBehindAStrangersPassport(t *testing.T) {
+	b := banktest.New(t)
+	own := b.Onboard("K-1", emeka)
+	b.ActivateList(banktest.Entry("p-1", rafael, "sanctions"))
+
+	s := b.Create(state.KindIdentity, "K-1")
+	require.NoError(t, b.Put(s, rafael.WithFaceOf(emeka).Passport()))
+	require.NoError(t, b.Put(s, ingrid.Passport()))
+	s = b.Abandon(s)
+	b.Judge(b.Officer, s, "p-1", "true_match")
+	assert.Equal(t, state.InReview, b.State(own), "the approval of the customer whose face the listed passport has")
 }

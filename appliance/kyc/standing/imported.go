@@ -14,8 +14,8 @@ import (
 
 // ImportConflicts says in what a row of an import is clearly somebody else than is on file.
 type ImportConflicts struct {
-	Identity, Face bool // under the row's reference
-	Holder         bool // the document is on file with another face
+	Identity, Face bool   // under the row's reference
+	Holder         string // a session that is on file with the document and another face, or empty
 	// Replaced means that the imported face, which the row's would replace, is another person's. Passed holds the re-authentications
 	// that were approved with it.
 	Replaced bool
@@ -44,7 +44,10 @@ func (s *Service) CompareImport(ctx context.Context, a *Applicant) (c ImportConf
 	}
 
 	changes := person.Compare(record, p)
-	c = ImportConflicts{Identity: changes.Has(person.WholeIdentity), Face: changes.Has(person.OtherFace), Holder: changes.Has(person.OtherHolder)}
+	c = ImportConflicts{Identity: changes.Has(person.WholeIdentity), Face: changes.Has(person.OtherFace)}
+	if i := slices.IndexFunc(changes, func(one person.Change) bool { return one.Kind == person.OtherHolder }); i >= 0 {
+		c.Holder = changes[i].Against
+	}
 	if !state.HasImportedFace(a.Session) {
 		return c, nil
 	}
@@ -95,7 +98,7 @@ func (s *Service) MarkApplication(ctx context.Context, a *Applicant, isProven bo
 		Unproven:      a.Face != nil && !isProven,
 		OtherFace:     c.Face,
 		OtherIdentity: c.Identity,
-		OtherHolder:   c.Holder,
+		OtherHolder:   c.Holder != "",
 	}, err
 }
 

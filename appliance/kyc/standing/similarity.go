@@ -45,9 +45,10 @@ func (s *Service) compareFace(ctx context.Context, a *Applicant, record person.R
 	return nil, nil
 }
 
-// showsStranger reports whether the portrait of the applicant's document clearly differs from the face on file.
+// showsStranger reports whether the portrait of the applicant's document clearly differs from the face on file. It says nothing
+// if the session has had another document, which may be the customer's.
 func (s *Service) showsStranger(ctx context.Context, r *Assessment) (bool, error) {
-	if r.applicant.Portrait == nil || r.isTest {
+	if r.applicant.Portrait == nil || len(r.applicant.SetAside) > 0 || r.isTest {
 		return false, nil
 	}
 	record, err := s.recordOf(r)
