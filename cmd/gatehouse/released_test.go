@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -198,5 +199,50 @@ func TestDirectoryOfVersion7(t *testing.T) {
 	require.Equal(t, "review", again.State, "the forger under another reference")
 	c := runJSON[api.Case](t, s, "staff", "case", "show", "cas_"+strings.TrimPrefix(again.ID, "ses_"), "--purpose", "review")
 	assert.Contains(t, c.Reasons, "finding.shared", "the reasons of the forger's new case")
+	s.stop(t)
+}
+
+// releasedRecording is the SHA-256 of the recording in the directory of 0.7.0.
+const releasedRecording = "508f33e219a77e23612b2b2cb1b17d6fc2b08203cf2a593d68840f01e992e42f"
+
+// Release 0.7.0 has written this directory. Two people have replaced the face under the reference "holder", and called the earlier
+// one an impostor's. The holder has a recording. The impostor has come again, and that case has the first of two votes.
+func TestDirectoryOfVersion8(t *testing.T) {
+	t.Parallel()
+	s, in := unpackRelease(t, "testdata/directory.0.7.0.tar.gz")
+	s.start(t)
+	holder := decodeOne[api.Session](t, string(readFile(t, in("holder.json"))))
+	assertResultKept(t, s, holder.Id, in("result.json"))
+	assert.True(t, runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent,
+		"want a log that extends that of the release")
+	assert.Len(t, runJSON[struct{ Imports []any }](t, s, "staff", "customers", "imports").Imports, 1, "imports")
+
+	staff, err := client.New(client.Config{Server: s.Address, CA: readFile(t, in("ca.pem")), Key: s.key(t, "staff")})
+	require.NoError(t, err)
+	was := decodeOne[api.Customer](t, string(readFile(t, in("record.json"))))
+	now, err := staff.Customer(t.Context(), holder.Subject, "audit")
+	require.NoError(t, err, "the holder's record")
+	assert.Equal(t, was.Name, now.Name, "the holder's name")
+	assert.Equal(t, was.Findings, now.Findings, "the finding against the impostor")
+	require.Equal(t, was.Attachments, now.Attachments, "the holder's recordings")
+
+	var played bytes.Buffer
+	recording := (*now.Attachments)[0]
+	require.NoError(t, staff.Attachment(t.Context(), holder.Id, recording.Id, "audit", 0, recording.Bytes, &played))
+	assert.Equal(t, releasedRecording, fmt.Sprintf("%x", sha256.Sum256(played.Bytes())), "the recording's hash")
+
+	reauthenticate := func(selfie string) string {
+		line := append(words("session verify --kind reauthentication --wait 30s"), consentFlags...)
+		line = append(line, "--selfie", selfie, "--subject-ref-file", s.secretFile(t, "reference", "holder\n"))
+		return s.waitForDecision(t, "staff", decodeOne[sessionJSON](t, s.runAs(t, "staff", append(line, "--json")...).stdout)).State
+	}
+	open := runJSON[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases
+	require.Len(t, open, 1, "open cases")
+	assert.Equal(t, "approved", reauthenticate(samples+"obama3.jpg"), "the holder's re-authentication")
+	assert.NotEqual(t, "approved", reauthenticate(biden), "the impostor's re-authentication")
+
+	s.runAs(t, "second", "case", "claim", open[0].Id).requireSuccess(t)
+	decided := runJSON[api.Case](t, s, "second", "case", "decide", open[0].Id, "--outcome", "approved", "--reason", "confirmed")
+	assert.EqualValues(t, "decided", decided.State, "the case after its second vote")
 	s.stop(t)
 }
