@@ -354,8 +354,10 @@ func (m *model) mayBeVictim(v *visit, f *finding) bool {
 	if source == v || same(v.face, f.face) {
 		return false
 	}
-	return !source.live || source.notLive || source.wasRetaken || source.differs ||
-		some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
+	hasOtherFace := func(o *visit) bool { // an imported face stays when the monitoring ends
+		return (o.customer || o.faceFrom != nil) && o.look() != "" && o.look() != source.look()
+	}
+	return !source.live || source.notLive || source.wasRetaken || source.differs || some(m.visitsOf(v), hasOtherFace)
 }
 
 // overruled returns the ways of sharing a finding that staff have surely overruled for v's person, and those that they may have.
