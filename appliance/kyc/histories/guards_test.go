@@ -19,7 +19,7 @@ type guard struct{ invariant, file, with, without string }
 
 var guards = []guard{
 	{"A", "appliance/kyc/standing/assess.go", "s.checkFindings, ", ""},
-	{"B", "appliance/kyc/standing/assess.go", "s.checkChanges, ", ""},
+	{"B", "appliance/kyc/person/compare.go", "case difference == ChangedIdentity:", "case false:"},
 	{"C", "appliance/kyc/screening/coverage.go", "j *command.Judgement) (bool, error) {", "j *command.Judgement) (bool, error) { return false, nil"},
 	{"D", "appliance/kyc/screening/rescreen_customer.go", "f.through == nil {", "f.through == nil || s.State == state.Rejected {"},
 	{"E", "appliance/kyc/customers/attachments.go", "!file.info.Internal && !file.info.Disclose", "false"},
