@@ -46,7 +46,7 @@ func repairs() map[string][]repair {
 		"A clock is wrong":                      {{"reset", quick, 1, resetTime}},
 		"The cluster was rolled back":           {{"continue", quick, 1, continueAfterRollback}, {"restore", slow, 1, restoreAfterRollback}},
 		"The state is damaged":                  {{"restore", slow, 1, restoreDamagedState}},
-		"Pictures are missing":                  {{"damaged picture", slow, 3, refetchPicture}},
+		"Pictures are missing":                  {{"damaged picture", slow, 3, refetchPicture}, {"give up a node", slow, 3, giveUpNode}},
 		"Two disks are lost":                    {{"recover", slow, 3, recoverFromOneDisk}},
 		"A standby is late":                     {{"gone", slow, 1, replaceStandby}},
 		"A certificate has expired":             {{"renew", quick, 1, renewPeerCertificate}},
@@ -254,6 +254,16 @@ func refetchPicture(in *incident) {
 	testwait.For(in.t, "the node serves the document", func() bool {
 		return faulttest.ComparePicture(in.t.Context(), in.clientOf(m, in.key), in.session, api.SlotDocumentFront, readFile(in.t, passport)) == nil
 	})
+}
+
+func giveUpNode(in *incident) {
+	m := in.about(in.Members[2])
+	in.loseServer(m)
+	in.awaitOutput("gatehouse cluster status", "AWAY")
+	in.do("cluster remove NODE --accept-loss")
+	in.join(m, in.run("gatehouse cluster invite"))
+	in.startNodes(m)
+	in.run("gatehouse " + untilSteady)
 }
 
 func recoverFromOneDisk(in *incident) {
