@@ -69,7 +69,9 @@ func TestRejectingAStrangerAsListedSparesTheCustomersOwnAlert(t *testing.T) {
 	for name, isVerified := range map[string]bool{"a customer": true, "an applicant": false} {
 		t.Run(name, func(t *testing.T) {
 			b := banktest.New(t)
-			list := func() { b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("p-2", rafael, "sanctions")) }
+			list := func() {
+				b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("p-2", rafael, "sanctions"))
+			}
 			var own, stranger *session.Session
 			if isVerified {
 				own = b.Onboard("K-1", emeka)
