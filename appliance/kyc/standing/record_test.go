@@ -247,3 +247,16 @@ func TestRejectedStrangerLeavesTheCustomersStatus(t *testing.T) {
 	b.Reject(b.Officer, b.Onboard("K-1", impostor), state.ReasonForged)
 	assert.Equal(t, before, record(t, b, own).Standing.Status, "the status of a customer with only a document check")
 }
+
+func TestCaseOfAnImportedCustomerSaysThatTheDocumentWasTaken(t *testing.T) {
+	b := banktest.New(t)
+	_, rows := b.Import(emeka.Row("K-1", emeka.Selfie()))
+	approveByTwo(t, b, b.Onboard("K-2", impostor), "confirmed")
+
+	p, err := b.Standing.Of(kyctest.Bank, *rows[0].Subject)
+	require.NoError(t, err)
+	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(&session.Session{Session: p.Sessions[0]}))
+	require.NoError(t, err)
+	require.Len(t, verdict.Objections, 1, "objections")
+	assert.Contains(t, verdict.Objections[0].Text, "a new verification", "the way to get the document back")
+}

@@ -36,9 +36,9 @@ type Verdict struct {
 }
 
 const (
-	swappedText      = "the new selfie shows another person than the one before it"
-	lostDocumentText = "the imported face is retired, because two people have given this customer's document or reference to somebody else; " +
-		"approving this case does not undo that, but a new verification of the customer can"
+	swappedText       = "the new selfie shows another person than the one before it"
+	retiredImportText = "the imported face is retired, as when two people give this customer's document to another person; " +
+		"approving this case does not bring it back, but a new verification of the customer can"
 )
 
 func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
@@ -107,8 +107,8 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		v.proposed = append(v.proposed, p)
 		v.EarlierHolders = slices.Concat(v.EarlierHolders, p.replaced, p.changes().EarlierHolders())
 	}
-	if e := r.own[0].Record.Entry(x.Id); e.GetFromFile() && e.ReplacedAs != "" && len(r.own[0].Record.Faces()) == 0 {
-		r.Objections = append(r.Objections, Objection{Reason: ReasonImportedDocument, Text: lostDocumentText})
+	if record := r.own[0].Record; record.Entry(x.Id).GetFace() == state.FaceImported && len(record.Faces()) == 0 {
+		r.Objections = append(r.Objections, Objection{Reason: ReasonImportedDocument, Text: retiredImportText})
 	}
 	if x.Past.GetRejected() {
 		r.Objections = append(r.Objections, Objection{
