@@ -130,7 +130,7 @@ func Refusal(r state.Refusal) error {
 			WithAdvice("compliance must judge each alert as a false positive or a true match, also in the customer's other cases")
 	case state.Sanctioned:
 		return problem.New(problem.CaseClosed, "the customer is a true match of a sanctions entry, and cannot be approved").
-			WithAdvice("reject the case; if the judgement is wrong, two people must reverse it. If the match is somebody else who used the " +
+			WithAdvice("reject the case; if the judgement is wrong, two people must reverse it. If the match is another person who used the " +
 				"customer's reference, detach that session. A true match from before the upgrade counts as sanctions until it is judged again")
 	case state.NeedsDiligence:
 		return problem.New(problem.CaseClosed, "the customer is a true match, and can be approved only with enhanced due diligence").

@@ -38,7 +38,7 @@ func (s *Service) AssessCase(ctx context.Context, tenant string, sessions []stri
 	return v, nil
 }
 
-// assessOneByOne assesses a session with each further follower that agrees. It returns an objection for those that show somebody else.
+// assessOneByOne assesses a session with each further follower that agrees. It returns an objection for those that show another person.
 func (s *Service) assessOneByOne(ctx context.Context, tenant string, sessions []string, sameAs string) (v *Verdict, rivals []Objection, err error) {
 	own := sessions[0]
 	if v, err = s.assessTogether(ctx, tenant, []string{own}, sameAs); err != nil {
@@ -70,7 +70,7 @@ func (v *Verdict) disagreement(own string) person.Changes {
 	return nil
 }
 
-// addRivals tells the voters of the followers that show somebody else. Two people choose between them, unless the case puts nothing
+// addRivals tells the voters of the followers that show another person. Two people choose between them, unless the case puts nothing
 // on the record.
 func (v *Verdict) addRivals(rivals []Objection) {
 	for _, o := range rivals {

@@ -115,7 +115,7 @@ func (p *Standing) status(first *command.Subject) string {
 		switch {
 		case state.IsReauthentication(x):
 		case isUndecided(x) && state.IsStranger(x) && p.faceOnFile() != nil: // its case is not the customer's
-		case x.State == state.Rejected && state.IsStranger(x) && len(p.OnFile) > 0:
+		case x.State == state.Rejected && state.IsStranger(x) && len(p.OnFile) > 0: // nor is its rejection
 		case isUndecided(x):
 			has[UnderReview] = true
 		case x.State == state.Rejected, state.ImportedStatus(x) == state.ImportedRejected, state.ImportedStatus(x) == state.ImportedFraud:

@@ -78,7 +78,8 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	m.OtherFace = c.failed(ruleset.SameFace) && c.signal(ruleset.SameFace).FMR != nil || state.IsReauthentication(c.session) && c.failed(ruleset.Match)
 	// Without a face on file, whoever is not the holder of the customer's document is not the customer either.
 	isStolen := c.passed(ruleset.SameIdentity) && c.failed(ruleset.PossibleFace) && !c.passed(ruleset.SameFace)
-	m.OtherFace = m.OtherFace || isStolen || c.isStrangersDocument || (c.otherPortrait && c.showsHolder())
+	hasOtherPortrait := c.isStrangersDocument || (c.otherPortrait && c.showsHolder())
+	m.OtherFace = m.OtherFace || isStolen || hasOtherPortrait
 	return m
 }
 
