@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/engine/enginetest"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -224,7 +225,8 @@ func TestGoLive(t *testing.T) {
 			c.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).JSON(t, &list)
 			open = nil
 			for _, item := range list.Items {
-				if !item.Ok && item.Name != "specimens" && strings.Contains(*item.Fix, "gatehouse ") {
+				isOfTheTest := item.Name == "specimens" || (item.Name == "models" && enginetest.Pack(t).IsStarter())
+				if !item.Ok && !isOfTheTest && strings.Contains(*item.Fix, "gatehouse ") {
 					open = append(open, item.Name)
 				}
 			}

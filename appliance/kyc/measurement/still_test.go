@@ -19,7 +19,9 @@ func TestDocumentInTheWrongSlotIsNoAttack(t *testing.T) {
 
 	arrived, err := v.CheckSelfie(t.Context(), measurement.Evidence{Selfie: document})
 	require.NoError(t, err, "checking the selfie on arrival")
-	assert.Equal(t, measurement.SelfieCheck{Advice: "selfie.document", Judged: state.JudgedDoubt}, arrived, "what the customer is told")
+	if !enginetest.Pack(t).IsStarter() { // that takes the portrait for a live face, so only the decision notices
+		assert.Equal(t, measurement.SelfieCheck{Advice: "selfie.document", Judged: state.JudgedDoubt}, arrived, "what the customer is told")
+	}
 
 	swapped := verified(t, v, measurement.Evidence{Document: selfie, Selfie: document})
 	assert.False(t, swapped.HasAttack, "whether swapped pictures are an attack")

@@ -168,6 +168,7 @@ func (n *goldenNode) record(operation string, a *response) string {
 	}
 	for _, r := range [][2]string{
 		{`<svg class="icon.*?</svg>`, "<svg/>"},
+		{`<tr><th[^>]*><b>The liveness models are those of a release</b>.*?</tr>`, ""},
 		{`(<ul class="list dense checks">).+?(</ul>)`, "${1}CHECKS$2"},
 		{`(name="(?:key|ticket|seen)" value|nonce|data-options)="[^"]*"`, `$1=""`},
 		{`(/console/assets/\w+)[^"]*`, "$1"},
