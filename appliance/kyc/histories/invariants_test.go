@@ -162,6 +162,10 @@ func (w *world) checkCauses(v *visit) {
 	if v.has("subject.other_face") {
 		w.expect(rule, some(onFile, hasOtherFace), "%s has the face on file", v)
 	}
+	if v.has("subject.contested") {
+		isRival := func(o *visit) bool { return o != v && o.before.inCase && (hasOtherFace(o) || o.isUnfinished) }
+		w.expect(rule, some(w.visitsOf(v), isRival), "nobody else waits under the reference of %s", v)
+	}
 	if v.has("document.other_face") {
 		owned := some(w.visits, func(o *visit) bool {
 			hasReplacedOne := v.wasRetaken && some(v.names, func(i identity) bool { return o.hasShown(i.number) })

@@ -67,6 +67,10 @@ func (w *world) checkNoticed(v *visit) {
 		}
 	}
 
+	for _, o := range w.rivalsOf(v) {
+		w.expectOfRecord("I: an application in review keeps its reference from another face", isHeld, "%s is approved while %s waits", v, o)
+	}
+
 	for _, o := range w.duplicatesOf(v) {
 		w.expectOfRecord("I: a customer's face under another reference is noticed", isHeld, "%s has that of %s, which is %s", v, o, o.state)
 	}
@@ -78,6 +82,19 @@ func (w *world) checkNoticed(v *visit) {
 			w.expect("I: a document check's portrait is searched among the findings", isHeld, "%s shows the face in %s", v, w.name(f))
 		}
 	}
+}
+
+// rivalsOf returns the applications in review that show another person than v, if their reference has never had a face.
+func (w *world) rivalsOf(v *visit) []*visit {
+	if v.kind == state.KindReauthentication || some(w.visitsOf(v), (*visit).hasBroughtPictures) {
+		return nil
+	}
+
+	return filter(w.visitsOf(v), func(o *visit) bool {
+		isApplication := o.kind == state.KindIdentity || o.kind == state.KindDocument
+		isKept := o.look() != "" && !o.wasRetaken && !o.withdrawn && !w.isFaded(o)
+		return isApplication && isKept && o.before.state == state.InReview && o.look() != v.look()
+	})
 }
 
 // duplicatesOf returns the other customers' approvals that have the face of a verification, also while they are in a case. It leaves

@@ -33,6 +33,8 @@ type Proposal struct {
 	ByWallet, IsUnbound bool
 	// Contradicts is the entry with an unproven selfie that its face does not match, or nil.
 	Contradicts *Entry
+	// Rival is a session in review under the same reference that clearly shows another person, or empty.
+	Rival string
 }
 
 // Holder is an entry of another person that has a proposal's document.
@@ -56,11 +58,19 @@ type Changes []Change
 
 // Compare returns what accepting a proposal would change. Every way onto a record asks it.
 func Compare(r Record, p *Proposal) Changes {
-	all := slices.Concat(compareIdentity(r, p), compareFace(r, p), compareHolders(p), compareWallet(r, p))
+	all := slices.Concat(compareIdentity(r, p), compareFace(r, p), compareRival(r, p), compareHolders(p), compareWallet(r, p))
 	for i, c := range all {
 		all[i].Keeps = p.ByWallet && (c.Kind.replacesFace() || c.Kind.takesDocument())
 	}
 	return all
+}
+
+// compareRival keeps a record without a face from going to whichever of two people is decided first.
+func compareRival(r Record, p *Proposal) Changes {
+	if p.Rival == "" || r.HadFace() {
+		return nil
+	}
+	return Changes{{Kind: ContestedFace, Against: p.Rival}}
 }
 
 // compareWallet has people judge a wallet that only a name ties to a record, because names are shared.

@@ -154,6 +154,11 @@ func (r Record) anchors() (found Record) {
 	return found
 }
 
+// HadFace reports whether an entry has ever put a face on file, even if that is retired.
+func (r Record) HadFace() bool {
+	return slices.ContainsFunc(r, func(e *Entry) bool { return e.Face != NoFace })
+}
+
 // Faces returns the entries to compare a face with, the best first: selfies, an imported face, and then portraits.
 func (r Record) Faces() (found Record) {
 	for _, kind := range []Face{Selfie, Imported, Portrait} {

@@ -24,6 +24,7 @@ const (
 	WholeIdentity    Kind = "whole identity"    // both differ, from the customer's or from the anchor's
 	OtherFace        Kind = "other face"        // it does not match the face on file
 	OtherWalletFace  Kind = "other wallet face" // there is none, and it does not match the selfie that came with a wallet
+	ContestedFace    Kind = "contested face"    // there is none, and another person's application waits in review
 	UnprovenFace     Kind = "unproven face"     // a first face, without a document that was read with the record's identity
 	ExpiredFace      Kind = "expired face"      // the face on file is not kept any more
 	RetiredFace      Kind = "retired face"      // every face that the record had is retired

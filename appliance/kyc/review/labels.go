@@ -170,6 +170,8 @@ func ShortReason(code string) string {
 		return "Document with another face"
 	case standing.ReasonImportedDocument:
 		return "Document of another customer"
+	case standing.ReasonContested:
+		return "Two applicants for one reference"
 	case standing.ReasonOpenAttack:
 		return "Attack in another session"
 	case standing.ReasonSelfieOnFile:

@@ -19,6 +19,7 @@ import (
 const (
 	ReasonOtherIdentity    = "subject.changed"
 	ReasonOtherFace        = "subject.other_face"
+	ReasonContested        = "subject.contested"
 	ReasonNotCompared      = "subject.not_compared"
 	ReasonOtherHolder      = "document.other_face"
 	ReasonImportedDocument = "document.on_file"
@@ -38,6 +39,8 @@ func objectionTo(c person.Change) Objection {
 		o.Reason, o.Text = state.ReasonSharedFinding, "the approval that gave this customer their name was revoked"
 	case person.OtherFace:
 		o.Reason, o.Text = ReasonOtherFace, "this reference is on file with another face"
+	case person.ContestedFace:
+		o.Reason, o.Text = ReasonContested, "another person's application under this reference is in review, so decide which of them is the customer"
 	case person.UnprovenFace:
 		o.Reason, o.Text = ReasonNotCompared, "the customer has no face on file, and the document does not prove their identity"
 	case person.ExpiredFace:
@@ -102,6 +105,9 @@ func (s *Service) findChanges(ctx context.Context, r *Assessment) (err error) {
 		}
 	}
 	if p.Holders, err = s.findHolders(ctx, r, a, record); err != nil {
+		return err
+	}
+	if p.Rival, err = s.findRival(ctx, r, a, record); err != nil {
 		return err
 	}
 	if x.State == state.Submitted && state.IsOnFile(x) { // a reviewer has asked for these pictures, and each vote compares them

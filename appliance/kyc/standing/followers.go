@@ -74,6 +74,7 @@ func (v *Verdict) disagreement(own string) person.Changes {
 // on the record.
 func (v *Verdict) addRivals(rivals []Objection) {
 	for _, o := range rivals {
+		v.Objections = slices.DeleteFunc(v.Objections, func(was Objection) bool { return was.Reason == ReasonContested && was.Session == o.Session })
 		o.Second = len(v.proposed) > 0
 		v.Second = v.Second || o.Second
 		v.Objections = append(v.Objections, o)

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/engine/specimen"
 	"gatehouse/store/state"
 )
 
@@ -102,4 +103,21 @@ func TestListedCustomerDoesNotHideBehindAStrangersPassport(t *testing.T) {
 	s = b.Abandon(s)
 	b.Judge(b.Officer, s, "p-1", "true_match")
 	assert.Equal(t, state.InReview, b.State(own), "the approval of the customer whose face the listed passport has")
+}
+
+func TestApplicationInReviewKeepsItsReferenceFromAnotherFace(t *testing.T) {
+	b := banktest.New(t)
+	own := b.Verify("K-1", emeka.Passport(), emeka.Selfie().With(specimen.Review))
+	forged := b.Onboard("K-1", impostor)
+	require.Equal(t, []string{standing.ReasonContested}, forged.Reasons, "the reasons of the second applicant")
+
+	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(own))
+	require.NoError(t, err)
+	require.Len(t, verdict.Objections, 1, "objections in the first case")
+	assert.Equal(t, forged.Id, verdict.Objections[0].Session, "the session to compare with")
+	assert.True(t, verdict.Second, "whether two people must choose")
+
+	b.Reject(b.Officer, forged, "not_established")
+	b.Approve(b.Officer, own, "same_person")
+	assert.True(t, passes(b, "K-1", emeka), "the customer passes after one vote, when nobody else waits")
 }

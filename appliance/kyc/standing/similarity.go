@@ -91,6 +91,29 @@ func similarityOf(k *measurement.KnownFace) person.Similarity {
 	return person.Different
 }
 
+// findRival returns the oldest application in review under the applicant's reference that clearly shows another person, or "". Once
+// the record has had a face, the comparison with that protects the reference.
+func (s *Service) findRival(ctx context.Context, r *Assessment, a *Applicant, record person.Record) (string, error) {
+	if record.HadFace() {
+		return "", nil
+	}
+
+	for _, x := range slices.Backward(r.own[0].Sessions) {
+		isWaiting := x.State == state.InReview || state.AwaitsRetake(x)
+		if !isWaiting || x.Id == a.Session.Id || state.IsMonitoring(x) || state.IsReauthentication(x) {
+			continue
+		}
+		k, err := s.compareIfReadable(ctx, a, x, fromTemplate|fromPictures)
+		if err != nil {
+			return "", err
+		}
+		if found := similarityOf(k); found == person.Different || found == person.Unreadable {
+			return x.Id, nil
+		}
+	}
+	return "", nil
+}
+
 // findHolders compares the applicant with the other people who are on file with a document that is new to the applicant's record.
 func (s *Service) findHolders(ctx context.Context, r *Assessment, a *Applicant, own person.Record) (holders []person.Holder, err error) {
 	isOwn := func(index []byte) bool {
@@ -198,8 +221,7 @@ func (s *Service) compareWithHolder(ctx context.Context, a *Applicant, h person.
 	return similarityOf(k), err
 }
 
-// compareWithEntry compares the applicant with the face that was accepted in an entry. It returns nil if either is not kept. A
-// picture that cannot be read now is no error, because a reviewer can wait for it, and the customer should not.
+// compareWithEntry compares the applicant with the face that was accepted in an entry. It returns nil if either is not kept.
 func (s *Service) compareWithEntry(ctx context.Context, a *Applicant, e *person.Entry) (*measurement.KnownFace, error) {
 	if a.Face == nil {
 		return nil, nil
@@ -208,7 +230,12 @@ func (s *Service) compareWithEntry(ctx context.Context, a *Applicant, e *person.
 	if err != nil {
 		return nil, err
 	}
+	return s.compareIfReadable(ctx, a, x, from)
+}
 
+// compareIfReadable is compare, but a picture that cannot be read now is no error, because a reviewer can wait for it, and the
+// customer should not.
+func (s *Service) compareIfReadable(ctx context.Context, a *Applicant, x *command.Session, from faceSource) (*measurement.KnownFace, error) {
 	k, err := s.compare(ctx, a, x, from)
 	if err == nil || ctx.Err() != nil || errors.Is(err, keys.ErrSealed) || errors.Is(err, keys.ErrLocked) {
 		return k, cmp.Or(ctx.Err(), err)
