@@ -79,6 +79,17 @@ func TestExportIsCutOff(t *testing.T) {
 	assert.Len(t, n.received(), 1, "received")
 }
 
+func TestCutOffAnswerDoesNotBlameTheAddress(t *testing.T) {
+	n := start(t, func(w http.ResponseWriter) {
+		w.WriteHeader(http.StatusOK)
+		w.(http.Flusher).Flush()
+		panic(http.ErrAbortHandler)
+	})
+	err := n.client(t).ExportAudit(t.Context(), api.AuditRange{}, "", io.Discard, nil)
+	assert.ErrorContains(t, err, "was cut off", "the error")
+	assert.NotContains(t, err.Error(), "address", "the error")
+}
+
 // The longest checkpoint that a node makes is read.
 func TestLongestCheckpoint(t *testing.T) {
 	for size, fails := range map[int]error{audit.MaxCheckpoint: nil, audit.MaxCheckpoint + 1: client.ErrAnswer} {

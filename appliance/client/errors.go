@@ -77,17 +77,27 @@ func (c *Client) explainTransportError(ctx context.Context, err error) error {
 	return fmt.Errorf("%w: %s: %w; check the address, and that the node is running", ErrUnreachable, c.Host(), err)
 }
 
-// failoverError is the error of the last server that was tried, with a text that covers all of them.
-type failoverError struct {
-	last error
-	text string
+// rewordedError is an error with a better text. It keeps its type, on which callers base their retries.
+type rewordedError struct {
+	cause error
+	text  string
 }
 
-func (e *failoverError) Error() string { return e.text }
-func (e *failoverError) Unwrap() error { return e.last }
+func (e *rewordedError) Error() string { return e.text }
+func (e *rewordedError) Unwrap() error { return e.cause }
+
+// explainCutOff explains an error in the middle of an answer. A node that fails then can only break the connection, so the address
+// is not to blame.
+func (c *Client) explainCutOff(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	const advice = "try again; if it repeats, the log of that node says what it could not send"
+	return &rewordedError{c.explainTransportError(ctx, err), fmt.Sprintf("the answer of %s was cut off: %v; %s", c.Host(), err, advice)}
+}
 
 // explainFailover rewords the error of a server that gave no answer, if others were tried too. A node's answer says
-// more than a refused connection, so it comes first. The error keeps its type, on which callers base their retries.
+// more than a refused connection, so it comes first.
 func explainFailover(last error, failed map[string]error) error {
 	if len(failed) < 2 || !errors.Is(last, ErrUnreachable) {
 		return last
@@ -103,7 +113,7 @@ func explainFailover(last error, failed map[string]error) error {
 	}
 	hosts := strings.Join(silent, ", ")
 	if answer == "" {
-		return &failoverError{last, fmt.Sprintf("no answer from %s: %v", hosts, last)}
+		return &rewordedError{last, fmt.Sprintf("no answer from %s: %v", hosts, last)}
 	}
-	return &failoverError{last, fmt.Sprintf("%s; %s cannot be reached", answer, hosts)}
+	return &rewordedError{last, fmt.Sprintf("%s; %s cannot be reached", answer, hosts)}
 }

@@ -281,12 +281,12 @@ func (c *Client) download(ctx context.Context, r request, w io.Writer) (http.Hea
 	return resp.Header, err
 }
 
-// copyBody is like io.Copy, but explains a read error as one of the connection.
+// copyBody is like io.Copy, but explains a read error.
 func (c *Client) copyBody(ctx context.Context, w io.Writer, from io.Reader) (int64, error) {
 	body := &errTrackingReader{r: from}
 	n, err := io.Copy(w, body)
 	if body.err != nil {
-		err = c.explainTransportError(ctx, body.err)
+		err = c.explainCutOff(ctx, body.err)
 	}
 	return n, err
 }

@@ -125,6 +125,9 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		if p := recover(); p != nil {
 			if p == http.ErrAbortHandler {
+				if out.code != 0 { // without the header, the client would take the node for unreachable
+					_ = http.NewResponseController(out).Flush() // the connection is about to be broken anyway
+				}
 				panic(p)
 			}
 			g.Log.Error("a handler panicked", "request", c.Request, "route", route, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/health"
@@ -54,4 +56,21 @@ func TestInternalErrorsShowOnlyAnID(t *testing.T) {
 			t.Errorf("%s: the log has %s", name, log.String())
 		}
 	}
+}
+
+func TestAbortedDownloadIsReportedAsCutOff(t *testing.T) {
+	g := bare(t, time.Now(), 10, 10)
+	g.Log, g.Metrics = slog.New(slog.DiscardHandler), health.NewMetrics("test")
+	g.router.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusOK)
+		panic(http.ErrAbortHandler)
+	})
+	node := httptest.NewServer(g)
+	defer node.Close()
+
+	response, err := node.Client().Get(node.URL + "/livez")
+	require.NoError(t, err, "want the header before the connection breaks")
+	defer response.Body.Close()
+	_, err = io.ReadAll(response.Body)
+	assert.ErrorIs(t, err, io.ErrUnexpectedEOF, "the end of the body")
 }
