@@ -161,7 +161,7 @@ func (a *applier) mayFollow(c *command.Case) (bool, error) {
 // joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
 // a case that cannot follow, or else the oldest.
 func (a *applier) joinCases(s *command.Session) error {
-	if !a.isVersionActive(sinceJoinedCases) || standsAlone(s) {
+	if !a.isVersionActive(sinceJoinedCases) || a.standsAlone(s) {
 		return nil
 	}
 	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
@@ -212,7 +212,7 @@ func (a *applier) joinCases(s *command.Session) error {
 
 func (a *applier) caseStandsAlone(c *command.Case) bool {
 	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
-	return err == nil && standsAlone(s) // the next use of the row reports the error
+	return err == nil && a.standsAlone(s) // the next use of the row reports the error
 }
 
 func isUndecidedHitCase(c *command.Case) bool {
@@ -310,8 +310,8 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 }
 
 // unrejectedCases returns a case for each other session of c's person that is approved or in review. For an
-// approved session that had none, it makes one, to hold the decision. It leaves out an applicant who follows c and is not among
-// those that the proposer has found to be the same person.
+// approved session that had none, it makes one, to hold the decision. It leaves out a contested applicant, and one who follows c
+// and is not among those that the proposer has found to be the same person.
 func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*command.Case, err error) {
 	if is, err := a.mayBeAboutStranger(c); is || err != nil {
 		return nil, err
@@ -333,7 +333,7 @@ func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*comman
 			return nil, err
 		}
 		isRival := f.State == CaseJoined && f.Follows == c.Session && !IsOnFile(s) && !slices.Contains(same, id)
-		if isRival && a.isVersionActive(sinceComparedFollowers) {
+		if (isRival && a.isVersionActive(sinceComparedFollowers)) || a.isContested(s) {
 			continue
 		}
 		if f.State == CaseOpen {

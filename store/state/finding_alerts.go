@@ -170,15 +170,15 @@ func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
 
 // mayBeAboutStranger is like isAboutStranger, but also holds for another identity under the reference of a customer without a face on
 // file. Nobody can tell an alias from a mistyped reference there, so that customer needs a decision of their own. So does a stranger's
-// victim who has an alert too.
+// victim who has an alert too, and the rival of a contested applicant.
 func (a *applier) mayBeAboutStranger(c *command.Case) (bool, error) {
 	s, err := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
 	if err != nil {
 		return false, err
 	}
 	if a.isVersionActive(sinceComparedFollowers) {
-		if is, err := hasVictim(a, s); is || err != nil {
-			return is, err
+		if is, err := hasVictim(a, s); is || a.isContested(s) || err != nil {
+			return err == nil, err
 		}
 	}
 	if s.GetMarks().GetOtherIdentity() && !IsOnFile(s) {

@@ -47,7 +47,7 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 			approved = append(approved, s)
 		case hasUndecidedCase(s):
 			var c *command.Case
-			if c, err = a.holdUndecided(s, p); c != nil && !standsAlone(s) {
+			if c, err = a.holdUndecided(s, p); c != nil && !a.standsAlone(s) {
 				leading = cmp.Or(leading, c.Follows, c.Session)
 			}
 		}
@@ -137,8 +137,18 @@ func (a *applier) holdForMatch(c *command.Case, category string) error {
 }
 
 // standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of
-// its own to decide, and clearing a rejected customer's alert must not approve them.
-func standsAlone(s *command.Session) bool { return IsReauthentication(s) || s.Past.GetRejected() }
+// its own to decide, clearing a rejected customer's alert must not approve them, and one decision is about one person.
+func (a *applier) standsAlone(s *command.Session) bool {
+	return IsReauthentication(s) || s.Past.GetRejected() || a.isContested(s)
+}
+
+// ReasonContested is the reason of an application that shows another person than one that waits under the same reference.
+const ReasonContested = "subject.contested"
+
+// isContested reports whether s, which may be nil, has that reason, and has not been accepted since.
+func (a *applier) isContested(s *command.Session) bool {
+	return a.isVersionActive(sinceComparedFollowers) && slices.Contains(s.GetReasons(), ReasonContested) && !IsOnFile(s)
+}
 
 // revokeApproval returns an approved session to review because of a finding. Its case is not stored yet.
 func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason string) (*command.Case, error) {

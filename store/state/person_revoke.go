@@ -90,7 +90,7 @@ func (a *applier) question(ids []string) error {
 			return err
 		}
 		isReached := c.GetState() == CaseOpen && c.Desk == QueueCompliance && slices.Contains(c.Reasons, ReasonSharedFinding)
-		if isReached && s != nil && !standsAlone(s) {
+		if isReached && s != nil && !a.standsAlone(s) {
 			leader = c
 		}
 	}

@@ -115,7 +115,35 @@ func (a *applier) unfollow(f *command.Case) error {
 // SessionRecords returns the part of a subject's screening history that is about one session.
 func (v *View) SessionRecords(s *command.Session) ([]*command.ScreeningRecord, error) {
 	all, err := loadScreeningHistory(v, s.Tenant, []string{s.Subject})
-	return slices.DeleteFunc(all, func(r *command.ScreeningRecord) bool { return r.Session != s.Id }), err
+	isOwn := recordsOf(v, s, all)
+	return slices.DeleteFunc(all, func(r *command.ScreeningRecord) bool { return !isOwn(r) }), err
+}
+
+// sinceJudgementsFollowAlerts is the version from which a judgement belongs to the session that has raised its alert.
+const sinceJudgementsFollowAlerts = 8
+
+// recordsOf returns the test for the records of a subject's history that are about s. Any case of the person may judge an alert, so
+// the case counts only if the entry has come up in both s and another session, or in none.
+func recordsOf(r reader, s *command.Session, history []*command.ScreeningRecord) func(*command.ScreeningRecord) bool {
+	isRaisedHere, isRaisedElsewhere := map[entryKey]bool{}, map[entryKey]bool{}
+	if metaUint64(r, metaVersion) >= sinceJudgementsFollowAlerts {
+		for _, h := range history {
+			switch k := (entryKey{h.List, h.Entry}); {
+			case !isAlertRecord(h):
+			case h.Session == s.Id:
+				isRaisedHere[k] = true
+			default:
+				isRaisedElsewhere[k] = true
+			}
+		}
+	}
+
+	return func(h *command.ScreeningRecord) bool {
+		if k := (entryKey{h.List, h.Entry}); isRaisedHere[k] != isRaisedElsewhere[k] {
+			return isRaisedHere[k]
+		}
+		return h.Session == s.Id
+	}
 }
 
 // passOnAlerts moves the alerts, judgements and screening history of a session to a subject of their own, whose
@@ -213,6 +241,12 @@ func (a *applier) inherit(successor *command.Session, m *command.Marks, f *comma
 
 // takeRecords deletes the screening records of a session, and returns them in the order of the log.
 func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecord, err error) {
+	history, err := loadScreeningHistory(a, s.Tenant, []string{s.Subject})
+	if err != nil {
+		return nil, err
+	}
+	isOwn := recordsOf(a, s, history)
+
 	prefix := append(key(s.Tenant, s.Subject), 0)
 	numbers, _ := a.keySuffixes(screeningRecords, prefix, "", math.MaxInt)
 	for _, n := range numbers {
@@ -221,7 +255,7 @@ func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecor
 		if err != nil {
 			return nil, err
 		}
-		if r.Session == s.Id {
+		if isOwn(r) {
 			a.del(screeningRecords, k)
 			all = append(all, r)
 		}

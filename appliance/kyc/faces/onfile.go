@@ -141,6 +141,11 @@ func (s *Service) SelfieOf(ctx context.Context, row *command.Session) (*Probe, e
 	if stored != nil {
 		return &Probe{Template: stored.Template, Second: func() face.Template { return cmp.Or(other, &OnFile{}).Template }}, nil
 	}
+	return s.LatestSelfieOf(ctx, row)
+}
+
+// LatestSelfieOf is SelfieOf, but ignores the stored template, which may be that of a selfie before a retake.
+func (s *Service) LatestSelfieOf(ctx context.Context, row *command.Session) (*Probe, error) {
 	e := state.EvidenceIn(row, state.SlotSelfie)
 	if e == nil || e.Specimen != "" || state.AwaitsRetake(row) { // a new selfie has not been checked yet
 		return nil, nil

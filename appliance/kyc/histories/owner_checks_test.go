@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
 )
 
@@ -69,6 +70,8 @@ func (w *world) checkNoticed(v *visit) {
 
 	for _, o := range w.rivalsOf(v) {
 		w.expectOfRecord("I: an application in review keeps its reference from another face", isHeld, "%s is approved while %s waits", v, o)
+		isApart := !v.inCase || v.before.inCase || v.decidedIn != o.decidedIn
+		w.expectOfRecord("I: two applicants for one reference have a case each", isApart, "%s shares that of %s", v, o)
 	}
 
 	for _, o := range w.duplicatesOf(v) {
@@ -84,7 +87,7 @@ func (w *world) checkNoticed(v *visit) {
 	}
 }
 
-// rivalsOf returns the applications in review that show another person than v, if their reference has never had a face.
+// rivalsOf returns the applications in review that show another person than v, or are contested, if their reference has never had a face.
 func (w *world) rivalsOf(v *visit) []*visit {
 	if v.kind == state.KindReauthentication || some(w.visitsOf(v), (*visit).hasBroughtPictures) {
 		return nil
@@ -93,7 +96,8 @@ func (w *world) rivalsOf(v *visit) []*visit {
 	return filter(w.visitsOf(v), func(o *visit) bool {
 		isApplication := o.kind == state.KindIdentity || o.kind == state.KindDocument
 		isKept := o.look() != "" && !o.wasRetaken && !o.withdrawn && !w.isFaded(o)
-		return isApplication && isKept && o.before.state == state.InReview && o.look() != v.look()
+		isOther := isKept && o.look() != v.look()
+		return o != v && isApplication && o.before.state == state.InReview && (isOther || o.has(standing.ReasonContested))
 	})
 }
 

@@ -135,6 +135,6 @@ func TestBadDecisionsChangeNothing(t *testing.T) {
 }
 
 // noSelfies stands in for the pictures, which these sessions lack.
-type noSelfies struct{}
+type noSelfies struct{ standing.Selfies }
 
 func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }

@@ -19,7 +19,7 @@ import (
 const (
 	ReasonOtherIdentity    = "subject.changed"
 	ReasonOtherFace        = "subject.other_face"
-	ReasonContested        = "subject.contested"
+	ReasonContested        = state.ReasonContested
 	ReasonNotCompared      = "subject.not_compared"
 	ReasonOtherHolder      = "document.other_face"
 	ReasonImportedDocument = "document.on_file"
@@ -40,7 +40,7 @@ func objectionTo(c person.Change) Objection {
 	case person.OtherFace:
 		o.Reason, o.Text = ReasonOtherFace, "this reference is on file with another face"
 	case person.ContestedFace:
-		o.Reason, o.Text = ReasonContested, "another person's application under this reference is in review, so decide which of them is the customer"
+		o.Reason, o.Text = ReasonContested, "the applications under this reference show different people, so decide which of them is the customer"
 	case person.UnprovenFace:
 		o.Reason, o.Text = ReasonNotCompared, "the customer has no face on file, and the document does not prove their identity"
 	case person.ExpiredFace:

@@ -33,9 +33,7 @@ func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *
 	for _, o := range r.Objections {
 		isOwn := o.Finding != nil && o.Finding.Source == a.Session.Id
 		mayBeSeen := !isApproved && (!hasOnlyAlerts || o.Reason == screening.HitReason)
-		// Each vote weighs a rival anyway. As a reason, it would make this session the leader of a case about the other's alert.
-		isLeftToVotes := o.Reason == ReasonContested && cmd.Outcome != state.Approved
-		if cmd.Outcome == state.Rejected || isOwn || isLeftToVotes || (mayBeSeen && r.isSeenByRules(o, cmd)) {
+		if cmd.Outcome == state.Rejected || isOwn || (mayBeSeen && r.isSeenByRules(o, cmd)) {
 			continue
 		}
 		if err := s.hold(a.Session.Tenant, o, d, cmd); err != nil {

@@ -188,20 +188,14 @@ func TestDismissingTheFindingOfADetachedSession(t *testing.T) {
 func TestSlipInARetakeCanBeCorrected(t *testing.T) {
 	b := banktest.New(t)
 	s := b.OpenCase("K-1", emeka)
-	retake := func(p banktest.Person) {
-		_, err := b.Reviews.RequestRetake(t.Context(), b.Officer, b.Claim(b.Officer, s), map[string]string{state.SlotSelfie: ""}, "", nil)
-		require.NoError(t, err, "asking for a selfie")
-		b.Submit(s, p.Selfie())
-	}
-
-	retake(rafael)
-	retake(emeka)
+	retakeSelfie(t, b, s, rafael)
+	retakeSelfie(t, b, s, emeka)
 	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(s))
 	require.NoError(t, err)
 	assert.Len(t, verdict.Objections, 1, "objections to the second new selfie")
 
 	dismiss(t, b, b.Officer, s.Id)
-	retake(emeka)
+	retakeSelfie(t, b, s, emeka)
 	b.Approve(b.Officer, s, "same_person")
 	assert.Equal(t, state.Approved, b.State(s), "state after the dismissal and another selfie")
 }

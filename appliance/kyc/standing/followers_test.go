@@ -6,10 +6,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -17,8 +19,8 @@ func TestCaseNamesARivalAndLeavesItOut(t *testing.T) {
 	b := banktest.New(t)
 	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
 	own := b.Onboard("K-1", emeka)
-	forged := b.Onboard("K-1", impostor)
 	again := b.Onboard("K-1", emeka)
+	forged := b.Onboard("K-1", impostor)
 
 	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(own))
 	require.NoError(t, err)
@@ -43,9 +45,9 @@ func TestImportedCustomersAlertApprovesNeitherOfTwoFaces(t *testing.T) {
 	forged := b.Onboard("K-1", impostor)
 	own := b.Onboard("K-1", emeka)
 
-	require.NotEqual(t, own.Id, b.Case(own).Session, "want the imported record to lead the case")
-	b.Judge(b.Officer, own, "p-1", "false_positive")
-	b.Approve(b.Officer, own, "not_listed")
+	require.NotEqual(t, forged.Id, b.Case(forged).Session, "want the imported record to lead the case")
+	b.Judge(b.Officer, forged, "p-1", "false_positive")
+	b.Approve(b.Officer, forged, "not_listed")
 	assert.Equal(t, state.InReview, b.State(forged), "the first face")
 	assert.Equal(t, state.InReview, b.State(own), "the second face")
 
@@ -67,18 +69,23 @@ func TestForgedDocumentCheckKeepsItsReasonBesideAnAlert(t *testing.T) {
 }
 
 func TestRejectingAStrangerAsListedSparesTheCustomersOwnAlert(t *testing.T) {
-	for name, isVerified := range map[string]bool{"a customer": true, "an applicant": false} {
+	for _, name := range []string{"a customer", "an earlier applicant", "a later applicant"} {
 		t.Run(name, func(t *testing.T) {
 			b := banktest.New(t)
 			list := func() {
 				b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("p-2", rafael, "sanctions"))
 			}
 			var own, stranger *session.Session
-			if isVerified {
+			switch name {
+			case "a customer":
 				own = b.Onboard("K-1", emeka)
 				list()
 				stranger = b.Onboard("K-1", rafael)
-			} else {
+			case "an earlier applicant":
+				list()
+				own = b.Onboard("K-1", emeka)
+				stranger = b.Onboard("K-1", rafael)
+			default:
 				list()
 				stranger = b.Onboard("K-1", rafael)
 				own = b.Onboard("K-1", emeka)
@@ -120,4 +127,38 @@ func TestApplicationInReviewKeepsItsReferenceFromAnotherFace(t *testing.T) {
 	b.Reject(b.Officer, forged, "not_established")
 	b.Approve(b.Officer, own, "same_person")
 	assert.True(t, passes(b, "K-1", emeka), "the customer passes after one vote, when nobody else waits")
+}
+
+func TestDetachingMovesOnlyTheJudgementsOnTheSessionsOwnAlerts(t *testing.T) {
+	for name, detachesLeader := range map[string]bool{"the leader": true, "a follower": false} {
+		t.Run(name, func(t *testing.T) {
+			b := banktest.New(t)
+			b.ActivateList(banktest.Entry("p-1", emeka, "pep"), banktest.Entry("p-2", rafael, "sanctions"))
+			leader, follower := b.Onboard("K-1", emeka), b.Onboard("K-1", rafael.WithFaceOf(emeka))
+			b.Judge(b.Officer, leader, "p-1", "false_positive")
+			b.Judge(b.Officer, leader, "p-2", "true_match")
+			detached, moves, stays := follower, "p-2", "p-1"
+			if detachesLeader {
+				detached, moves, stays = leader, "p-1", "p-2"
+			}
+
+			_, err := b.Subjects.Detach(t.Context(), b.Reviewer, detached.Id, state.StepPropose, nil)
+			require.NoError(t, err)
+			id, err := b.Subjects.Detach(t.Context(), b.Officer, detached.Id, state.StepApprove, nil)
+			require.NoError(t, err)
+			kept := b.Get(b.Officer, &session.Session{Session: &command.Session{Id: id}})
+			assert.Equal(t, []string{stays}, judgedEntries(t, b, leader.Subject), "the judgements under the reference")
+			assert.Equal(t, []string{moves}, judgedEntries(t, b, kept.Subject), "the judgements of the new record")
+		})
+	}
+}
+
+func judgedEntries(t *testing.T, b *banktest.Bank, subject string) (entries []string) {
+	t.Helper()
+	all, err := b.Standing.Screening.Judgements(kyctest.Bank, subject)
+	require.NoError(t, err)
+	for _, j := range all {
+		entries = append(entries, j.Entry)
+	}
+	return entries
 }

@@ -3,8 +3,11 @@ package standing
 import (
 	"bytes"
 	"context"
+	"errors"
 
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/person"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
@@ -49,9 +52,9 @@ func (s *Service) keepImpostor(ctx context.Context, p *Standing, f *Finding, bas
 	}
 
 	var kept *command.Impostor
-	isImpostor, err := s.isImpostor(ctx, p, f)
-	if isImpostor {
-		kept, err = s.sealImpostor(ctx, f)
+	face, isLatest, err := s.impostorsFace(ctx, p, f)
+	if face != nil && err == nil {
+		kept, err = s.sealImpostor(ctx, f, face, isLatest)
 	}
 	if records.IsUnreadable(err) { // damage must not keep the follow-up due
 		return nil
@@ -60,6 +63,44 @@ func (s *Service) keepImpostor(ctx context.Context, p *Standing, f *Finding, bas
 		return err
 	}
 	return s.propose(ctx, f.session.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Impostor: kept, Basis: basis})
+}
+
+// impostorsFace returns the face that needs a record of its own, or nil. isLatest means that it is the one in the session's selfie.
+func (s *Service) impostorsFace(ctx context.Context, p *Standing, f *Finding) (_ *faces.Probe, isLatest bool, err error) {
+	x := f.session
+	isImpostor, err := s.isImpostor(ctx, p, f)
+	switch {
+	case err != nil:
+		return nil, false, err
+	case isImpostor:
+		face, err := s.Faces.SelfieOf(ctx, x)
+		return face, !state.AwaitsRetake(x) && !x.Marks.GetSwapped(), err
+	case x.Marks.GetSwapped():
+		face, err := s.intruderIn(ctx, p, x)
+		return face, true, err
+	}
+	return nil, false, nil
+}
+
+// intruderIn returns the face of whoever has taken over the retake of a session, whose template stays that of the first selfie. It
+// returns nil if that may be a replay of the document's holder or of the customer.
+func (s *Service) intruderIn(ctx context.Context, p *Standing, x *command.Session) (*faces.Probe, error) {
+	d, err := s.decisionOf(x)
+	if err != nil || !(checks{Decision: d}).raises(suspicion{signal: ruleset.PossibleFace}) {
+		return nil, err
+	}
+	face, err1 := s.Faces.LatestSelfieOf(ctx, x)
+	record, err2 := s.Store.OpenRecord(x.Tenant, p.Record.Entries)
+	if err := errors.Join(err1, err2); face == nil || err != nil {
+		return nil, err
+	}
+
+	var shown person.Proposal
+	known, err := s.compareFace(ctx, &Applicant{Session: x, Face: face}, record, &shown)
+	if err != nil || (known != nil && shown.Similarity != person.Different) {
+		return nil, err
+	}
+	return face, nil
 }
 
 // isImpostor reports whether the face of a finding is not that of the customer under whose reference it came, before or after them.
@@ -104,15 +145,16 @@ func (s *Service) hasOtherIdentity(ctx context.Context, p *Standing, x *command.
 	return err == nil && shown.Similarity != person.Same, err
 }
 
-// sealImpostor returns the face and the reasons of a finding under the key of a new subject, or nil if the face is not kept.
-func (s *Service) sealImpostor(ctx context.Context, f *Finding) (*command.Impostor, error) {
+// sealImpostor returns a face and the reasons of a finding under the key of a new subject. withSelfie means that the session's
+// selfie shows that face.
+func (s *Service) sealImpostor(ctx context.Context, f *Finding, face *faces.Probe, withSelfie bool) (*command.Impostor, error) {
 	x := f.session
 	record, u, err := s.NewSuccessor(x.Tenant)
 	if err != nil {
 		return nil, err
 	}
 	out := &command.Impostor{Session: x.Id, Record: record}
-	if out.Template, err = s.sealFace(ctx, x, u, record.Session); out.Template == nil || err != nil {
+	if out.Template, err = sealProbe(face, u, record.Session); out.Template == nil || err != nil {
 		return nil, err
 	}
 
@@ -122,7 +164,9 @@ func (s *Service) sealImpostor(ctx context.Context, f *Finding) (*command.Impost
 	if out.Finding, err = s.sealReasons(f, u, record.Session); err != nil {
 		return nil, err
 	}
-	out.Selfie, err = s.copySelfie(ctx, x, u, &command.Session{Id: record.Session, Tenant: x.Tenant, Subject: record.Subject.Id})
+	if withSelfie {
+		out.Selfie, err = s.copySelfie(ctx, x, u, &command.Session{Id: record.Session, Tenant: x.Tenant, Subject: record.Subject.Id})
+	}
 	return out, err
 }
 
@@ -155,7 +199,7 @@ func (s *Service) sealReasons(f *Finding, u *keys.Subject, session string) ([]by
 // if there is none to read.
 func (s *Service) copySelfie(ctx context.Context, x *command.Session, u *keys.Subject, to *command.Session) (*command.Evidence, error) {
 	selfie := state.EvidenceIn(x, state.SlotSelfie)
-	if selfie == nil || state.AwaitsRetake(x) || x.Marks.GetSwapped() { // or it may show another person
+	if selfie == nil {
 		return nil, nil
 	}
 	data, err := s.Store.ReadEvidence(ctx, x, selfie)

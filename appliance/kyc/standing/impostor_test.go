@@ -282,3 +282,36 @@ func TestVictimAndImpostorAreNotEachOthersRecords(t *testing.T) {
 		assert.Empty(t, others, "records to erase together with %s", s.Id)
 	}
 }
+
+func TestWhoeverTakesOverARetakeGetsARecord(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("p-1", emeka, "pep"))
+	a := &abuse{Bank: b, victim: b.Onboard("K-1", emeka)}
+	retakeSelfie(t, b, a.victim, rafael)
+	b.Judge(b.Officer, a.victim, "p-1", "false_positive")
+	b.Reject(b.Officer, a.victim, state.ReasonOtherPerson)
+
+	assert.Equal(t, 1, a.returns(t), "findings that hold the second face under another reference")
+}
+
+func TestRetakeWithTheHoldersSelfieGivesThemNoRecord(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Verify("K-1", emeka.Passport(), rafael.Selfie())
+	if s.State == state.Rejected {
+		b.Reopen(s)
+	}
+	retakeSelfie(t, b, s, emeka)
+	b.Reject(b.Officer, s, state.ReasonOtherPerson)
+
+	got, err := b.Subjects.Subject(t.Context(), b.Officer, s.Subject)
+	require.NoError(t, err)
+	require.Len(t, got.Findings, 1, "findings")
+	assert.Nil(t, got.Findings[0].KeptIn, "a record with the face of the passport's holder, which may be a replay")
+}
+
+func retakeSelfie(t *testing.T, b *banktest.Bank, s *session.Session, p banktest.Person) {
+	t.Helper()
+	_, err := b.Reviews.RequestRetake(t.Context(), b.Officer, b.Claim(b.Officer, s), map[string]string{state.SlotSelfie: ""}, "", nil)
+	require.NoError(t, err, "asking for a selfie")
+	b.Submit(s, p.Selfie())
+}

@@ -36,6 +36,7 @@ type Service struct {
 // Selfies returns the face of whoever came in a session, or nil if it is not kept.
 type Selfies interface {
 	SelfieOf(context.Context, *command.Session) (*faces.Probe, error)
+	LatestSelfieOf(context.Context, *command.Session) (*faces.Probe, error)
 }
 
 // Of returns the standing of the person to whom a subject belongs.
@@ -70,6 +71,19 @@ func (s *Service) history(x *command.Session) (*records.History, error) {
 		return nil, err
 	}
 	return s.Store.History(u, x.Tenant, x.Id)
+}
+
+// decisionOf returns the rules' latest decision on a session.
+func (s *Service) decisionOf(x *command.Session) (*records.Decision, error) {
+	u, err := s.Store.SubjectKey(x.Tenant, x.Subject)
+	if err != nil {
+		return nil, err
+	}
+	result, err := state.Read(s.Store.State, func(v *state.View) (*command.Result, error) { return v.Result(x.Tenant, x.Id) })
+	if err != nil {
+		return nil, records.DamagedError(err, "the result of session "+x.Id)
+	}
+	return records.OpenDecision(u, x, result)
 }
 
 // IsStale reports whether the state has refused a command because a standing or a gallery has changed since it was read.
@@ -108,6 +122,10 @@ func (s *Service) sealFace(ctx context.Context, x *command.Session, u *keys.Subj
 	if selfie == nil || err != nil {
 		return nil, err
 	}
+	return sealProbe(selfie, u, session)
+}
+
+func sealProbe(selfie *faces.Probe, u *keys.Subject, session string) (*command.Template, error) {
 	second := selfie.Second()
 	if second.Model == selfie.Model {
 		second = face.Template{}

@@ -91,8 +91,9 @@ func similarityOf(k *measurement.KnownFace) person.Similarity {
 	return person.Different
 }
 
-// findRival returns the oldest application in review under the applicant's reference that clearly shows another person, or "". Once
-// the record has had a face, the comparison with that protects the reference.
+// findRival returns the oldest application in review under the applicant's reference that clearly shows another person, or "". For
+// the rules, one that is contested counts too, so that applying again gains nothing. Once the record has had a face, the comparison
+// with that protects the reference.
 func (s *Service) findRival(ctx context.Context, r *Assessment, a *Applicant, record person.Record) (string, error) {
 	if record.HadFace() {
 		return "", nil
@@ -102,6 +103,9 @@ func (s *Service) findRival(ctx context.Context, r *Assessment, a *Applicant, re
 		isWaiting := x.State == state.InReview || state.AwaitsRetake(x)
 		if !isWaiting || x.Id == a.Session.Id || state.IsMonitoring(x) || state.IsReauthentication(x) {
 			continue
+		}
+		if a.Session.State == state.Submitted && slices.Contains(x.Reasons, ReasonContested) {
+			return x.Id, nil
 		}
 		k, err := s.compareIfReadable(ctx, a, x, fromTemplate|fromPictures)
 		if err != nil {

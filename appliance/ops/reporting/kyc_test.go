@@ -63,7 +63,7 @@ func (b *bank) ActorName(_, actor string) string {
 }
 
 // noSelfies keeps no face, so that nothing is searched for.
-type noSelfies struct{}
+type noSelfies struct{ standing.Selfies }
 
 func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }
 

@@ -463,7 +463,7 @@ func (b *bank) people() *standing.Service {
 }
 
 // noSelfies stands in for the pictures, which these sessions lack.
-type noSelfies struct{}
+type noSelfies struct{ standing.Selfies }
 
 func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }
 
