@@ -196,6 +196,9 @@ func (a *applier) joinCases(s *command.Session) error {
 			}
 		}
 	}
+	if len(fixed)+len(free) == 0 { // new pictures have ended a contest, and the stored session does not say so yet
+		return nil
+	}
 	leader := slices.Concat(fixed, free)[0]
 	free = slices.DeleteFunc(free, func(c *command.Case) bool { return c == leader })
 	for _, c := range free[:min(len(free), max(0, maxFollowers-len(joined)))] {
