@@ -163,7 +163,9 @@ func (w *world) checkCauses(v *visit) {
 		w.expect(rule, some(onFile, hasOtherFace), "%s has the face on file", v)
 	}
 	if v.has("subject.contested") {
-		isRival := func(o *visit) bool { return o != v && o.before.inCase && (hasOtherFace(o) || o.isUnfinished || o.has("subject.contested")) }
+		isRival := func(o *visit) bool {
+			return o != v && o.before.inCase && (hasOtherFace(o) || o.isUnfinished || o.has("subject.contested"))
+		}
 		w.expect(rule, some(w.visitsOf(v), isRival), "nobody else waits under the reference of %s", v)
 	}
 	if v.has("document.other_face") {

@@ -137,9 +137,11 @@ func TestDetachingMovesOnlyTheJudgementsOnTheSessionsOwnAlerts(t *testing.T) {
 			leader, follower := b.Onboard("K-1", emeka), b.Onboard("K-1", rafael.WithFaceOf(emeka))
 			b.Judge(b.Officer, leader, "p-1", "false_positive")
 			b.Judge(b.Officer, leader, "p-2", "true_match")
-			detached, moves, stays := follower, "p-2", "p-1"
+			detached := follower
+			moves, stays := "p-2", "p-1"
 			if detachesLeader {
-				detached, moves, stays = leader, "p-1", "p-2"
+				detached = leader
+				moves, stays = stays, moves
 			}
 
 			_, err := b.Subjects.Detach(t.Context(), b.Reviewer, detached.Id, state.StepPropose, nil)

@@ -96,7 +96,7 @@ func standingReasons() []ruleset.Description {
 			"if the finding is confirmed, an approval takes two members of compliance"),
 		describe(standing.ReasonOtherHolder, "the document is on file with another face; an approval takes two people"),
 		describe(standing.ReasonImportedDocument, "an imported customer has the document's number; if they have another face, an approval takes two people"),
-		describe(standing.ReasonContested, "the reference has no face on file, and its applications in review show different people; an approval takes two people"),
+		describe(standing.ReasonContested, "the reference has no face on file, and its applications in review show different people; two people choose"),
 		describe(standing.ReasonSelfieOnFile, "the selfie is the same file as another customer's"),
 		describe(standing.ReasonOpenAttack, "an undecided session under this reference has clearly shown a print or a screen"),
 		describe(standing.ReasonSetAside, "the customer first sent a document that is suspicious or has another identity"),
