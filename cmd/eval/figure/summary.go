@@ -14,6 +14,9 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
 )
 
 //go:embed *.tmpl
@@ -179,7 +182,7 @@ func (all publication) count(key string) (string, error) {
 	if f.isShare() {
 		part = math.Round(f.value * float64(f.cases()) / 100)
 	}
-	return fmt.Sprintf("%.0f of %d", part, f.cases()), nil
+	return message.NewPrinter(language.English).Sprintf("%.0f of %d", part, f.cases()), nil
 }
 
 // rounded returns a figure's value with one decimal.
