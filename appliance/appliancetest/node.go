@@ -142,6 +142,8 @@ func (n *Node) run(t testing.TB) {
 
 func (n *Node) end(t testing.TB) {
 	assert.NoError(t, n.stop())
+	// Go keeps the cleanups of a parallel test until all have ended. With the race detector, their nodes would fill 20 GB.
+	n.node, n.stop = nil, nil
 	log := n.Log()
 	assert.NotContains(t, log, "panicked", "a handler panicked")
 	assert.NotContains(t, log, "panic serving", "a handler panicked")

@@ -25,11 +25,12 @@ func Stops(t *testing.T, work func(context.Context) error) {
 		require.NoError(t, work(context.Background()))
 		whole = min(whole, cpuTime(t)-began)
 	}
-	shares := []time.Duration{0, whole / 8, whole / 4, whole / 2}
-	if testtier.RaceDetector {
-		shares = shares[2:]
+	if testtier.RaceDetector { // it slows Go's steps tenfold and the models' not at all, so the times say nothing
+		afterCancel(t, whole/4, work)
+		afterCancel(t, whole/2, work)
+		return
 	}
-	for _, share := range shares {
+	for _, share := range []time.Duration{0, whole / 8, whole / 4, whole / 2} {
 		more := afterCancel(t, share, work)
 		for range 4 { // a cancellation may be noticed late
 			if more < (whole-share)/2 {
