@@ -1,6 +1,7 @@
 package verification
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -31,6 +32,15 @@ type asideDocument struct {
 
 func (d *asideDocument) id() string         { return records.DocumentOf(d.evidence[0]) }
 func (d *asideDocument) isUnaccepted() bool { return d.evidence[0].Unaccepted != "" }
+
+// isPartOf reports whether all that the document holds was sent again in the same slots, as when a call is repeated.
+func (d *asideDocument) isPartOf(own *measurement.Evidence) bool {
+	if d.loaded == nil || d.loaded.Chip != nil {
+		return false
+	}
+	isAgain := func(was, is []byte) bool { return was == nil || bytes.Equal(was, is) }
+	return isAgain(d.loaded.Document, own.Document) && isAgain(d.loaded.DocumentBack, own.DocumentBack)
+}
 
 // setAsideDocuments returns the documents that a session has set aside, with any part that is still in its slot. Of an abandoned
 // session, it returns the last document too.
@@ -109,6 +119,11 @@ func (p *Pipeline) examineSetAside(ctx context.Context, v *verification) error {
 	v.setAside, v.asidePortraits = nil, map[int]face.Template{}
 	var counted []*asideDocument
 	for _, d := range v.asideDocuments {
+		// The session's own pictures are screened anyway. Reading them again would make each call that an overloaded node has
+		// refused add to its load.
+		if d.isOnlyScreened && d.isPartOf(v.evidence) {
+			continue
+		}
 		found, err := p.examine(ctx, v, d)
 		if wrong, ok := errors.AsType[*measurement.InputError](err); ok && wrong.Input != measurement.Selfie { // no retake can replace it
 			if d.isUnaccepted() {

@@ -203,6 +203,22 @@ func TestOpenSessionIsScreenedWithTheNext(t *testing.T) {
 	assert.Contains(t, b.Onboard("K-1", emeka).Reasons, "screening.hit", "reasons")
 }
 
+func TestRepeatedPictureIsExaminedOnce(t *testing.T) {
+	b := bankThatLists(t, ingrid)
+	same, other := b.Take(ingrid.Passport()), b.Take(ingrid.Passport())
+	upload(t, b, "K-1", same)
+	earlier := upload(t, b, "K-1", other)
+	s := b.Verify("K-1", same, ingrid.Selfie())
+	assert.Contains(t, s.Reasons, "screening.hit", "reasons")
+
+	u, err := b.Cluster.Store.SubjectKey(kyctest.Bank, s.Subject)
+	require.NoError(t, err)
+	history, err := b.Cluster.Store.History(u, kyctest.Bank, s.Id)
+	require.NoError(t, err)
+	require.Len(t, history.SetAside, 1, "the pictures of other sessions that were examined")
+	assert.Equal(t, earlier.Id, history.SetAside[0].Session, "the session of that picture")
+}
+
 func TestReplacedDocumentCounts(t *testing.T) {
 	for reason, first := range map[string]banktest.Picture{
 		"screening.hit":         ingrid.Passport().With("document.unsure"),
