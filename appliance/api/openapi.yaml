@@ -6825,7 +6825,7 @@ components:
         For a tenant without real customers. It cannot be changed later, and is absent for
         all others. `specimens`: only specimens are accepted, and each names its outcome. No
         model runs. `load`: pictures are verified as usual, after those of all other tenants,
-        and everything is deleted after a day.
+        and everything is deleted after a day. A subject keeps only its newest 100 ended sessions.
       enum: [specimens, load]
     ClientRequest:
       type: object

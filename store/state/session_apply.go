@@ -88,6 +88,9 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	for _, e := range a.Events {
 		e.Subject = u.Id
 	}
+	if err := a.shortenLoadTestHistory(t, s.Subject); err != nil {
+		return err
+	}
 	a.put(sessionsBySubject, key(a.Tenant, s.Subject, s.Id), nil)
 	a.put(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	for _, m := range s.Pairs {

@@ -24,6 +24,13 @@ func isValidTestKind(s string) bool { return s == "" || s == SpecimenTenant || s
 // LoadTestRetention is how long a load test's data is kept: a day, so that last night's run can be examined.
 const LoadTestRetention = 24 * time.Hour
 
+// LoadTestHistory is how many ended sessions a load test keeps of one subject. A test verifies the same few people for hours, and
+// each verification reads its person's history, so a longer one would measure a cost that no real customer has.
+const LoadTestHistory = 100
+
+// sinceShortLoadTests is the version from which LoadTestHistory applies.
+const sinceShortLoadTests = 8
+
 // deadlineLoadTest is the kind of deadline at which a load test's session or blocklist entry is deleted.
 const deadlineLoadTest = "day"
 
@@ -97,6 +104,33 @@ func (a *applier) scheduleLoadTestExpiry(t *command.Tenant, id string) {
 	}
 }
 
+// shortenLoadTestHistory lets the next tick delete a subject's ended sessions beyond the newest LoadTestHistory, if t is a load test
+// tenant.
+func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) error {
+	if t.Test != LoadTestTenant || !a.isVersionActive(sinceShortLoadTests) {
+		return nil
+	}
+	ended := 0
+	for _, id := range slices.Backward(sessionsOfSubject(a, t.Id, subject)) {
+		s, err := load[command.Session](a, sessions, key(t.Id, id))
+		if err != nil {
+			return corruptRowError(sessions, key(t.Id, id), err)
+		}
+		if isCollecting(s) || s.State == Submitted {
+			continue
+		}
+		ended++
+		// The time is the session's own, so that it has one such deadline, however many sessions begin before the tick.
+		if due := deadlineKey(s.CreatedNs, deadlineLoadTest, s); ended > LoadTestHistory && a.get(deadlines, due) == nil {
+			a.put(deadlines, due, nil)
+		}
+		if ended == LoadTestHistory+maxPerTick { // any older ones follow after the tick
+			break
+		}
+	}
+	return nil
+}
+
 // expireLoadTestData deletes everything that a load test has stored under an id. n numbers the event within
 // this entry.
 func (a *applier) expireLoadTestData(tenant, id string, n uint64) error {
@@ -118,7 +152,7 @@ func (a *applier) expireLoadTestData(tenant, id string, n uint64) error {
 
 func (a *applier) expireLoadTestSession(tenant, id string, e *command.Event) error {
 	s, err := load[command.Session](a, sessions, key(tenant, id))
-	if errors.Is(err, ErrNotFound) { // a blocklist entry that was already removed
+	if errors.Is(err, ErrNotFound) { // it is already deleted, or was a blocklist entry
 		return nil
 	}
 	if err != nil {

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"bytes"
 	"io"
 	"strings"
 	"testing"
@@ -12,8 +11,6 @@ import (
 	"gatehouse/appliance/diagnostics/loadtest"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
-	"gatehouse/engine/picture"
-	"gatehouse/engine/specimen"
 )
 
 func prints(t *testing.T, measure func(*figure.Report), lines ...string) {
@@ -61,21 +58,4 @@ func TestNothingToRun(t *testing.T) {
 			t.Error(err)
 		}
 	}, "spike_failed - verifications goal <= 0 skipped:no-binary")
-}
-
-func TestPicturesShrinkOnlyIfTheyMust(t *testing.T) {
-	file, err := specimen.PhoneJPEG(picture.New(40, 30), 400, 300)
-	if err != nil {
-		t.Fatal(err)
-	}
-	size := float64(len(file))
-	if files, _, err := compressTo([][]byte{file}, size); err != nil || !bytes.Equal(files[0], file) {
-		t.Errorf("a file that fits was changed: %v", err)
-	}
-	if files, quality, err := compressTo([][]byte{file}, size-1); err != nil || len(files[0]) >= len(file) || quality >= specimen.PhoneQuality {
-		t.Errorf("quality %d, %v", quality, err)
-	}
-	if _, _, err := compressTo([][]byte{file}, 10); err == nil {
-		t.Error("ten bytes were enough")
-	}
 }

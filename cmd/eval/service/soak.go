@@ -1,17 +1,12 @@
 package service
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"image/jpeg"
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -19,7 +14,6 @@ import (
 	"gatehouse/appliance/diagnostics/loadtest"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
-	"gatehouse/engine/specimen"
 )
 
 // Soak keeps a node at its rated load, 70 % of its capacity, for two hours. It compares the last quarter of
@@ -36,10 +30,6 @@ func declareSoak(r *figure.Report) {
 }
 
 func (t *loadTenant) soak(ctx context.Context) (err error) {
-	pictures, err := t.writePictures(ctx)
-	if err != nil {
-		return err
-	}
 	file, err := os.Create(filepath.Join(figure.BuildDir, "soak.csv"))
 	if err != nil {
 		return err
@@ -58,7 +48,7 @@ func (t *loadTenant) soak(ctx context.Context) (err error) {
 	})
 	group.Go(func() (err error) {
 		defer close(done)
-		result, err = t.judge(ctx, "A node at its rated load", loadtest.Hours, t.Duration, "--pictures", pictures)
+		result, err = t.judge(ctx, "A node at its rated load", loadtest.Hours, t.Duration)
 		return err
 	})
 	if err := group.Wait(); err != nil {
@@ -152,66 +142,4 @@ func reportSoak(r *figure.Report, result *loadtest.Result, samples []sample) {
 	r.Measure("soak_memory_growth", 100*(late.memory/early.memory-1))
 	r.Measure("soak_throughput_loss", 100*(1-late.perMinute/early.perMinute))
 	r.Measure("soak_loss_per_cpu_second", 100*(1-late.perCPUSecond/early.perCPUSecond))
-}
-
-const (
-	// otherBytes is what a verification stores besides its pictures (docs/operations/sizing.md).
-	otherBytes = 20e3
-	// diskShare leaves room for the node's reserve, and for an error in the estimated rate.
-	diskShare = 0.75
-)
-
-// writePictures saves the soak's pictures, and returns their directory. The node keeps every upload, which
-// fills tens of gigabytes in two hours. If the disk lacks them, the pictures keep their pixels and are
-// compressed harder.
-func (t *loadTenant) writePictures(ctx context.Context) (dir string, err error) {
-	e, err := rig.OpenEngine(1)
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, e.Close()) }()
-	in, err := rig.MakeInputs(ctx, e)
-	if err != nil {
-		return "", err
-	}
-	ms, err := rig.Cost(func() error { return in.Check(ctx, e) })
-	var disk syscall.Statfs_t
-	if err := errors.Join(err, syscall.Statfs(t.node.Dir(), &disk)); err != nil {
-		return "", err
-	}
-	count := t.Duration.Minutes() * cmp.Or(t.Rate, loadtest.Hours.Rate(float64(runtime.NumCPU())*60_000/ms))
-	free := float64(disk.Bavail) * float64(disk.Bsize)
-	files, quality, err := compressTo([][]byte{in.Evidence.Document, in.Evidence.Selfie}, diskShare*free/count-otherBytes)
-	if err != nil {
-		return "", fmt.Errorf("%.0f verifications do not fit into the %.0f GB that are free in %s: %w", count, free/1e9, figure.BuildDir, err)
-	}
-	fmt.Fprintf(t.Out, "The two pictures have 12 megapixels each, JPEG quality %d, and %.1f MB together.\n\n",
-		quality, float64(len(files[0])+len(files[1]))/1e6)
-	dir = filepath.Join(t.node.Dir(), "pictures")
-	return dir, errors.Join(os.Mkdir(dir, 0o700),
-		os.WriteFile(filepath.Join(dir, "a-document.jpg"), files[0], 0o600), os.WriteFile(filepath.Join(dir, "a-selfie.jpg"), files[1], 0o600))
-}
-
-// compressTo lowers the quality of a phone's JPEG files until they total at most limit bytes.
-func compressTo(originals [][]byte, limit float64) (files [][]byte, quality int, err error) {
-	const step, lowest = 15, 30
-	files = originals
-	for quality = specimen.PhoneQuality; float64(len(bytes.Join(files, nil))) > limit; {
-		if quality -= step; quality < lowest {
-			return nil, 0, errors.New("free some space, or shorten --duration")
-		}
-		files = nil
-		for _, original := range originals {
-			p, err := jpeg.Decode(bytes.NewReader(original))
-			if err != nil {
-				return nil, 0, err
-			}
-			var b bytes.Buffer
-			if err := jpeg.Encode(&b, p, &jpeg.Options{Quality: quality}); err != nil {
-				return nil, 0, err
-			}
-			files = append(files, b.Bytes())
-		}
-	}
-	return files, quality, nil
 }
