@@ -5303,7 +5303,8 @@ type Status struct {
 	// Test For a tenant without real customers. It cannot be changed later, and is absent for
 	// all others. `specimens`: only specimens are accepted, and each names its outcome. No
 	// model runs. `load`: pictures are verified as usual, after those of all other tenants,
-	// and everything is deleted after a day. A subject keeps only its newest 100 ended sessions.
+	// and everything is deleted after a day. Of a subject's sessions with the same kind and
+	// result, only the latest 100 stay that long.
 	Test    *TenantTest `json:"test,omitempty"`
 	Version string      `json:"version"`
 
@@ -5518,7 +5519,8 @@ type Tenant struct {
 	// Test For a tenant without real customers. It cannot be changed later, and is absent for
 	// all others. `specimens`: only specimens are accepted, and each names its outcome. No
 	// model runs. `load`: pictures are verified as usual, after those of all other tenants,
-	// and everything is deleted after a day. A subject keeps only its newest 100 ended sessions.
+	// and everything is deleted after a day. Of a subject's sessions with the same kind and
+	// result, only the latest 100 stay that long.
 	Test *TenantTest `json:"test,omitempty"`
 }
 
@@ -5700,14 +5702,16 @@ type TenantRequest struct {
 	// Test For a tenant without real customers. It cannot be changed later, and is absent for
 	// all others. `specimens`: only specimens are accepted, and each names its outcome. No
 	// model runs. `load`: pictures are verified as usual, after those of all other tenants,
-	// and everything is deleted after a day. A subject keeps only its newest 100 ended sessions.
+	// and everything is deleted after a day. Of a subject's sessions with the same kind and
+	// result, only the latest 100 stay that long.
 	Test *TenantTest `json:"test,omitempty"`
 }
 
 // TenantTest For a tenant without real customers. It cannot be changed later, and is absent for
 // all others. `specimens`: only specimens are accepted, and each names its outcome. No
 // model runs. `load`: pictures are verified as usual, after those of all other tenants,
-// and everything is deleted after a day. A subject keeps only its newest 100 ended sessions.
+// and everything is deleted after a day. Of a subject's sessions with the same kind and
+// result, only the latest 100 stay that long.
 type TenantTest string
 
 // Tenants defines model for Tenants.

@@ -6825,7 +6825,8 @@ components:
         For a tenant without real customers. It cannot be changed later, and is absent for
         all others. `specimens`: only specimens are accepted, and each names its outcome. No
         model runs. `load`: pictures are verified as usual, after those of all other tenants,
-        and everything is deleted after a day. A subject keeps only its newest 100 ended sessions.
+        and everything is deleted after a day. Of a subject's sessions with the same kind and
+        result, only the latest 100 stay that long.
       enum: [specimens, load]
     ClientRequest:
       type: object

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -24,8 +25,9 @@ func isValidTestKind(s string) bool { return s == "" || s == SpecimenTenant || s
 // LoadTestRetention is how long a load test's data is kept: a day, so that last night's run can be examined.
 const LoadTestRetention = 24 * time.Hour
 
-// LoadTestHistory is how many ended sessions a load test keeps of one subject. A test verifies the same few people for hours, and
-// each verification reads its person's history, so a longer one would measure a cost that no real customer has.
+// LoadTestHistory is how many sessions of one subject, kind and state a load test keeps: those that changed last. A test verifies the
+// same few people for hours, and each verification reads its person's history, so a longer one would measure a cost that no real
+// customer has. Kinds and states count apart, so that re-authentications or cancellations never displace the face on file.
 const LoadTestHistory = 100
 
 // sinceShortLoadTests is the version from which LoadTestHistory applies.
@@ -104,28 +106,33 @@ func (a *applier) scheduleLoadTestExpiry(t *command.Tenant, id string) {
 	}
 }
 
-// shortenLoadTestHistory lets the next tick delete a subject's ended sessions beyond the newest LoadTestHistory, if t is a load test
-// tenant.
+// shortenLoadTestHistory lets the next tick delete what exceeds a subject's LoadTestHistory, if t is a load test tenant.
 func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) error {
 	if t.Test != LoadTestTenant || !a.isVersionActive(sinceShortLoadTests) {
 		return nil
 	}
-	ended := 0
-	for _, id := range slices.Backward(sessionsOfSubject(a, t.Id, subject)) {
+	const maxRead = 4096 // older ones are reached once these are deleted
+	ids := sessionsOfSubject(a, t.Id, subject)
+	var all []*command.Session
+	for _, id := range ids[max(0, len(ids)-maxRead):] {
 		s, err := load[command.Session](a, sessions, key(t.Id, id))
 		if err != nil {
 			return corruptRowError(sessions, key(t.Id, id), err)
 		}
-		if isCollecting(s) || s.State == Submitted {
-			continue
+		if !isCollecting(s) && s.State != Submitted {
+			all = append(all, s)
 		}
-		ended++
+	}
+	slices.SortStableFunc(all, func(x, y *command.Session) int { return cmp.Compare(x.Revision, y.Revision) })
+
+	type group struct{ kind, state string }
+	seen := map[group]int{}
+	for _, s := range slices.Backward(all) {
+		g := group{s.Kind, s.State}
+		seen[g]++
 		// The time is the session's own, so that it has one such deadline, however many sessions begin before the tick.
-		if due := deadlineKey(s.CreatedNs, deadlineLoadTest, s); ended > LoadTestHistory && a.get(deadlines, due) == nil {
+		if due := deadlineKey(s.CreatedNs, deadlineLoadTest, s); seen[g] > LoadTestHistory && a.get(deadlines, due) == nil {
 			a.put(deadlines, due, nil)
-		}
-		if ended == LoadTestHistory+maxPerTick { // any older ones follow after the tick
-			break
 		}
 	}
 	return nil

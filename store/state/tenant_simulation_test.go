@@ -173,32 +173,43 @@ func TestNothingIsLeftOfALoadTest(t *testing.T) {
 	w.clean()
 }
 
-// A load test gives no subject a long history, and loses no session that is under way. Other tenants and earlier versions keep all.
+// A load test gives no subject a long history of like sessions. Other tenants and earlier versions keep all.
 func TestALoadTestKeepsAShortHistory(t *testing.T) {
 	const extra = 30
 	for _, c := range []struct {
 		kind    string
 		version uint32
 		deleted int
-	}{{state.LoadTestTenant, 8, extra}, {state.LoadTestTenant, 7, 0}, {"", 8, 0}} {
+	}{{state.LoadTestTenant, 8, extra + 1}, {state.LoadTestTenant, 7, 0}, {"", 8, 0}} {
 		w := tenantAt(t, c.version, c.kind)
-		w.ok(w.create("ses_0_open", "sub_1", "customer 1"))
-		var ended []string
-		for i := range state.LoadTestHistory + extra {
-			id := fmt.Sprintf("ses_1%03d", i)
-			w.ok(w.create(id, "sub_1", "customer 1"))
+		create := func(id string) { w.ok(w.create(id, "sub_1", "customer 1")) }
+		decide := func(id, outcome string) {
 			w.ok(w.evidence(id, "document_front", 1))
 			w.ok(w.evidence(id, "selfie", 1))
 			w.ok(w.submit(id))
-			w.ok(w.complete(id, 1, state.Rejected))
-			ended = append(ended, id)
+			w.ok(w.complete(id, 1, outcome))
 		}
-		w.ok(w.create("ses_2_open", "sub_1", "customer 1"))
+		oldest := []string{"ses_0_approved", "ses_0_late", "ses_0_open", "ses_0_review"}
+		for _, id := range oldest {
+			create(id)
+		}
+		decide("ses_0_approved", state.Approved)
+		var rejected []string
+		for i := range state.LoadTestHistory + extra {
+			rejected = append(rejected, fmt.Sprintf("ses_1%03d", i))
+			create(rejected[i])
+			decide(rejected[i], state.Rejected)
+			if i == 0 {
+				decide("ses_0_review", state.InReview)
+			}
+		}
+		decide("ses_0_late", state.Rejected)
+		create("ses_2_open")
 		w.clean()
 		w.pass()
 		w.clean()
 		w.view(func(v *state.View) {
-			assert.Equal(t, slices.Concat([]string{"ses_0_open"}, ended[c.deleted:], []string{"ses_2_open"}),
+			assert.Equal(t, slices.Concat(oldest, rejected[c.deleted:], []string{"ses_2_open"}),
 				v.SubjectSessionIDs("ten_a", "sub_1", 1000), "the sessions that are left of %+v", c)
 		})
 	}

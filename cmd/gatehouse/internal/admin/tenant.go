@@ -25,7 +25,8 @@ instead.
 pictures from 'specimen test', and each picture triggers a fixed outcome.
 
 --load-test creates a tenant for load tests. It runs real verifications at a lower
-priority than all other tenants, and deletes all data after a day.
+priority than all other tenants, and deletes all data after a day. Of one person's
+sessions with the same kind and result, only the latest 100 stay that long.
 
 A tenant's type cannot be changed later.
 

@@ -52,8 +52,8 @@ final load. For spike, it is the normal load before the spikes.
 
 The pictures are photographs of a specimen and a face, of 12 megapixels each. To send
 your own pictures instead, use --pictures with a directory that contains
-NAME-document.jpg and NAME-selfie.jpg for each person. The tenant keeps each person's
-newest 100 verifications, and deletes all data after a day.
+NAME-document.jpg and NAME-selfie.jpg for each person. The tenant keeps a person's latest
+100 verifications with each result, and deletes all data after a day.
 
 Ctrl-C ends the test and prints the report so far.
 
