@@ -331,3 +331,11 @@ func TestInheritCountsErasuresThatItDoesNotList(t *testing.T) {
 		t.Errorf("want 20 subjects and a count of 5, got %v", report)
 	}
 }
+
+func TestInheritReportsNewerStatusLists(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	back := len(w.log)
+	w.ok(w.command(command.Type_PUSH_STATUS_LISTS, "ten_a", &command.ProposeTrust{Version: &command.TrustVersion{Id: "lst_1", Blob: "blob_1"},
+		Subject: &command.Subject{Id: "sub_lists", Tenant: "ten_a", Key: []byte("wrapped")}}))
+	assert.Contains(t, strings.Join(summary(inherit(t, replayed(t, w.log[:back]), w.s)), " "), "trust_store_kept", "the report")
+}
