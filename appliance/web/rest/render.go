@@ -82,6 +82,10 @@ func ToProblem(err error) *problem.Problem {
 		return problem.New(problem.Sealed, "the node is sealed")
 	case errors.Is(err, keys.ErrErased):
 		return problem.New(problem.SubjectErased, "the person was erased")
+	case errors.Is(err, keys.ErrUnknownKey): // a node adopts a key-ring only after it has applied the change, which can be during a request
+		p := problem.New(problem.Unavailable, "the keys have changed, and this node does not have them yet; the request may or may not have taken effect")
+		p.After = time.Second
+		return p
 	case errors.Is(err, blob.ErrFull):
 		return problem.New(problem.DiskFull, "there is not enough disk space for new evidence")
 	case errors.Is(err, cluster.ErrVersion):
