@@ -337,5 +337,10 @@ func TestInheritReportsNewerStatusLists(t *testing.T) {
 	back := len(w.log)
 	w.ok(w.command(command.Type_PUSH_STATUS_LISTS, "ten_a", &command.ProposeTrust{Version: &command.TrustVersion{Id: "lst_1", Blob: "blob_1"},
 		Subject: &command.Subject{Id: "sub_lists", Tenant: "ten_a", Key: []byte("wrapped")}}))
-	assert.Contains(t, strings.Join(summary(inherit(t, replayed(t, w.log[:back]), w.s)), " "), "trust_store_kept", "the report")
+	reported := func() string { return fmt.Sprint(inherit(t, replayed(t, w.log[:back]), w.s)) }
+	assert.Contains(t, reported(), "status lists", "the report")
+
+	w.ok(by("usr_1", w.command(command.Type_PROPOSE_TRUST, "ten_a", &command.ProposeTrust{Version: &command.TrustVersion{Id: "lst_2", Blob: "blob_2"},
+		Subject: &command.Subject{Id: "sub_trust", Tenant: "ten_a", Key: []byte("wrapped")}})))
+	assert.Regexp(t, "trust store.*status lists", reported(), "the report after the trust store has changed too")
 }

@@ -147,7 +147,8 @@ func (m *restoreMerger) mergeTrust() error {
 		}
 		if !proto.Equal(then.GetTrust(), now.Trust) || !proto.Equal(then.GetTrustWaiting(), now.TrustWaiting) {
 			m.report.add(trustKept, now.Id, "", "The trust store is the newest one.")
-		} else if !proto.Equal(then.GetStatusLists(), now.StatusLists) {
+		}
+		if !proto.Equal(then.GetStatusLists(), now.StatusLists) {
 			m.report.add(trustKept, now.Id, "", "The wallets' status lists are the newest ones.")
 		}
 		a := m.newApplier(now.Id)
