@@ -94,13 +94,21 @@ func (t *testCluster) whileReplacing(ctx context.Context, f Fault) error {
 
 // replaceDisk wipes a node that is down, and lets it join as its own replacement. It keeps the certificate that the clients trust.
 func (t *testCluster) replaceDisk(ctx context.Context, n *node) error {
+	var token string // one serves all attempts, because a cluster allows only a few open invitations
+	if err := process.Await(ctx, "an invitation", recoveryTime, func(ctx context.Context) (err error) {
+		token, err = t.cluster.Invite(ctx, n.Member, "replace", n.Name)
+		return err
+	}); err != nil {
+		return err
+	}
+
 	certificates, kept := filepath.Join(n.Data, "tls"), n.Data+".tls"
 	if err := errors.Join(os.Rename(certificates, kept), os.RemoveAll(n.Data), os.Remove(n.Data+".seal")); err != nil {
 		return err
 	}
 	n.flags = nil
 	err := process.Await(ctx, "the join", recoveryTime, func(ctx context.Context) error { // it is refused while the old node counts as up
-		return errors.Join(os.RemoveAll(n.Data), os.RemoveAll(n.Data+".seal"), t.cluster.Admit(ctx, n.Member, "replace", n.Name))
+		return errors.Join(os.RemoveAll(n.Data), os.RemoveAll(n.Data+".seal"), t.cluster.Admit(ctx, n.Member, token))
 	})
 	return errors.Join(err, os.RemoveAll(certificates), os.Rename(kept, certificates))
 }

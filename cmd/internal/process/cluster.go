@@ -163,24 +163,32 @@ func (c *Cluster) found(ctx context.Context, first *Member) (err error) {
 	return first.Start(ctx, asMember...)
 }
 
-// Admit gives a member without data its identity, by running the command line where the member runs. invite is the subcommand of
-// 'cluster' that prints the token, with its arguments.
-func (c *Cluster) Admit(ctx context.Context, m *Member, invite ...string) error {
-	command := func(args ...string) *exec.Cmd {
-		cmd := exec.Command(c.Binary, append(args, "--json")...)
-		cmd.Env = append(os.Environ(), "GATEHOUSE_PROFILE="+c.Profile)
-		return cmd
-	}
+// Invite returns a token for a member. invite is the subcommand of 'cluster' that prints it, with its arguments.
+func (c *Cluster) Invite(ctx context.Context, m *Member, invite ...string) (token string, err error) {
 	var i api.Invitation
-	if err := m.Launch.Run(ctx, command(append([]string{"cluster"}, invite...)...), &i); err != nil {
-		return err
-	}
-	return m.Launch.Run(ctx, command("cluster", "join", i.Token, "--data", m.Data, "--peer", m.Peer, "--name", m.Name), new(any))
+	err = c.runBeside(ctx, m, &i, invite...)
+	return i.Token, err
+}
+
+// Admit gives a member without data its identity. If that is refused, the token stays valid.
+func (c *Cluster) Admit(ctx context.Context, m *Member, token string) error {
+	return c.runBeside(ctx, m, new(any), "join", token, "--data", m.Data, "--peer", m.Peer, "--name", m.Name)
+}
+
+// runBeside runs a subcommand of 'cluster' where a member runs, and decodes what it prints.
+func (c *Cluster) runBeside(ctx context.Context, m *Member, out any, args ...string) error {
+	cmd := exec.Command(c.Binary, slices.Concat([]string{"cluster"}, args, []string{"--json"})...)
+	cmd.Env = append(os.Environ(), "GATEHOUSE_PROFILE="+c.Profile)
+	return m.Launch.Run(ctx, cmd, out)
 }
 
 // join admits a new member and starts it.
 func (c *Cluster) join(ctx context.Context, m *Member) error {
-	if err := c.Admit(ctx, m, "invite"); err != nil {
+	token, err := c.Invite(ctx, m, "invite")
+	if err != nil {
+		return err
+	}
+	if err := c.Admit(ctx, m, token); err != nil {
 		return err
 	}
 	if err := m.Start(ctx); err != nil {
