@@ -48,7 +48,7 @@ func TestKilledAtRandomMoments(t *testing.T) {
 	t.Logf("%d kills; acknowledged: %d sessions, %d pictures, %d decisions, %d found the face under another name, %d erasures; %d pictures read "+
 		"back, %d leaves, %d checkpoints, %d bundles; restart %v, at most %v",
 		r.Kills, r.Sessions, r.Evidence, r.Decisions, r.Duplicates, r.Erasures, r.Pictures, r.Events, r.Checkpoints, r.Bundles, r.Restart(0.5), r.Restart(1))
-	if !t.Failed() && (r.Kills != c.Kills || r.Sessions < c.Kills/2 || r.Evidence < c.Kills/2 || r.Decisions < c.Kills/5 ||
+	if !t.Failed() && (r.Kills != c.Kills || r.Sessions-r.Kills < c.Kills/2 || r.Evidence < c.Kills/2 || r.Decisions < c.Kills/5 ||
 		r.Duplicates == 0 || r.Pictures < r.Evidence || r.Bundles < c.Kills) {
 		t.Error("there was too little load for the kills to show anything")
 	}

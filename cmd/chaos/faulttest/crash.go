@@ -184,6 +184,15 @@ func (r *crashes) connect() error {
 
 // kill kills the node once, and now and then checks its directory before it has run again.
 func (r *crashes) kill(ctx context.Context) (err error) {
+	// On a busy machine, the load may get no response before the kill. With this session, there is always something to lose.
+	key := fmt.Sprintf("before-kill-%d", r.report.Kills+1)
+	if err := process.Await(ctx, "the session "+key, recoveryTime, func(ctx context.Context) error {
+		_, err := r.create(ctx, r.targets[0].branch, checkerClient, key)
+		return err
+	}); err != nil {
+		return err
+	}
+
 	p := r.program(r.Dir)
 	where, window := "load", underLoad
 	loading, cancel := context.WithCancel(ctx)
