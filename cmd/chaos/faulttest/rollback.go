@@ -77,10 +77,7 @@ func (t *testCluster) rollBackCluster(ctx context.Context) error {
 		_, err1 := officer.SetHold(ctx, held.Subject, api.HoldRequest{Reason: t.canary})
 		_, err2 := officer.EraseSubject(ctx, erased.Subject, api.ErasureReasonSubjectRequest)
 		_, err3 := officer.RevokeClient(ctx, leaver.Client.Id)
-		return errors.Join(err1, err2, err3, process.Await(ctx, "a backup", recoveryTime, func(ctx context.Context) error {
-			_, err := t.targets[0].admin.RunBackup(ctx)
-			return err
-		}))
+		return errors.Join(err1, err2, err3, t.awaitBackup(ctx))
 	})
 	if err != nil {
 		return err
@@ -100,6 +97,23 @@ func (t *testCluster) rollBackCluster(ctx context.Context) error {
 		}
 	}
 	return t.followNewEpoch(ctx)
+}
+
+// awaitBackup waits until the backup holds all that the first node has applied, because only that can reveal a rollback. A requested
+// backup may end without it, for example while another node is due to write.
+func (t *testCluster) awaitBackup(ctx context.Context) error {
+	admin := t.targets[0].admin
+	s, err := admin.Status(ctx)
+	if err != nil {
+		return err
+	}
+	return process.Await(ctx, "a backup", recoveryTime, func(ctx context.Context) error {
+		b, err := admin.RunBackup(ctx)
+		if err == nil && (b.Index == nil || *b.Index < s.AppliedIndex) {
+			return fmt.Errorf("the backup lacks entry %d", s.AppliedIndex)
+		}
+		return err
+	})
 }
 
 // continueAfterRollback checks that no node serves a session until the administrator continues, and waits until all do.
