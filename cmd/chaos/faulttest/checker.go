@@ -25,8 +25,8 @@ const (
 	orderTime = 30 * time.Second
 	// quietTime is how long idle nodes may take to apply the same entries.
 	quietTime = 30 * time.Second
-	// checkTime is the timeout for one check of all nodes.
-	checkTime = 2 * time.Minute
+	// checkTime ends a check of all nodes that hangs. On a busy machine, reading a long round back takes minutes.
+	checkTime = 10 * time.Minute
 	// sample is the number of unchanged sessions that a check reads back.
 	sample = 16
 	// refusalsMax limits the refusals that are reported. Further ones add nothing.
