@@ -7,7 +7,7 @@ import (
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/audit"

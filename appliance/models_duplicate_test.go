@@ -14,7 +14,7 @@ import (
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

@@ -17,7 +17,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
 	"gatehouse/store/audit"

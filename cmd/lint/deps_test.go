@@ -37,7 +37,7 @@ var mayImport = map[string][]string{
 	"appliance/diagnostics": {"appliance/offline", "appliance/client", "appliance/api", "engine", "store", "ui/printable"},
 	// The tools of a workstation, which no part of a node may import: one of them downloads models.
 	"appliance/workstation": {"appliance/base/strictyaml", "appliance/base/usertext", "appliance/kyc/policy", "appliance/kyc/screening/list",
-		"appliance/kyc/measurement", "appliance/kyc/person", "appliance/kyc/standing", "appliance/kyc/verification/connector",
+		"appliance/kyc/measurement", "appliance/kyc/person", "appliance/kyc/standing", "appliance/kyc/connector",
 		"engine", "store/disk", "store/state", "store/textfile", "ui/printable"},
 	"appliance": {"appliance/offline", "appliance/web", "appliance/ops", "appliance/account", "appliance/kyc",
 		"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/document"},

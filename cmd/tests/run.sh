@@ -18,7 +18,7 @@ longest="./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/cap
 tools="./cmd/eval/... ./cmd/chaos/..."
 # These take minutes with the race detector, so they are left to 'make chaos-races', which a release must pass.
 slow="./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation ./appliance/kyc/measurement
-	./appliance/kyc/models/packs ./appliance/ops/auditlog
+	./appliance/kyc/packs ./appliance/ops/auditlog
 	./engine ./engine/document ./engine/picture ./store/audit ./store/audit/index ./store/audit/segment"
 
 lines() { printf '%s\n' "$@"; }

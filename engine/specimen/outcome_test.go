@@ -102,7 +102,7 @@ func TestOtherPicturesNameNoOutcome(t *testing.T) {
 
 // Every retake reason can be simulated in a test tenant.
 func TestEveryRetakeHasASpecimen(t *testing.T) {
-	b, err := os.ReadFile("../../appliance/kyc/policy/ruleset/customer/en.json")
+	b, err := os.ReadFile("../../appliance/kyc/ruleset/customer/en.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/state"
 	"gatehouse/ui/capture/language"
 )

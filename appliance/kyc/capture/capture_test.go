@@ -21,7 +21,7 @@ import (
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification"

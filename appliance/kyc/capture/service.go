@@ -12,9 +12,9 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/kyc/verification/session"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/customers/directory"
+	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/screening/batch"
 )
 
 func TestCountriesOfImportedCustomers(t *testing.T) {

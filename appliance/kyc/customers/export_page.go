@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui/document"

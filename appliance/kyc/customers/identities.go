@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

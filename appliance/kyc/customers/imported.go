@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

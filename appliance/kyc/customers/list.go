@@ -19,8 +19,8 @@ import (
 	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/audit"
 	"gatehouse/store/id"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/gallery"
 	"gatehouse/store/state"
 )

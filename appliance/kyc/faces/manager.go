@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/cgroup"
 	"gatehouse/engine/gallery"
 	"gatehouse/store/keys"

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"

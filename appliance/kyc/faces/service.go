@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster"
 	"gatehouse/engine/face"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"

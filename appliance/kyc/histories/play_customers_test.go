@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/state"
 )
 

@@ -27,7 +27,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/state"
 )

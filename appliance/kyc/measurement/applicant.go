@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"

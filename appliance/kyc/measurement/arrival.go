@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/picture"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/store/state"

@@ -3,7 +3,7 @@ package measurement
 import (
 	"cmp"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 )
 
 // Assurance states what evidence a decision is based on, so that a check of pictures is not mistaken for a

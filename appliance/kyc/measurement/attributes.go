@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/country"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
 )
 

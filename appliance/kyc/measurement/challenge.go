@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/challenge"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"

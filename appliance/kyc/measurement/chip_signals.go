@@ -3,7 +3,7 @@ package measurement
 import (
 	"errors"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
 )

@@ -3,7 +3,7 @@ package measurement
 import (
 	"context"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document/printed"
 	"gatehouse/engine/face"
 )

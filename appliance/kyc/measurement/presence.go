@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"

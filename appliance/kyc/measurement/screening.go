@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/country"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	entry "gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"

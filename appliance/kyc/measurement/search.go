@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/pack"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
 	"gatehouse/engine/document"

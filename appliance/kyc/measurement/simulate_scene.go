@@ -3,7 +3,7 @@ package measurement
 import (
 	"crypto/sha256"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"

@@ -1,7 +1,7 @@
 package measurement
 
 import (
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 )
 

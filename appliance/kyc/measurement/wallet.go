@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/country"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
 	"gatehouse/engine/document"

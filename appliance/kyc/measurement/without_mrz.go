@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"

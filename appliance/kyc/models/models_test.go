@@ -16,7 +16,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 
 	"gatehouse/store/command"
 	"gatehouse/store/id"

@@ -13,7 +13,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/onnx"

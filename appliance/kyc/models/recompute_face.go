@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/models/packs"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/packs"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

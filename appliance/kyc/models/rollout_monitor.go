@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/task"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"

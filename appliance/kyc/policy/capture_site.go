@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/ui/capture/language"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/wallet"
 	"gatehouse/store/state"

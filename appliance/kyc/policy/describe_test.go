@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 )
 
 // TestEverySettingHasAField makes sure that the form, from which the descriptions come, is complete.

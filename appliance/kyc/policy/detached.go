@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/pack"
 )
 

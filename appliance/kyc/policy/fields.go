@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/pack"

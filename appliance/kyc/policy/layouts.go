@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
 	"gatehouse/store/state"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
 	"gatehouse/engine/pack"
 )

@@ -3,7 +3,7 @@ package policy
 import (
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -15,11 +15,11 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/wallet"
 )
 

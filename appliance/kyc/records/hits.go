@@ -8,7 +8,7 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine"
 	"gatehouse/store/command"

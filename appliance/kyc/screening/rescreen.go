@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/walk"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -8,8 +8,8 @@ import (
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

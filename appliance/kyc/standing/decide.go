@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

@@ -7,8 +7,8 @@ import (
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/command"
 	"gatehouse/store/id"

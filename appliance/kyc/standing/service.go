@@ -8,7 +8,7 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"

@@ -3,8 +3,8 @@ package standing
 import (
 	"slices"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

@@ -9,8 +9,8 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/verification/connector"
 )
 
 // connect asks the tenant's connectors that apply to the session's kind. While it waits, the job holds neither a worker

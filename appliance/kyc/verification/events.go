@@ -8,8 +8,8 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/store/audit"

@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/enginetest"

@@ -8,7 +8,7 @@ import (
 
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 )

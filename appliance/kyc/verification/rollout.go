@@ -6,7 +6,7 @@ import (
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster"

@@ -10,8 +10,8 @@ import (
 
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/wallet"
 	"gatehouse/engine/wallet/testwallet"

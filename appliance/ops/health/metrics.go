@@ -19,10 +19,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"gatehouse/appliance/base/walk"
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"

@@ -14,7 +14,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

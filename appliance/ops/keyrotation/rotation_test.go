@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

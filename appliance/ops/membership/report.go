@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	alarm "gatehouse/cluster/watch"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"

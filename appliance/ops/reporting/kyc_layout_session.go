@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine"
 	"gatehouse/store/state"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"

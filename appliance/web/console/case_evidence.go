@@ -9,11 +9,11 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/question"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine"
 	"gatehouse/engine/chip"

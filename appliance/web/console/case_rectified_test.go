@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine"
 	"gatehouse/store/command"

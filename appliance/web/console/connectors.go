@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

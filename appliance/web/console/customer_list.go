@@ -10,8 +10,8 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/customers/directory"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

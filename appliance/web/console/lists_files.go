@@ -11,8 +11,8 @@ import (
 	"strconv"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/ui"
 )

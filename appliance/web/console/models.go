@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"

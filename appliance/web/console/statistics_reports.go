@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/state"
 	"gatehouse/ui"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/ui"
 )
 

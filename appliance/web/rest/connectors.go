@@ -6,7 +6,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
 )
 
 func connectorResponse(c connector.Status) api.Connector {

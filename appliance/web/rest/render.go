@@ -14,7 +14,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/cluster"
 	"gatehouse/engine/face"

@@ -6,7 +6,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"

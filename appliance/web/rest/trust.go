@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/trust"
 )
 
 func (s *Server) getTrust(r *request) (*api.TrustStore, error) {

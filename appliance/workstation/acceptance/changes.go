@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 )
 
 // finding is what is compared of a verification. It has personal data, and stays in memory.

@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/evaluation"
 	"gatehouse/engine/calibrate"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/pack"

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
+	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/pack"
 )
 

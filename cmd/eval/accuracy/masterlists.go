@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/cmd/eval/figure"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 )
 
 const worldDir = "documents/world/"

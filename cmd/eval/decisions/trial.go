@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/engine"
 	"gatehouse/engine/picture/format"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"

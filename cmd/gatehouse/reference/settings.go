@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/cmd/gatehouse/internal/host"
 	"gatehouse/engine/pack"
 )

@@ -21,7 +21,7 @@ import (
 	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/command"

@@ -16,7 +16,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"

@@ -12,9 +12,9 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/trust"
-	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine"
 	"gatehouse/engine/wallet"

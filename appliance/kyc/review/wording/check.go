@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 )
 

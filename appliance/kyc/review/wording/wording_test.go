@@ -3,9 +3,9 @@ package wording_test
 import (
 	"testing"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/ruleset"
 )
 
 func TestSentenceKeepsIdentifiers(t *testing.T) {

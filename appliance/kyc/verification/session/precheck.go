@@ -10,8 +10,8 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/analysis"
 	"gatehouse/engine/onnx"

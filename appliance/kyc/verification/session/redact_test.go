@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 )

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/cli"

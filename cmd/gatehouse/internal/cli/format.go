@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/store/audit"
 )

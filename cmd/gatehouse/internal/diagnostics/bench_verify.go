@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 	"gatehouse/engine/cgroup"

@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/pack"
 	"gatehouse/store/state"

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"

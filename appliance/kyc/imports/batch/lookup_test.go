@@ -1,0 +1,60 @@
+package batch_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"gatehouse/appliance/kyc/imports/batch"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+func (b *bank) start(text string, monitor bool) *batch.Run {
+	b.t.Helper()
+	run, err := b.batch.Read(b.t.Context(), b.officer, "customers.csv", strings.NewReader(text))
+	b.must(err)
+	b.must(run.Parse(b.t.Context(), batch.Options{Monitor: monitor}))
+	b.must(run.Start(b.t.Context()))
+	return run
+}
+
+func TestEarlierReferenceIsMonitoredOnce(t *testing.T) {
+	const earlier, shown = "reference,name\n00418,Annelie Barkhuizen\n", "reference,name\nK-00418,Annelie Barkhuizen\n"
+	b := newBank(t, 7)
+	subject := b.screen(earlier, true)[0]["subject"]
+	sendWorkbook := func(monitor bool) string {
+		run := b.start(shown, monitor)
+		defer run.Close()
+		run.SetEarlierReference("00418")
+		var out strings.Builder
+		b.must(run.Write(t.Context(), &out))
+		assert.Contains(t, out.String(), subject, "the result")
+		return out.String()
+	}
+	assert.Contains(t, sendWorkbook(true), "until the upgrade is finalised", "the result at version 7")
+	b.Finalise()
+	assert.NotContains(t, sendWorkbook(false), "both now find them", "the result without monitoring")
+	b.want(b.screen(shown, false), "subject", "")
+	assert.Contains(t, sendWorkbook(true), "both now find them", "the result after finalising")
+	for _, file := range []string{shown, earlier} {
+		rows := b.screen(file, true)
+		b.want(rows, "subject", subject)
+		b.want(rows, "monitoring", "unchanged")
+		b.wantStates(rows, state.Monitored)
+	}
+	assert.Len(t, b.sessions(), 1, "monitoring records")
+}
+
+func TestStatusColumnPointsToTheImport(t *testing.T) {
+	b := newBank(t, command.Version)
+	for header, want := range map[string]bool{"Outcome": true, "Account status": true, "KYC-Ergebnis": true, "Marital status": false, "Branch": false} {
+		for _, monitor := range []bool{true, false} {
+			run := b.start("reference,name,"+header+"\nc-1,Annelie Barkhuizen,Fraud\n", monitor)
+			warns := strings.Contains(strings.Join(run.Warnings(), "\n"), "customers import")
+			assert.Equal(t, want && monitor, warns, "a warning about the column %q, with monitor %v", header, monitor)
+			run.Close()
+		}
+	}
+}
