@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	bolt "go.etcd.io/bbolt"
-
 	"gatehouse/store/command"
 )
 
@@ -33,9 +31,7 @@ func (f *Fault) Error() string {
 
 // AcceptFault lets the next Apply of the faulty entry proceed, provided that the entry fails in the same way.
 func (s *State) AcceptFault(f *Fault) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.accepted = StateHash{f.Index, f.Digest}
+	s.accepted.Store(&StateHash{Index: f.Index, Hash: f.Digest})
 }
 
 // Replay applies entries and accepts every fault. It is for callers that have no other node
@@ -92,16 +88,11 @@ func (a *applier) runRecovering(do func() error) (err error) {
 			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
-	from := len(a.writes)
+	from := a.writeCount()
 	if err := do(); err != nil {
 		return err
 	}
-	for _, w := range a.writes[from:] {
-		if n := len(w.key); w.value != nil && (n == 0 || n > bolt.MaxKeySize) {
-			return fmt.Errorf("invalid key length in table %s: %d bytes", w.table.name(), n)
-		}
-	}
-	return nil
+	return a.checkKeys(from)
 }
 
 // faultKey returns the key of a fault's record in the meta table. Records are never deleted, because a node

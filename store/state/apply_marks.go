@@ -19,32 +19,32 @@ type StateHash struct {
 }
 
 // AppliedAt returns the index and term of the last applied entry.
-func (s *State) AppliedAt() (index, term uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.index, s.term
+func (f *File) AppliedAt() (index, term uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.index, f.term
 }
 
 // StateHashes returns up to 64 state hashes, oldest first. A hash is recorded for the first entry at or after
 // each multiple of 1,000 that this process has applied, so every node records the same entries. Open and
 // Replace start with no hashes. StateHashes takes no lock, so a hanging disk cannot block it.
-func (s *State) StateHashes() []StateHash {
-	if m := s.stateHashes.Load(); m != nil {
+func (f *File) StateHashes() []StateHash {
+	if m := f.stateHashes.Load(); m != nil {
 		return slices.Clone(*m)
 	}
 	return nil
 }
 
 // recordStateHash records the current hash if the index has crossed a multiple of stateHashInterval since the
-// index before. s.mu must be held.
-func (s *State) recordStateHash(before uint64) {
-	if s.index/stateHashInterval <= before/stateHashInterval {
+// index before. f.mu must be held.
+func (f *File) recordStateHash(before uint64) {
+	if f.index/stateHashInterval <= before/stateHashInterval {
 		return
 	}
-	m := append(s.StateHashes(), StateHash{s.index, s.hash})
+	m := append(f.StateHashes(), StateHash{f.index, f.hash})
 	m = m[max(0, len(m)-maxStateHashes):]
-	s.stateHashes.Store(&m)
+	f.stateHashes.Store(&m)
 }
 
 // clearStateHashes drops all recorded state hashes when the file is replaced.
-func (s *State) clearStateHashes() { s.stateHashes.Store(nil) }
+func (f *File) clearStateHashes() { f.stateHashes.Store(nil) }

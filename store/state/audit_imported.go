@@ -98,8 +98,8 @@ func (c *checker) isKnownLog(row string) bool {
 }
 
 // setSegmentHome tells the segment store which logs are this cluster's own, once that is known.
-func (s *State) setSegmentHome(r reader) {
-	if f, err := load[command.Found](r, meta, metaFound); err == nil && s.segments != nil {
+func (s *State) setSegmentHome(r *tableReader) {
+	if f, err := load[command.Found](r, meta, metaFound); err == nil {
 		s.segments.SetHome(f.Cluster)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"iter"
 
-	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/audit"
@@ -36,22 +35,9 @@ var errTooManyFindings = errors.New("too many findings")
 // the state and its segment files, its Merkle tree recomputes, and blob (if not nil) finds every object that
 // evidence refers to. It blocks Apply, so it is meant for a node that is not serving. It stops after 1,000
 // findings. Errors: ErrUnusable, or the context's.
-func (s *State) Check(ctx context.Context, blob func(name string) error, progress func(done, total int)) (_ []Finding, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	defer s.recoverBoltPanic(&err)()
-	if err := s.commit(); err != nil {
-		return nil, err
-	}
-	if s.open != nil { // the transaction has no writes
-		tx := s.open
-		s.open, s.rows = nil, nil
-		if err := tx.Rollback(); err != nil {
-			return nil, s.fail(err)
-		}
-	}
+func (s *State) Check(ctx context.Context, blob func(name string) error, progress func(done, total int)) ([]Finding, error) {
 	c := &checker{ctx: ctx, blob: blob, progress: progress, segments: s.segments, decodeLeaf: s.decodeLeaf}
-	err = s.db.View(c.run)
+	err := s.ReadChecked(func(fault error) error { return c.addFinding("file", "", "%v", fault) }, c.run)
 	if errors.Is(err, errTooManyFindings) {
 		err = nil
 	}
@@ -81,21 +67,8 @@ const (
 	decided
 )
 
-func (c *checker) run(tx *bolt.Tx) (err error) {
-	for e := range tx.Check() { // bbolt requires the channel to be drained
-		if err == nil {
-			err = c.addFinding("file", "", "%v", e)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	if c.tableReader, err = newRows(tx); err != nil {
-		return err
-	}
-	for _, t := range c.tables {
-		c.total += t.bucket.Stats().KeyN
-	}
+func (c *checker) run(r *tableReader) (err error) {
+	c.tableReader, c.total = r, r.countRows()
 	if c.get(meta, metaFound) == nil {
 		return c.checkEmpty()
 	}
@@ -151,7 +124,7 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 // checkEmpty checks that a cluster that was never bootstrapped has no rows.
 func (c *checker) checkEmpty() error {
 	for t := meta + 1; t < tableCount; t++ {
-		if k, _ := c.tables[t].bucket.Cursor().First(); k != nil {
+		if k := c.uncheckedKey(t, nil); k != nil {
 			if err := c.addFinding("row", describeRow(t, k), "the row exists although the cluster's bootstrap record is missing"); err != nil {
 				return err
 			}
@@ -167,11 +140,10 @@ func (c *checker) checkRowOwners() error {
 		userNames, logins, signinBackoffs, providers, retentions, holds, policies, policyStatuses, quotas, usages, lists,
 		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps, customerImports, erasedReferences,
 		persons} {
-		cursor := c.tables[t].bucket.Cursor()
-		for k, _ := cursor.First(); k != nil; {
+		for k := c.uncheckedKey(t, nil); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
 			if c.isBeingImported(t, k, nil) {
-				k, _ = cursor.Seek(append(bytes.Clone(first), 1))
+				k = c.uncheckedKey(t, append(bytes.Clone(first), 1))
 				continue
 			}
 			owner := first
@@ -188,7 +160,7 @@ func (c *checker) checkRowOwners() error {
 					return err
 				}
 			}
-			k, _ = cursor.Seek(append(bytes.Clone(first), 1))
+			k = c.uncheckedKey(t, append(bytes.Clone(first), 1))
 		}
 		// No other check reads an audit log that has no head.
 		if t == leaves || t == hashes || t == cosignatures {
@@ -209,15 +181,14 @@ func (c *checker) epochs() iter.Seq[uint64] {
 }
 
 func (c *checker) checkHeadsExist(t table) error {
-	cursor := c.tables[t].bucket.Cursor()
-	for k, _ := cursor.First(); k != nil; {
+	for k := c.uncheckedKey(t, nil); k != nil; {
 		log, _, _ := bytes.Cut(k, []byte{0})
 		if c.get(heads, log) == nil && !c.isBeingImported(t, k, nil) {
 			if err := c.addFinding("log", string(log), "the log's head is missing"); err != nil {
 				return err
 			}
 		}
-		k, _ = cursor.Seek(append(bytes.Clone(log), 1))
+		k = c.uncheckedKey(t, append(bytes.Clone(log), 1))
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ var metaChecksums = []byte("checksums")
 // It may be proposed only if a majority of the voters returns the same.
 func (v *View) NextChecksumStep() (*command.ChecksumRows, error) {
 	progress, err := loadOptional[command.ChecksumProgress](v, meta, metaChecksums)
-	if progress == nil && err == nil && v.Version() >= sinceChecksums && v.firstUncovered() != nil {
+	if progress == nil && err == nil && v.Version() >= sinceChecksums && !v.HasChecksums() {
 		return &command.ChecksumRows{}, nil
 	}
 	return progress.GetNext(), err
@@ -59,11 +59,11 @@ func (a *applier) checksumRows(p *command.ChecksumRows) error {
 
 // takeChecksumStep gives checksums to some rows. Their digest stays in the file until the next step has confirmed
 // it, so neither a restart nor a copy of the file evades the comparison.
-func (r *tableReader) takeChecksumStep(step uint64) error {
-	if r.firstUncovered() == nil {
-		return r.tables[meta].write(metaChecksums, nil)
+func (t *tx) takeChecksumStep(step uint64) error {
+	if t.firstUncovered() == nil {
+		return t.tables[meta].write(metaChecksums, nil)
 	}
-	digest, boundary, err := r.addChecksums()
+	digest, boundary, err := t.addChecksums()
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (r *tableReader) takeChecksumStep(step uint64) error {
 	if err != nil {
 		return err
 	}
-	return r.tables[meta].write(metaChecksums, b)
+	return t.tables[meta].write(metaChecksums, b)
 }
 
 // addChecksums gives checksums to the next maxChecksumBytes of rows. It returns their digest, and the key at which
@@ -111,10 +111,10 @@ func (r *tableReader) addChecksums() (digest, boundary []byte, err error) {
 }
 
 // beginWithChecksums gives checksums to the few rows of a new cluster, which need no comparison.
-func (r *tableReader) beginWithChecksums() error {
-	_, _, err := r.addChecksums()
+func (t *tx) beginWithChecksums() error {
+	_, _, err := t.addChecksums()
 	return err
 }
 
 // HasChecksums reports whether every row has a checksum.
-func (v *View) HasChecksums() bool { return v.firstUncovered() == nil }
+func (r *tableReader) HasChecksums() bool { return r.firstUncovered() == nil }

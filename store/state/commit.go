@@ -16,86 +16,86 @@ const (
 )
 
 // Commit writes the entries applied since the last commit to disk and syncs it. An error is fatal.
-func (s *State) Commit() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.freelistUnwritten && s.pending == 0 {
-		if s.idleCommits++; s.idleCommits >= idleCommitsBeforeFreelist {
-			return s.writeFreelist()
+func (f *File) Commit() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.freelistUnwritten && f.pending == 0 {
+		if f.idleCommits++; f.idleCommits >= idleCommitsBeforeFreelist {
+			return f.writeFreelist()
 		}
 	}
-	return s.commit()
+	return f.commit()
 }
 
 // DisableSync makes commits skip fsync until Sync is called. It is for a file that is rebuilt after a crash.
-func (s *State) DisableSync() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.db.NoSync = true
+func (f *File) DisableSync() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.db.NoSync = true
 }
 
 // Sync commits, flushes the whole file to disk, and makes later commits sync again.
-func (s *State) Sync() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.commit(); err != nil {
+func (f *File) Sync() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := f.commit(); err != nil {
 		return err
 	}
-	s.db.NoSync = false
-	if err := s.db.Sync(); err != nil {
-		return s.fail(err)
+	f.db.NoSync = false
+	if err := f.db.Sync(); err != nil {
+		return f.fail(err)
 	}
 	return nil
 }
 
-func (s *State) commit() (err error) {
-	defer s.recoverBoltPanic(&err)()
-	if s.failed != nil {
-		return s.failed
+func (f *File) commit() (err error) {
+	defer f.recoverBoltPanic(&err)()
+	if f.failed != nil {
+		return f.failed
 	}
-	if s.open == nil || s.pending == 0 {
+	if f.open == nil || f.pending == 0 {
 		return nil
 	}
-	if err := s.rows.tables[meta].write(metaApplied, s.encodeApplied()); err != nil {
-		return s.fail(err)
+	if err := f.rows.tables[meta].write(metaApplied, f.encodeApplied()); err != nil {
+		return f.fail(err)
 	}
-	if err := s.checkChangedPages(); err != nil {
-		return s.fail(wrapDamaged(s.path, err))
+	if err := f.checkChangedPages(); err != nil {
+		return f.fail(wrapDamaged(f.path, err))
 	}
-	tx := s.open
-	s.open, s.rows, s.pending = nil, nil, 0
-	st := s.db.Stats()
-	s.db.NoFreelistSync = st.FreePageN+st.PendingPageN > s.freelistLimit || s.snapshots.Load() > 0 && st.PendingPageN > maxPinnedPages
-	s.freelistUnwritten, s.idleCommits = s.db.NoFreelistSync, 0
-	return s.commitTx(tx)
+	tx := f.open
+	f.open, f.rows, f.pending = nil, nil, 0
+	st := f.db.Stats()
+	f.db.NoFreelistSync = st.FreePageN+st.PendingPageN > f.freelistLimit || f.snapshots.Load() > 0 && st.PendingPageN > maxPinnedPages
+	f.freelistUnwritten, f.idleCommits = f.db.NoFreelistSync, 0
+	return f.commitTx(tx)
 }
 
-func (s *State) commitTx(tx *bolt.Tx) error {
+func (f *File) commitTx(tx *bolt.Tx) error {
 	defer func() { _ = tx.Rollback() }() // after a panic, the file could not be closed otherwise
-	s.lastTx = tx.ID()
+	f.lastTx = tx.ID()
 	if err := tx.Commit(); err != nil {
-		return s.fail(err)
+		return f.fail(err)
 	}
 	return nil
 }
 
 // writeFreelist writes the freelist regardless of its length.
-func (s *State) writeFreelist() (err error) {
-	defer s.recoverBoltPanic(&err)()
-	if s.failed != nil {
-		return s.failed
+func (f *File) writeFreelist() (err error) {
+	defer f.recoverBoltPanic(&err)()
+	if f.failed != nil {
+		return f.failed
 	}
-	if s.open != nil { // the transaction has no writes
-		tx := s.open
-		s.open, s.rows = nil, nil
+	if f.open != nil { // the transaction has no writes
+		tx := f.open
+		f.open, f.rows = nil, nil
 		if err := tx.Rollback(); err != nil {
-			return s.fail(err)
+			return f.fail(err)
 		}
 	}
-	tx, err := s.beginTx(true)
+	tx, err := f.beginTx(true)
 	if err != nil {
-		return s.fail(err)
+		return f.fail(err)
 	}
-	s.db.NoFreelistSync, s.freelistUnwritten = false, false
-	return s.commitTx(tx)
+	f.db.NoFreelistSync, f.freelistUnwritten = false, false
+	return f.commitTx(tx)
 }

@@ -8,12 +8,12 @@ import (
 
 // checkChangedPages validates the pages that the open transaction is about to replace. bbolt finds a page in its
 // parent by its first key. If either copy of that key is damaged, it links the new page beside the old one, whose
-// outdated rows have valid checksums. s.mu must be held.
-func (s *State) checkChangedPages() error {
-	p := newPageReader(s.file, s.open)
+// outdated rows have valid checksums. f.mu must be held.
+func (f *File) checkChangedPages() error {
+	p := newPageReader(f.file, f.open)
 	var names [][]byte
-	for i := range s.rows.tables {
-		t := &s.rows.tables[i]
+	for i := range f.rows.tables {
+		t := &f.rows.tables[i]
 		if len(t.written) == 0 {
 			continue
 		}
@@ -26,7 +26,7 @@ func (s *State) checkChangedPages() error {
 		}
 	}
 	slices.SortFunc(names, bytes.Compare)
-	return p.walkTo(uint64(s.open.Cursor().Bucket().RootPage()), true, nil, names, false)
+	return p.walkTo(uint64(f.open.Cursor().Bucket().RootPage()), true, nil, names, false)
 }
 
 // walkTo is like walk, but visits only the pages on the way to some sorted keys. With siblings, it includes

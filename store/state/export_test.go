@@ -1,7 +1,6 @@
 package state
 
 import (
-	"io"
 	"slices"
 
 	"gatehouse/store/audit"
@@ -9,19 +8,9 @@ import (
 )
 
 // OpenSoonOver is OpenLazy with another size of what is large.
-func OpenSoonOver(path string, size int64) (*State, error) { return open(path, false, size) }
-
-// IsInspectionDeferred reports whether the file is in use although its pages have not been read.
-func (s *State) IsInspectionDeferred() bool { return s.deferred != nil }
-
-// List limits the number of free pages that are listed at each commit.
-func (s *State) List(most int) { s.freelistLimit = most }
-
-// HasWrittenFreelist reports whether the last commit included the freelist.
-func (s *State) HasWrittenFreelist() bool { return !s.freelistUnwritten }
-
-// Passing returns a writer that skips the first written bytes, which w already has.
-func Passing(w io.Writer, written int64) io.Writer { return &snapshotWriter{w, written} }
+func OpenSoonOver(path string, size int64) (*State, error) {
+	return open(path, Options{LazySize: max(size, 1)})
+}
 
 // Tables returns the table names.
 func Tables() (names []string) {

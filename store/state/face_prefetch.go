@@ -14,30 +14,30 @@ import (
 // each.
 const prefetchers = 16
 
-// PrefetchEnrolments loads the enrolments table into the page cache before a full scan. It reads without
+// Prefetch loads a table into the page cache before a full scan. It reads without
 // holding the lock. Reporting damage is left to the scan.
-func (s *State) PrefetchEnrolments(ctx context.Context) (err error) {
+func (f *File) Prefetch(ctx context.Context, t table) (err error) {
 	defer recoverAsDamage(&err)()
-	s.mu.Lock()
-	if s.failed != nil {
-		s.mu.Unlock()
-		return s.failed
+	f.mu.Lock()
+	if f.failed != nil {
+		f.mu.Unlock()
+		return f.failed
 	}
-	f, err := os.Open(s.path)
+	file, err := os.Open(f.path)
 	if err != nil {
-		s.mu.Unlock()
+		f.mu.Unlock()
 		return err
 	}
-	defer f.Close()
-	tx, err := s.db.Begin(false)
-	s.mu.Unlock()
+	defer file.Close()
+	tx, err := f.db.Begin(false)
+	f.mu.Unlock()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, tx.Rollback()) }()
-	p := newPageReader(f, tx)
+	p := newPageReader(file, tx)
 	p.seen = make([]bool, p.pages)
-	b := tx.Bucket([]byte(enrolments.name()))
+	b := tx.Bucket([]byte(t.name()))
 	if b == nil || b.RootPage() == 0 {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (s *State) PrefetchEnrolments(ctx context.Context) (err error) {
 				if ctx.Err() != nil {
 					return
 				}
-				_, _ = f.ReadAt(page, int64(id)*p.size) // the scan reports errors
+				_, _ = file.ReadAt(page, int64(id)*p.size) // the scan reports errors
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"encoding/binary"
 
 	"google.golang.org/protobuf/proto"
@@ -141,3 +142,6 @@ func (v *View) BlocklistEntry(tenant, id string) (*command.Blocked, error) {
 func (v *View) Blocklist(tenant, after string, limit int) ([]*command.Blocked, error) {
 	return loadPage[command.Blocked](v, blocked, tenant, after, limit)
 }
+
+// PrefetchEnrolments loads the enrolments into the page cache before a full scan.
+func (s *State) PrefetchEnrolments(ctx context.Context) error { return s.Prefetch(ctx, enrolments) }

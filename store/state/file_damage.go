@@ -22,7 +22,7 @@ const (
 	bucketLeaf  = 1 // flag of a leaf element whose value is a table
 	bucketSize  = 16
 	// Four rows of the largest size may share a page.
-	maxPage = 8 * maxImportedValue
+	maxPage = 8 * maxValue
 )
 
 // Inspect reads and validates every page of a bbolt file. bbolt panics on a damaged page, and when it opens a

@@ -24,20 +24,20 @@ type inspection struct {
 	done chan struct{} // closed when tx is released
 }
 
-// newInspection prepares an inspection of the last commit. s.mu must be held if the state is in use.
-func (s *State) newInspection() (*inspection, error) {
-	tx, err := s.beginTx(false)
+// newInspection prepares an inspection of the last commit. f.mu must be held if the state is in use.
+func (f *File) newInspection() (*inspection, error) {
+	tx, err := f.beginTx(false)
 	if err != nil {
 		return nil, err
 	}
-	free, err := readFreelist(s.file, int64(s.db.Info().PageSize))
+	free, err := readFreelist(f.file, int64(f.db.Info().PageSize))
 	if err == nil && free != nil && free.txid != uint64(tx.ID()) {
 		err = errors.New("the freelist does not belong to the newest transaction")
 	}
 	if err != nil {
-		return nil, s.fail(errors.Join(wrapDamaged(s.path, err), tx.Rollback()))
+		return nil, f.fail(errors.Join(wrapDamaged(f.path, err), tx.Rollback()))
 	}
-	return &inspection{tx: tx, file: s.file, free: free, stop: make(chan struct{}), done: make(chan struct{})}, nil
+	return &inspection{tx: tx, file: f.file, free: free, stop: make(chan struct{}), done: make(chan struct{})}, nil
 }
 
 // run checks the pages, which it reads from f, and then the rows.
@@ -54,17 +54,17 @@ func (i *inspection) close() error {
 	return i.tx.Rollback()
 }
 
-// stopInspection cancels a deferred or running inspection, and waits until it has released the file. s.mu
+// stopInspection cancels a deferred or running inspection, and waits until it has released the file. f.mu
 // must be held.
-func (s *State) stopInspection() (err error) {
-	if s.deferred != nil {
-		err = s.deferred.close()
-		s.deferred = nil
+func (f *File) stopInspection() (err error) {
+	if f.deferred != nil {
+		err = f.deferred.close()
+		f.deferred = nil
 	}
-	if s.inspecting != nil {
-		close(s.inspecting.stop)
-		<-s.inspecting.done
-		s.inspecting = nil
+	if f.inspecting != nil {
+		close(f.inspecting.stop)
+		<-f.inspecting.done
+		f.inspecting = nil
 	}
 	return err
 }
@@ -75,17 +75,17 @@ var errInspectionStopped = errors.New("the file is closed")
 // if that fails. Only one call may run at a time.
 // Errors: ErrDamaged, which fails the state; ErrClosed if the file was closed or replaced meanwhile; the
 // error of may.
-func (s *State) Inspect(may func(bytes int) error) (err error) {
-	s.mu.Lock()
-	i := s.deferred
+func (f *File) Inspect(may func(bytes int) error) (err error) {
+	f.mu.Lock()
+	i := f.deferred
 	if i == nil {
-		if i, err = s.newInspection(); err != nil {
-			s.mu.Unlock()
+		if i, err = f.newInspection(); err != nil {
+			f.mu.Unlock()
 			return err
 		}
 	}
-	s.deferred, s.inspecting = nil, i
-	s.mu.Unlock()
+	f.deferred, f.inspecting = nil, i
+	f.mu.Unlock()
 	var asked error
 	ask := func(bytes int) error {
 		select {
@@ -98,47 +98,47 @@ func (s *State) Inspect(may func(bytes int) error) (err error) {
 	}
 	err = i.run(&throttledReader{i.file, ask}, ask)
 	closed := i.close()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.inspecting != i { // the file was replaced or closed
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.inspecting != i { // the file was replaced or closed
 		return ErrClosed
 	}
-	s.inspecting = nil
+	f.inspecting = nil
 	switch {
 	case asked != nil:
 		return asked
 	case err != nil:
-		return s.fail(wrapDamaged(s.path, err))
+		return f.fail(wrapDamaged(f.path, err))
 	}
 	return closed
 }
 
 // InspectNow commits, and checks every page and row at full speed. Reads and writes continue meanwhile. Error:
 // ErrDamaged, which fails the state.
-func (s *State) InspectNow() error {
-	if err := s.Commit(); err != nil {
+func (f *File) InspectNow() error {
+	if err := f.Commit(); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	db := s.db
-	i, err := s.newInspection()
-	s.mu.Unlock()
+	f.mu.Lock()
+	db := f.db
+	i, err := f.newInspection()
+	f.mu.Unlock()
 	if err != nil {
 		return err
 	}
 	if err = i.run(i.file, unthrottled); err != nil {
-		err = wrapDamaged(s.path, err)
+		err = wrapDamaged(f.path, err)
 	}
-	return s.failIfDamaged(db, errors.Join(err, i.close()))
+	return f.failIfDamaged(db, errors.Join(err, i.close()))
 }
 
 // InspectIfSmall is InspectNow for a file that its receiver checks in full before using it. The sender thus learns of
 // damage that would make every transfer fail.
-func (s *State) InspectIfSmall() error {
-	if size, _ := s.Size(); size > lazyInspectSize {
+func (f *File) InspectIfSmall() error {
+	if size, _ := f.Size(); size > lazyInspectSize {
 		return nil
 	}
-	return s.InspectNow()
+	return f.InspectNow()
 }
 
 func unthrottled(int) error { return nil }
@@ -167,9 +167,9 @@ func recoverAsDamage(err *error) func() {
 	}
 }
 
-// recoverBoltPanic returns a function, to be deferred with s.mu held, that makes a bbolt panic on a damaged
+// recoverBoltPanic returns a function, to be deferred with f.mu held, that makes a bbolt panic on a damaged
 // page fail the state instead of crashing the process. Other panics propagate.
-func (s *State) recoverBoltPanic(err *error) func() {
+func (f *File) recoverBoltPanic(err *error) func() {
 	before := debug.SetPanicOnFault(true) // for a page beyond the end of the file
 	return func() {
 		debug.SetPanicOnFault(before)
@@ -180,7 +180,7 @@ func (s *State) recoverBoltPanic(err *error) func() {
 		if !isDamagePanic(p) {
 			panic(p)
 		}
-		*err = s.fail(wrapDamaged(s.path, p))
+		*err = f.fail(wrapDamaged(f.path, p))
 	}
 }
 

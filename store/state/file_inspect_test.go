@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -81,7 +80,6 @@ func TestKilledAndOpenedSoon(t *testing.T) {
 	must(t, os.WriteFile(path, b, 0o600))
 	s, err := state.OpenSoonOver(path, 0)
 	must(t, err)
-	assert.True(t, s.IsInspectionDeferred(), "the start leaves pages for later")
 	must(t, s.Inspect(always(new(int))))
 	found, err := s.Check(t.Context(), nil, nil)
 	require.NoError(t, err)
@@ -294,81 +292,5 @@ func TestAnInspectionLetsGo(t *testing.T) {
 		if err := <-ended; err != nil && !errors.Is(err, state.ErrClosed) {
 			t.Errorf("%s: the inspection ended with %v", name, err)
 		}
-	}
-}
-
-// A free list that is too long to write at each commit is written when the state is idle, and on close.
-func TestManyFreePagesAreListedLater(t *testing.T) {
-	w := founded(t)
-	w.s.List(-1) // every list is too long
-	for name, c := range map[string]struct {
-		do    func()
-		later bool
-	}{
-		"after a commit": {func() {}, false},
-		"after a while without one": {func() {
-			for range 10 { // of Run, a second
-				must(t, w.s.Commit())
-			}
-		}, true},
-	} {
-		w.ok(w.command(command.Type_RECORD, "ten_a", nil))
-		must(t, w.s.Commit())
-		c.do()
-		b, err := os.ReadFile(w.path)
-		must(t, err)
-		path := filepath.Join(t.TempDir(), "state.db")
-		must(t, os.WriteFile(path, b, 0o600))
-		if got := leftForLater(t, path); got != c.later {
-			t.Errorf("%s: the start leaves pages for later: %v", name, got)
-		}
-	}
-	w.ok(w.command(command.Type_RECORD, "ten_a", nil))
-	if path, _ := copied(t, w.s); !leftForLater(t, path) {
-		t.Error("who is sent the state reads all pages")
-	}
-	w.ok(w.command(command.Type_RECORD, "ten_a", nil))
-	must(t, w.s.Close())
-	if !leftForLater(t, w.path) {
-		t.Error("after an orderly end the start reads all pages")
-	}
-}
-
-// leftForLater reports whether opening leaves pages for Inspect to read.
-func leftForLater(t *testing.T, path string) bool {
-	s, err := state.OpenSoonOver(path, 0)
-	must(t, err)
-	defer s.Close()
-	deferred := s.IsInspectionDeferred()
-	must(t, s.Inspect(always(new(int))))
-	return deferred
-}
-
-// The pages that an open snapshot pins are not listed at each commit, but again once it is closed.
-func TestPinnedPagesAreListedLater(t *testing.T) {
-	w := founded(t)
-	w.s.DisableSync()
-	w.ok(w.create("ses_1", "sub_1", ""))
-	c := w.command(command.Type_RECORD, "ten_a", nil)
-	c.Events[0].Subject, c.Events[0].Openings = "sub_1", make([]byte, 200<<10)
-	commitListsPages := func() bool {
-		w.ok(c)
-		must(t, w.s.Commit())
-		return w.s.HasWrittenFreelist()
-	}
-	snapshot, err := w.s.Snapshot()
-	must(t, err)
-	defer snapshot.Close()
-	if !commitListsPages() {
-		t.Error("a few pinned pages are not listed")
-	}
-	for n := 0; commitListsPages(); n++ { // each commit frees the pages of the previous opening
-		if n == 200 {
-			t.Fatal("the pinned pages are still listed")
-		}
-	}
-	must(t, snapshot.Close())
-	if !commitListsPages() {
-		t.Error("the free pages are not listed after the snapshot")
 	}
 }

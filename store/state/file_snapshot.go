@@ -12,41 +12,41 @@ import (
 	"gatehouse/store/disk"
 )
 
-// Snapshot is a snapshot of the state at one entry, for another node. The state stays writable, but reuses no
-// pages until the Snapshot is closed, and State.Close and State.Replace wait for that. Close it promptly.
-type Snapshot struct {
+// fileSnapshot is a snapshot of the state at one entry, for another node. The state stays writable, but reuses no
+// pages until the Snapshot is closed, and File.Close and File.Replace wait for that. Close it promptly.
+type fileSnapshot struct {
 	Index, Term uint64
 	Hash        [32]byte
 	Size        int64 // file size in bytes
 	tx          *bolt.Tx
-	state       *State
+	file        *File
 	damage      error // what Read has found
 }
 
 // Snapshot commits and returns a snapshot. The snapshot includes the freelist, so that the receiver need not
 // rebuild it.
-func (s *State) Snapshot() (*Snapshot, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.commit(); err != nil {
+func (f *File) Snapshot() (*fileSnapshot, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := f.commit(); err != nil {
 		return nil, err
 	}
-	if s.freelistUnwritten {
-		if err := s.writeFreelist(); err != nil {
+	if f.freelistUnwritten {
+		if err := f.writeFreelist(); err != nil {
 			return nil, err
 		}
 	}
-	tx, err := s.beginTx(false)
+	tx, err := f.beginTx(false)
 	if err != nil {
 		return nil, err
 	}
-	s.snapshots.Add(1)
-	return &Snapshot{Index: s.index, Term: s.term, Hash: s.hash, Size: tx.Size(), tx: tx, state: s}, nil
+	f.snapshots.Add(1)
+	return &fileSnapshot{Index: f.index, Term: f.term, Hash: f.hash, Size: tx.Size(), tx: tx, file: f}, nil
 }
 
 // WriteTo writes the snapshot's file to w. It bypasses the page cache if possible, to avoid evicting pages
 // that are in use.
-func (c *Snapshot) WriteTo(w io.Writer) (n int64, err error) {
+func (c *fileSnapshot) WriteTo(w io.Writer) (n int64, err error) {
 	c.tx.WriteFlag = unix.O_DIRECT
 	if n, err = c.tx.WriteTo(&snapshotWriter{Writer: w}); errors.Is(err, unix.EINVAL) {
 		c.tx.WriteFlag = 0
@@ -56,13 +56,13 @@ func (c *Snapshot) WriteTo(w io.Writer) (n int64, err error) {
 }
 
 // Close releases the snapshot's pages, and fails the state if Read has found damage.
-func (c *Snapshot) Close() error {
+func (c *fileSnapshot) Close() error {
 	db := c.tx.DB()
 	if err := c.tx.Rollback(); err != nil { // a second Close fails
 		return err
 	}
-	c.state.snapshots.Add(-1)
-	return c.state.failIfDamaged(db, c.damage)
+	c.file.snapshots.Add(-1)
+	return c.file.failIfDamaged(db, c.damage)
 }
 
 // snapshotWriter makes bbolt copy in chunks of copyBufferSize. That takes an eighth of the system calls of
@@ -99,11 +99,11 @@ func (p *snapshotWriter) ReadFrom(r io.Reader) (n int64, err error) {
 	return n, err
 }
 
-// ValidateSnapshot validates a file received from another node and returns its last index and hash. If s was
-// opened with OpenLazy, a large file is not read in full here, but by Inspect after Replace. Error:
+// ValidateSnapshot validates a file received from another node and returns its last index and hash. A file above
+// Options.LazySize is not read in full here, but by Inspect after Replace. Error:
 // ErrUnusable.
-func (s *State) ValidateSnapshot(path string) (index uint64, hash [32]byte, err error) {
-	later, err := canDeferInspection(path, s.lazySize)
+func (f *File) ValidateSnapshot(path string) (index uint64, hash [32]byte, err error) {
+	later, err := canDeferInspection(path, f.lazySize)
 	if err == nil && !later {
 		err = Verify(path)
 	}
@@ -114,7 +114,7 @@ func (s *State) ValidateSnapshot(path string) (index uint64, hash [32]byte, err 
 	if err != nil {
 		return 0, hash, wrapUnreadable(path, err)
 	}
-	o := &State{db: db}
+	o := &File{db: db}
 	if err := errors.Join(o.load(), db.Close()); err != nil {
 		return 0, hash, wrapUnusable(path, err)
 	}
@@ -123,53 +123,53 @@ func (s *State) ValidateSnapshot(path string) (index uint64, hash [32]byte, err 
 
 // Replace replaces the state's file with one that ValidateSnapshot has accepted and that is on the same file
 // system. Uncommitted entries are dropped, because the new file contains them. An error is fatal.
-func (s *State) Replace(path string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.failed != nil {
-		return s.failed
+func (f *File) Replace(path string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.failed != nil {
+		return f.failed
 	}
 	if err := syncFile(path); err != nil {
-		return s.fail(err)
+		return f.fail(err)
 	}
-	own := s.path
-	s.clearStateHashes()
-	s.journal.reset()
-	s.version.Store(0)
-	if s.open != nil {
-		tx := s.open
-		s.open, s.rows, s.pending = nil, nil, 0
+	own := f.path
+	f.clearStateHashes()
+	f.journal.reset()
+	f.version.Store(0)
+	if f.open != nil {
+		tx := f.open
+		f.open, f.rows, f.pending = nil, nil, 0
 		if err := tx.Rollback(); err != nil {
-			return s.fail(err)
+			return f.fail(err)
 		}
 	}
-	if err := errors.Join(s.stopInspection(), s.db.Close(), s.file.Close()); err != nil {
-		return s.fail(err)
+	if err := errors.Join(f.stopInspection(), f.db.Close(), f.file.Close()); err != nil {
+		return f.fail(err)
 	}
 	if err := os.Rename(path, own); err != nil {
-		return s.fail(err)
+		return f.fail(err)
 	}
 	if err := disk.SyncDir(filepath.Dir(own)); err != nil {
-		return s.fail(err)
+		return f.fail(err)
 	}
-	later, err := canDeferInspection(own, s.lazySize)
+	later, err := canDeferInspection(own, f.lazySize)
 	if err != nil {
-		return s.fail(wrapUnusable(own, err))
+		return f.fail(wrapUnusable(own, err))
 	}
 	db, err := openFile(own)
 	if err != nil {
-		return s.fail(err)
+		return f.fail(err)
 	}
-	s.db = db
-	if s.file, err = os.Open(own); err != nil {
-		return s.fail(err)
+	f.db = db
+	if f.file, err = os.Open(own); err != nil {
+		return f.fail(err)
 	}
-	if err := s.load(); err != nil {
-		return s.fail(err)
+	if err := f.load(); err != nil {
+		return f.fail(err)
 	}
 	if later {
-		if s.deferred, err = s.newInspection(); err != nil {
-			return s.fail(wrapUnusable(own, err))
+		if f.deferred, err = f.newInspection(); err != nil {
+			return f.fail(wrapUnusable(own, err))
 		}
 	}
 	return nil
@@ -182,4 +182,14 @@ func syncFile(path string) error {
 		return err
 	}
 	return errors.Join(f.Sync(), f.Close())
+}
+
+// ReadTables calls read with the tables of the snapshot. It holds no lock, so it may take long. read must not use the File, whose
+// Close and Replace hold the lock while they wait for the snapshot.
+func (c *fileSnapshot) ReadTables(read ReadFunc) error {
+	err := c.file.readTx(c.tx, read)
+	if errors.Is(err, ErrDamaged) {
+		c.damage = err
+	}
+	return err
 }

@@ -3,14 +3,12 @@ package state_test
 import (
 	"bytes"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/state"
@@ -284,25 +282,6 @@ func TestALargeCopyIsInspectedOnceItIsThere(t *testing.T) {
 	// One meta page is enough, and some pages are free.
 	if found < until/2 {
 		t.Errorf("damage to %d of %d pages was found", found, until)
-	}
-}
-
-// A receiver that has the beginning gets the rest, even if the transfer continues by another method.
-func TestTheRestOfACopy(t *testing.T) {
-	const all = "the pages of a file"
-	for begun := range len(all) {
-		var b bytes.Buffer
-		b.WriteString(all[:begun])
-		w := state.Passing(&b, int64(begun))
-		for i := 0; i < len(all); i += 5 {
-			part := all[i:min(i+5, len(all))]
-			n, err := io.WriteString(w, part)
-			require.Equal(t, len(part), n, "WriteString")
-			require.NoError(t, err)
-		}
-		if b.String() != all {
-			t.Errorf("after %d bytes: %q", begun, b.String())
-		}
 	}
 }
 

@@ -20,61 +20,61 @@ const (
 // them. It works in small batches and releases the lock between them. It calls may before each, and stops if
 // that fails. It makes no progress while a reader holds an older snapshot, whose pages are still in use.
 // Errors: the error of may; ErrClosed if the file was replaced; disk.ErrSync, which fails the state.
-func (s *State) WipeFreePages(may func() error) error {
-	s.mu.Lock()
-	db := s.db
-	f, err := os.OpenFile(s.path, os.O_RDWR, 0)
-	s.mu.Unlock()
+func (f *File) WipeFreePages(may func() error) error {
+	f.mu.Lock()
+	db := f.db
+	file, err := os.OpenFile(f.path, os.O_RDWR, 0)
+	f.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer file.Close()
 	for next := 2; next > 0; { // skip the two meta pages
 		if err := may(); err != nil {
 			return err
 		}
-		if next, err = s.wipeBatch(db, f, next); err != nil {
+		if next, err = f.wipeBatch(db, file, next); err != nil {
 			return err
 		}
 	}
-	if err := f.Sync(); err != nil {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return s.fail(fmt.Errorf("%w: fsync of %s: %w", disk.ErrSync, s.path, err))
+	if err := file.Sync(); err != nil {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		return f.fail(fmt.Errorf("%w: fsync of %s: %w", disk.ErrSync, f.path, err))
 	}
 	return nil
 }
 
 // wipeBatch wipes a batch of pages starting at next. It returns the page to continue at, or 0 at the end.
-func (s *State) wipeBatch(db *bolt.DB, f *os.File, next int) (_ int, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	defer s.recoverBoltPanic(&err)()
-	if err := s.commit(); err != nil {
+func (f *File) wipeBatch(db *bolt.DB, file *os.File, next int) (_ int, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	defer f.recoverBoltPanic(&err)()
+	if err := f.commit(); err != nil {
 		return 0, err
 	}
-	if s.db != db {
+	if f.db != db {
 		return 0, ErrClosed
 	}
-	if s.open != nil { // the transaction has no writes, and may have begun before the last reader finished
-		tx := s.open
-		s.open, s.rows = nil, nil
+	if f.open != nil { // the transaction has no writes, and may have begun before the last reader finished
+		tx := f.open
+		f.open, f.rows = nil, nil
 		if err := tx.Rollback(); err != nil {
-			return 0, s.fail(err)
+			return 0, f.fail(err)
 		}
 	}
 	if db.Stats().OpenTxN > 0 {
 		return next, nil
 	}
-	if err := s.begin(); err != nil { // from here on no reader can see a free page
+	if err := f.begin(); err != nil { // from here on no reader can see a free page
 		return 0, err
 	}
 	size := db.Info().PageSize
 	zeros, page := make([]byte, size), make([]byte, size)
 	for read, end := 0, next+wipeScanPages; next < end && read < wipeReadPages; next++ {
-		p, err := s.open.Page(next)
+		p, err := f.open.Page(next)
 		if err != nil {
-			return 0, s.fail(err)
+			return 0, f.fail(err)
 		}
 		if p == nil { // end of the file
 			return 0, nil
@@ -84,13 +84,13 @@ func (s *State) wipeBatch(db *bolt.DB, f *os.File, next int) (_ int, err error) 
 		}
 		read++
 		at := int64(next) * int64(size)
-		if _, err := f.ReadAt(page, at); err != nil {
-			return 0, s.fail(err)
+		if _, err := file.ReadAt(page, at); err != nil {
+			return 0, f.fail(err)
 		}
 		if string(page) == string(zeros) {
 			continue
 		}
-		if _, err := f.WriteAt(zeros, at); err != nil {
+		if _, err := file.WriteAt(zeros, at); err != nil {
 			return 0, fmt.Errorf("cannot overwrite deleted data: %w", err) // not fatal: the page is unused
 		}
 	}

@@ -48,7 +48,7 @@ func (c *checker) checkMembers() error {
 		countMemberSlots(present, false), countMemberSlots(present, true), MaxMembers, MaxInferenceNodes); err != nil {
 		return err
 	}
-	some, _ := c.tables[members].bucket.Cursor().First()
+	some := c.uncheckedKey(members, nil)
 	return c.expect(some == nil || len(present) > 0, "member", "", "all members were removed")
 }
 

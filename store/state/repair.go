@@ -32,7 +32,7 @@ func (a *applier) repairSessions() error {
 		if err != nil {
 			return false, err
 		}
-		before := len(a.writes)
+		before := a.writeCount()
 		steps := []func(*command.Session) error{a.repairApproval, a.repairEnrolment, a.repairTriage, a.joinCases, a.repairHolds, a.restoreDeadlines}
 		for _, step := range steps {
 			if err := step(s); err != nil {
@@ -40,7 +40,7 @@ func (a *applier) repairSessions() error {
 			}
 		}
 		a.trackSimulatedReview(s)
-		return len(a.writes) > before, nil
+		return a.writeCount() > before, nil
 	})
 }
 

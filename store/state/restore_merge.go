@@ -31,7 +31,9 @@ const (
 
 // restoreMerger merges the newest state into one that was restored to an earlier time.
 type restoreMerger struct {
-	*State
+	state      *State
+	file       Writer
+	rows       *tableReader // rows of the restored state, which each commit replaces
 	newestRows *tableReader // rows of the newest state
 	report     restoreReport
 }
@@ -43,55 +45,60 @@ type restoreMerger struct {
 // unfinished imports from both states.
 func (s *State) MergeNewest(newest *State) ([]RestoreNote, error) {
 	r := restoreReport{}
-	if err := s.mergeNewest(newest, r); err != nil {
+	err := newest.Update(func(now Writer) error {
+		return s.Update(func(then Writer) error {
+			if err := errors.Join(now.Begin(), then.Begin()); err != nil {
+				return err
+			}
+			return newMerger(s, then, now, r).merge(newMerger(newest, now, now, r))
+		})
+	})
+	if err != nil {
 		return nil, err
 	}
 	return r.sortedItems(), nil
 }
 
-func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
-	newest.mu.Lock()
-	defer newest.mu.Unlock()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	defer s.recoverBoltPanic(&err)()
-	if err := errors.Join(newest.begin(), s.begin()); err != nil {
-		return err
-	}
-	h := &restoreMerger{s, newest.rows, r}
-	then, err1 := load[command.Found](s.rows, meta, metaFound)
-	now, err2 := load[command.Found](h.newestRows, meta, metaFound)
+func newMerger(s *State, file, newest Writer, r restoreReport) *restoreMerger {
+	return &restoreMerger{state: s, file: file, rows: file.Tables(), newestRows: newest.Tables(), report: r}
+}
+
+// merge runs all steps. newest changes the newest state, from which only unfinished imports are removed.
+func (m *restoreMerger) merge(newest *restoreMerger) error {
+	index, _ := m.file.Position()
+	newestIndex, newestTerm := newest.file.Position()
+	then, err1 := load[command.Found](m.rows, meta, metaFound)
+	now, err2 := load[command.Found](m.newestRows, meta, metaFound)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	if then.Cluster != now.Cluster || newest.index < s.index {
-		return fmt.Errorf("%w: entry %d of cluster %s is not an ancestor of entry %d of cluster %s", ErrUnusable, s.index,
-			then.Cluster, newest.index, now.Cluster)
+	if then.Cluster != now.Cluster || newestIndex < index {
+		return fmt.Errorf("%w: entry %d of cluster %s is not an ancestor of entry %d of cluster %s", ErrUnusable, index,
+			then.Cluster, newestIndex, now.Cluster)
 	}
-	if err := h.dropImports(newest); err != nil {
-		return s.fail(err)
+	if err := m.dropImports(newest); err != nil {
+		return m.file.Fail(err)
 	}
-	if err := h.checkSameHistory(); err != nil {
+	if err := m.checkSameHistory(); err != nil {
 		return err
 	}
-	restoredTime := int64(metaUint64(s.rows, metaTime))
-	s.index, s.term = newest.index, newest.term
-	s.version.Store(0) // mergeMeta may raise it
+	restoredTime := int64(metaUint64(m.rows, metaTime))
+	m.file.SkipTo(newestIndex, newestTerm)
 	for _, do := range []func() error{
-		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers, h.reportCustomerImports,
-		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.dropInvitations, h.mergeMeta, h.mergeTier,
-		h.takeNewestTables, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
-		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeUnlinks, h.mergeDetachments, h.mergeImpostors,
-		h.mergeHolds, h.mergeSubjects, h.mergeRetiredFaces, h.mergeErasures, h.mergeOpenings,
-		h.repeatUndoneImports, h.reportPictures, h.reportLostRows, func() error { return h.repeatTimeReset(restoredTime) },
+		m.dropDeletedTenants, m.reportCluster, m.reportSubjects, m.reportTokenIssuers, m.reportCustomerImports,
+		m.mergeTrust, m.mergeClients, m.mergeTokenClients, m.dropTrustProposals, m.dropInvitations, m.mergeMeta, m.mergeTier,
+		m.takeNewestTables, m.mergeUsers, m.mergeWebhooks, m.mergeProviders, m.keepTenantAdmins,
+		m.mergePolicies, m.mergeRetention, m.mergeLists, m.mergeUnlinks, m.mergeDetachments, m.mergeImpostors,
+		m.mergeHolds, m.mergeSubjects, m.mergeRetiredFaces, m.mergeErasures, m.mergeOpenings,
+		m.repeatUndoneImports, m.reportPictures, m.reportLostRows, func() error { return m.repeatTimeReset(restoredTime) },
 	} {
 		if err := do(); err != nil {
-			return s.fail(err)
+			return m.file.Fail(err)
 		}
 	}
-	s.latest.Store(&StateHash{s.index, s.hash})
-	s.pending++
-	return s.commit()
+	m.file.Publish()
+	m.file.AddPending(1)
+	return m.file.Commit()
 }
 
 // checkSameHistory refuses a point in time that an earlier restore has undone. The newest state knows nothing
@@ -123,19 +130,22 @@ func (m *restoreMerger) isTransientSubject(subject []byte) bool {
 // newApplier returns an applier for a change that no command makes. No other node repeats the change, so it
 // follows the corrected rules regardless of the active version.
 func (m *restoreMerger) newApplier(tenant string) *applier {
-	return &applier{tx: tx{tableReader: m.rows, corrected: true}, entry: Entry{Index: m.index, Term: m.term}, answer: &command.Answer{},
-		segments: m.segments, entryCounters: entryCounters{rowBudget: math.MaxInt},
+	index, term := m.file.Position()
+	return &applier{tx: tx{tableReader: m.rows, corrected: true}, entry: Entry{Index: index, Term: term}, answer: &command.Answer{},
+		segments: m.state.segments, entryCounters: entryCounters{rowBudget: math.MaxInt},
 		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(metaUint64(m.newestRows, metaTime))}}
 }
 
-func (m *restoreMerger) flushWrites(t *tx) (err error) {
-	if m.hash, err = t.flush(m.hash, &m.scratch); err != nil {
+func (m *restoreMerger) flushWrites(t *tx) error {
+	if err := m.file.Flush(t); err != nil {
 		return err
 	}
-	if m.pending++; m.pending < mergeCommitBatch {
+	if m.file.AddPending(1) < mergeCommitBatch {
 		return nil
 	}
-	return errors.Join(m.commit(), m.begin())
+	err := errors.Join(m.file.Commit(), m.file.Begin())
+	m.rows = m.file.Tables()
+	return err
 }
 
 // eachRestoredRow calls do for every row of a restored table. do may change the table.
@@ -169,7 +179,7 @@ func (m *restoreMerger) copyNewestRows(t table, wanted func(k []byte) bool) (err
 			return true
 		}
 		a.put(t, k, v)
-		if len(a.writes) == mergeBatchRows {
+		if a.writeCount() == mergeBatchRows {
 			err = m.flushWrites(&a.tx)
 			a = m.newApplier("")
 		}

@@ -88,21 +88,21 @@ func (a *applier) count(s *command.Session, tallies ...Tally) {
 
 // SeedStatistics counts tallies at the time ns as a command would, but outside the log. It is only for a
 // test's own state, which needs more sessions than it could create through commands.
-func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally) (err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.begin(); err != nil {
-		return err
-	}
-	a := &applier{tx: tx{tableReader: s.rows}, Command: &command.Command{ProposedAtNs: ns}}
-	a.count(&command.Session{Tenant: tenant, Branch: branch}, tallies...)
-	if s.hash, err = a.flush(s.hash, &s.scratch); err != nil {
-		return s.fail(err)
-	}
-	if s.pending++; s.pending < maxPending {
-		return nil
-	}
-	return s.commit()
+func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally) error {
+	return s.Update(func(w Writer) error {
+		if err := w.Begin(); err != nil {
+			return err
+		}
+		a := &applier{tx: tx{tableReader: w.Tables()}, Command: &command.Command{ProposedAtNs: ns}}
+		a.count(&command.Session{Tenant: tenant, Branch: branch}, tallies...)
+		if err := w.Flush(&a.tx); err != nil {
+			return w.Fail(err)
+		}
+		if w.AddPending(1) < maxPending {
+			return nil
+		}
+		return w.Commit()
+	})
 }
 
 // countStart counts a new session and fixes its branch, so that a later change of the label rewrites no history.

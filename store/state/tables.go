@@ -82,6 +82,9 @@ const (
 // firstLateTable is the first table that files with checksums may lack, because it came after them. It has checksums from the start.
 const firstLateTable = persons
 
+// lateTablesVersion is the command version from which a file must have the late tables.
+const lateTablesVersion = 8
+
 // tableSpec is what the features that cross all tables must know about one.
 type tableSpec struct {
 	name      string
@@ -179,3 +182,6 @@ func tableByName(name string) (table, bool) {
 	i := slices.IndexFunc(tableSpecs[:], func(s tableSpec) bool { return s.name == name })
 	return table(i), i >= 0
 }
+
+// maxValue is far above the longest row, a case with all its steps and comments.
+const maxValue = 4 << 20

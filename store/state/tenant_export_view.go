@@ -1,23 +1,12 @@
 package state
 
 import (
-	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
 )
-
-// Read calls read with a view of the snapshot. It holds no lock, so it may take long. read must not use the State, whose
-// Close and Replace hold the lock while they wait for the snapshot.
-func (c *Snapshot) Read(read func(*View) error) error {
-	err := c.state.viewTx(c.tx, read)
-	if errors.Is(err, ErrDamaged) {
-		c.damage = err
-	}
-	return err
-}
 
 // ExportedRow is a row of a tenant. Its bytes are valid only during the call that receives it.
 type ExportedRow struct {

@@ -196,7 +196,7 @@ func (a *applier) importRows(p *command.ImportRows) error {
 	switch {
 	case err != nil:
 		return err
-	case len(p.Rows) > MaxImportedRows || len(is.Partial)+len(p.Part) > maxImportedValue:
+	case len(p.Rows) > MaxImportedRows || len(is.Partial)+len(p.Part) > maxValue:
 		return refuse(Malformed)
 	case is.Rows > 0 && !bytes.Equal(is.Digest, p.Digest): // rows of two files were never checked together
 		return refuse(OtherImport)

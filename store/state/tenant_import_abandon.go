@@ -81,8 +81,8 @@ func (a *applier) purgeAbandonedImports() error {
 
 // dropImports removes the unfinished imports from the restored and from the newest state. It runs before the other
 // steps of the merge, which then need not know of them.
-func (m *restoreMerger) dropImports(newest *State) error {
-	for _, merger := range []*restoreMerger{m, {newest, newest.rows, m.report}} {
+func (m *restoreMerger) dropImports(newest *restoreMerger) error {
+	for _, merger := range []*restoreMerger{m, newest} {
 		all, err := loadImports(merger.rows)
 		if err != nil {
 			return err

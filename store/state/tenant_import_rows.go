@@ -18,8 +18,6 @@ import (
 const (
 	// maxImportedKey is the length of the longest key: four names with their separators.
 	maxImportedKey = 4 * (maxName + 1)
-	// maxImportedValue is far above the longest row, a case with all its steps and comments.
-	maxImportedValue = 4 << 20
 	// maxImportedSerial leaves room to count on within the numbers of applicants, and within the integers of JSON.
 	maxImportedSerial = 1 << 48
 )
@@ -103,7 +101,7 @@ func decodeImportedRow(tenant string, t table, k, v []byte) (proto.Message, erro
 	switch {
 	case !ok || staysBehind(t, k):
 		return nil, errors.New("such rows cannot be imported")
-	case len(k) > maxImportedKey || len(v) > maxImportedValue:
+	case len(k) > maxImportedKey || len(v) > maxValue:
 		return nil, errors.New("it is too long")
 	case rowTenant(t, k, v) != tenant:
 		return nil, errors.New("it belongs to another tenant")

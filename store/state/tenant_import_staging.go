@@ -78,25 +78,23 @@ func NewStaging(path string, c StagingConfig) (*Staging, error) {
 func (s *Staging) Close() error { return s.state.Close() }
 
 // write stores what do writes, unless it fails.
-func (s *Staging) write(do func(*applier) error) (err error) {
-	into := s.state
-	into.mu.Lock()
-	defer into.mu.Unlock()
-	defer into.recoverBoltPanic(&err)()
-	if err := into.begin(); err != nil {
-		return err
-	}
-	a := &applier{tx: tx{tableReader: into.rows, corrected: true}, Command: &command.Command{Tenant: s.Tenant}, answer: &command.Answer{}}
-	if err := do(a); err != nil {
-		return err
-	}
-	if _, err := a.flush(into.hash, &into.scratch); err != nil {
-		return err
-	}
-	if into.pending += len(a.writes); into.pending < stagingCommitRows {
-		return nil
-	}
-	return into.commit()
+func (s *Staging) write(do func(*applier) error) error {
+	return s.state.Update(func(w Writer) error {
+		if err := w.Begin(); err != nil {
+			return err
+		}
+		a := &applier{tx: tx{tableReader: w.Tables(), corrected: true}, Command: &command.Command{Tenant: s.Tenant}, answer: &command.Answer{}}
+		if err := do(a); err != nil {
+			return err
+		}
+		if err := w.Flush(&a.tx); err != nil {
+			return err
+		}
+		if w.AddPending(a.writeCount()) < stagingCommitRows {
+			return nil
+		}
+		return w.Commit()
+	})
 }
 
 func (s *Staging) addToDigest(parts ...[]byte) {

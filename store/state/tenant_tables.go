@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"slices"
+	"strings"
 )
 
 // ownership says how the rows of a table are attributed to a tenant. Deleting, exporting and importing a tenant all
@@ -37,7 +38,8 @@ func rowTenant(t table, k, v []byte) string {
 	case ownedByPrefix:
 		return firstPart(k)
 	case ownedByLog:
-		log, _, _ := parseLogRowName(firstPart(k))
+		own, _, _ := strings.Cut(firstPart(k), "@") // without the cluster of an imported log
+		log, _, _ := strings.Cut(own, "/e")         // without the epoch
 		return log
 	case ownedByValue:
 		return firstPart(v)

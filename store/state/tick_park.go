@@ -111,7 +111,7 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 
 // savepoint returns a function that rolls the entry back to this point.
 func (a *applier) savepoint() (undo func()) {
-	writes, counters, events, fault := len(a.writes), a.entryCounters, a.Events, a.fault
+	writes, counters, events, fault := a.writeCount(), a.entryCounters, a.Events, a.fault
 	r := a.answer
 	id, log, seq, blobs, sessions, named := r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named
 	return func() {
@@ -125,7 +125,7 @@ func (a *applier) savepoint() (undo func()) {
 const failedTaskEventBase = 3 << 32
 
 func (a *applier) recordFailedTask(t Task) error {
-	e := &command.Event{Id: a.deriveEventID(failedTaskEventBase + uint64(len(a.writes))), Action: string(audit.CommandRefused), Result: string(audit.Refused),
+	e := &command.Event{Id: a.deriveEventID(failedTaskEventBase + uint64(a.writeCount())), Action: string(audit.CommandRefused), Result: string(audit.Refused),
 		Reason: string(Faulted), Facts: map[string]string{"command": a.Type.String()}}
 	if a.get(tenants, key(t.Tenant)) == nil {
 		t.Tenant = audit.System

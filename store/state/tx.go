@@ -50,7 +50,7 @@ func newRows(tx *bolt.Tx) (*tableReader, error) {
 	r := &tableReader{}
 	for t := range tableCount {
 		b := tx.Bucket([]byte(t.name()))
-		if b == nil && t >= firstLateTable && metaUint64(r, metaVersion) < sinceRecords {
+		if b == nil && t >= firstLateTable && metaUint64(r, metaVersion) < lateTablesVersion {
 			continue // the file is only being verified; opening it adds the table
 		}
 		if b == nil {
@@ -136,6 +136,20 @@ func (r *tableReader) keyBefore(t table, tenant string, end []byte) []byte {
 		return nil
 	}
 	return k
+}
+
+// uncheckedKey returns the first key of a table that is not before from, or nil. It verifies no checksum.
+func (r *tableReader) uncheckedKey(t table, from []byte) []byte {
+	k, _ := r.tables[t].bucket.Cursor().Seek(from)
+	return k
+}
+
+// countRows returns the number of committed rows in all tables. It reads every page.
+func (r *tableReader) countRows() (n int) {
+	for _, t := range r.tables {
+		n += t.bucket.Stats().KeyN
+	}
+	return n
 }
 
 // reader reads rows. It is implemented by views and by commands in progress.
@@ -323,4 +337,17 @@ func (w *pendingWrite) appendHashInput(b []byte, h [32]byte) []byte {
 	b = append(b, 1)
 	b = binary.BigEndian.AppendUint64(b, uint64(len(w.value)))
 	return append(b, w.value...)
+}
+
+// writeCount returns the number of writes so far.
+func (t *tx) writeCount() int { return len(t.writes) }
+
+// checkKeys returns an error if a write after the first n has a key that bbolt would reject in the middle of flush.
+func (t *tx) checkKeys(n int) error {
+	for _, w := range t.writes[n:] {
+		if size := len(w.key); w.value != nil && (size == 0 || size > bolt.MaxKeySize) {
+			return fmt.Errorf("invalid key length in table %s: %d bytes", w.table.name(), size)
+		}
+	}
+	return nil
 }

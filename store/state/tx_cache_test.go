@@ -2,18 +2,13 @@ package state
 
 import (
 	"errors"
-	"path/filepath"
 	"testing"
 
 	"gatehouse/store/command"
 )
 
 func TestRowCacheSeesOnlyFlushedWrites(t *testing.T) {
-	s, err := Open(filepath.Join(t.TempDir(), "state.db"), true)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
+	s := newFile(t)
 	if err := s.begin(); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,8 @@ type View struct {
 	index uint64
 }
 
+func newView(r *tableReader, index uint64) *View { return &View{r, index} }
+
 // Index returns the index of the last entry that the view includes.
 func (v *View) Index() uint64 { return v.index }
 
