@@ -5,6 +5,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -14,8 +16,6 @@ const (
 	maxAcknowledgements = 1024
 )
 
-var metaAcknowledged = []byte("acknowledged")
-
 // acknowledgeAlarm records that an administrator knows of some past events.
 func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
 	if len(p.Occurrences) == 0 {
@@ -24,7 +24,7 @@ func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
 	if err := a.refuseEmergencyActor(p.Home); err != nil {
 		return err
 	}
-	row, err := loadOptional[command.Acknowledgements](a, meta, metaAcknowledged)
+	row, err := db.LoadOptional[command.Acknowledgements](a, table.Meta, table.MetaAcknowledged)
 	if err != nil {
 		return err
 	}
@@ -32,8 +32,8 @@ func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
 		return err
 	}
 	all := slices.Concat(row.GetOccurrences(), p.Occurrences)
-	a.answer.Id = string(metaAcknowledged)
-	return a.store(meta, metaAcknowledged, &command.Acknowledgements{Occurrences: all[max(0, len(all)-maxAcknowledgements):]})
+	a.answer.Id = string(table.MetaAcknowledged)
+	return a.Store(table.Meta, table.MetaAcknowledged, &command.Acknowledgements{Occurrences: all[max(0, len(all)-maxAcknowledgements):]})
 }
 
 // refuseEmergencyActor keeps the holder of an emergency credential from hiding its use. The credentials that it has created
@@ -53,6 +53,6 @@ func (a *applier) refuseEmergencyActor(home string) error {
 
 // Acknowledged returns the fingerprints of the events whose alarms were acknowledged.
 func (v *View) Acknowledged() ([]string, error) {
-	row, err := loadOptional[command.Acknowledgements](v, meta, metaAcknowledged)
+	row, err := db.LoadOptional[command.Acknowledgements](v, table.Meta, table.MetaAcknowledged)
 	return row.GetOccurrences(), err
 }

@@ -15,6 +15,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // IdempotencyTTL is how long a request's idempotency key is kept, measured by command timestamps.
@@ -26,7 +28,7 @@ const VersionID = "version"
 // applier holds the context of one command while it is applied. All checks run before its events are
 // recorded, and its writes are discarded if it is refused.
 type applier struct {
-	tx
+	db.Tx
 	*command.Command
 	entry    Entry
 	answer   *command.Answer
@@ -61,7 +63,7 @@ func (a *applier) run(payload proto.Message) error {
 	if !a.isVersionActive(sinceIncrementalErase) {
 		a.rowBudget = math.MaxInt
 	}
-	a.corrected = a.isVersionActive(sinceRuleFixes)
+	a.Corrected = a.isVersionActive(sinceRuleFixes)
 	if a.Tenant != "" && isImporting(a, a.Tenant) {
 		return refuse(NoTenant)
 	}
@@ -74,8 +76,8 @@ func (a *applier) run(payload proto.Message) error {
 	if err := a.recordEvents(a.Events); err != nil {
 		return err
 	}
-	if now := a.ProposedAtNs; now > int64(metaUint64(a, metaTime)) {
-		a.put(meta, metaTime, binary.BigEndian.AppendUint64(nil, uint64(now)))
+	if now := a.ProposedAtNs; now > int64(db.MetaUint64(a, table.MetaTime)) {
+		a.Put(table.Meta, table.MetaTime, binary.BigEndian.AppendUint64(nil, uint64(now)))
 	}
 	if err := a.storeIdempotencyKey(); err != nil {
 		return err
@@ -89,7 +91,7 @@ func (a *applier) run(payload proto.Message) error {
 // isVersionActive reports whether all members support a command version. A changed rule must keep its old
 // behaviour until they do, or their states would diverge.
 func (a *applier) isVersionActive(version uint32) bool {
-	return uint64(version) <= max(1, metaUint64(a, metaVersion))
+	return uint64(version) <= max(1, db.MetaUint64(a, table.MetaVersion))
 }
 
 // recordOnly is the rule of RECORD, which changes nothing but the record of availability. Its purpose is its events.
@@ -97,19 +99,11 @@ func (a *applier) recordOnly(p *command.Tick) error {
 	if err := a.recordProbe(p.Probe); err != nil || a.Tenant == "" {
 		return err
 	}
-	_, err := loadShared[command.Tenant](&a.tx, tenants, key(a.Tenant))
+	_, err := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(a.Tenant))
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoTenant)
 	}
 	return err
-}
-
-// metaUint64 reads a number from the meta table, or returns 0 if it is not set.
-func metaUint64(r reader, k []byte) uint64 {
-	if b := r.get(meta, k); len(b) == 8 {
-		return binary.BigEndian.Uint64(b)
-	}
-	return 0
 }
 
 // answerDuplicate reports whether the request was already applied under its idempotency key, and if so sets
@@ -119,7 +113,7 @@ func (a *applier) answerDuplicate() (bool, error) {
 	if id == nil {
 		return false, nil
 	}
-	r, err := load[command.Replay](a, replays, key(id.Principal, string(id.Key)))
+	r, err := db.Load[command.Replay](a, table.Replays, table.Key(id.Principal, string(id.Key)))
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return false, nil
@@ -138,8 +132,8 @@ func (a *applier) storeIdempotencyKey() error {
 		return nil
 	}
 	r := &command.Replay{Request: id.Request, Id: a.answer.Id, Answer: id.Answer, AtNs: a.ProposedAtNs, Type: a.Type, Index: a.entry.Index}
-	a.put(replaysByTime, key(uint64Key(uint64(r.AtNs))+id.Principal, string(id.Key)), nil)
-	return a.store(replays, key(id.Principal, string(id.Key)), r)
+	a.Put(table.ReplaysByTime, table.Key(table.Uint64Key(uint64(r.AtNs))+id.Principal, string(id.Key)), nil)
+	return a.Store(table.Replays, table.Key(id.Principal, string(id.Key)), r)
 }
 
 func (a *applier) logName() string {
@@ -169,7 +163,7 @@ func (a *applier) appendEvent(log string, e *command.Event) (uint64, error) {
 		return 0, err
 	}
 	log = resolveLogRow(a, log)
-	head, err := load[command.Head](a, heads, key(log))
+	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if errors.Is(err, ErrNotFound) {
 		head, err = &command.Head{}, nil
 	}
@@ -190,18 +184,18 @@ func (a *applier) appendEvent(log string, e *command.Event) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%w: cannot append to audit log %s: %v", ErrUnusable, log, err)
 	}
-	a.put(leaves, key(log, uint64Key(seq)), leaf)
+	a.Put(table.Leaves, table.Key(log, table.Uint64Key(seq)), leaf)
 	for i, h := range added {
-		a.put(hashes, key(log, uint64Key(uint64(first)+uint64(i))), h[:])
+		a.Put(table.Hashes, table.Key(log, table.Uint64Key(uint64(first)+uint64(i))), h[:])
 	}
 	known, err := a.isLiveSubject(e.Subject)
 	if err != nil {
 		return 0, err
 	}
 	if len(e.Openings) > 0 && known { // keep nothing about an erased person
-		a.put(openings, key(a.Tenant, e.Subject, log, uint64Key(seq)), e.Openings)
+		a.Put(table.Openings, table.Key(a.Tenant, e.Subject, log, table.Uint64Key(seq)), e.Openings)
 	}
-	return seq, a.store(heads, key(log), head)
+	return seq, a.Store(table.Heads, table.Key(log), head)
 }
 
 // advanceHead counts one more leaf of a log.
@@ -253,10 +247,10 @@ func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Even
 // recordRefusal logs the refusal of the command instead of its events.
 func (a *applier) recordRefusal(code Refusal) error {
 	log := a.logName()
-	if a.Tenant != "" && (a.get(tenants, key(a.Tenant)) == nil || isTenantDeleted(a, a.Tenant)) {
+	if a.Tenant != "" && (a.Get(table.Tenants, table.Key(a.Tenant)) == nil || isTenantDeleted(a, a.Tenant)) {
 		log = audit.System
 	}
-	if a.get(meta, metaFound) == nil {
+	if a.Get(table.Meta, table.MetaFound) == nil {
 		return fmt.Errorf("%w: %v command before the cluster was bootstrapped", ErrUnusable, a.Type)
 	}
 	e := &command.Event{Id: a.deriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code),
@@ -280,10 +274,10 @@ func (a *applier) recordRefusal(code Refusal) error {
 // caller numbers the event within the entry. The corrected rules use a counter instead, so that no two events
 // get the same id.
 func (a *applier) deriveEventID(n uint64) string {
-	if a.corrected {
+	if a.Corrected {
 		n = a.eventIDs
 		a.eventIDs++
 	}
-	sum := sha256.Sum256([]byte(a.Id + uint64Key(a.entry.Index) + uint64Key(n)))
+	sum := sha256.Sum256([]byte(a.Id + table.Uint64Key(a.entry.Index) + table.Uint64Key(n)))
 	return fmt.Sprintf("evt_%x", sum[:16])
 }

@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Fault reports that applying an entry failed: the code panicked, or returned an error that is neither a
@@ -55,18 +57,11 @@ func (s *State) ReplayWith(entries []Entry, applied func(*command.Answer)) error
 	}
 }
 
-// danglingRefError is the error for a row that refers to a missing row. The cause can be a defect in the
-// rules as well as damage.
-type danglingRefError struct{ error }
-
-// Is makes the error match ErrUnusable for readers, which cannot consult other nodes.
-func (danglingRefError) Is(target error) bool { return target == ErrUnusable }
-
 // isFault reports whether an error from applying a command may occur on every node. That excludes a row that
 // does not decode, a failing disk and a command from a newer release.
 func isFault(err error) bool {
 	var r refusalError
-	var d danglingRefError
+	var d db.DanglingRefError
 	switch {
 	case err == nil, errors.As(err, &r), errors.Is(err, command.ErrUnknown):
 		return false
@@ -82,22 +77,22 @@ func (a *applier) runRecovering(do func() error) (err error) {
 	defer func() {
 		switch p := recover(); {
 		case p == nil:
-		case isDamagePanic(p):
+		case db.IsDamagePanic(p):
 			err = fmt.Errorf("%w: %w: %v", ErrUnusable, ErrDamaged, p)
 		default:
 			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
-	from := a.writeCount()
+	from := a.WriteCount()
 	if err := do(); err != nil {
 		return err
 	}
-	return a.checkKeys(from)
+	return a.CheckKeys(from)
 }
 
 // faultKey returns the key of a fault's record in the meta table. Records are never deleted, because a node
 // that reaches the entry later, however late, asks the other nodes for the record.
-func faultKey(index uint64) []byte { return key("fault", uint64Key(index)) }
+func faultKey(index uint64) []byte { return table.Key("fault", table.Uint64Key(index)) }
 
 // FaultRecord describes a fault that the cluster has accepted.
 type FaultRecord struct {
@@ -113,14 +108,14 @@ const faultRecordSize = 32 + 8 + 8 + 4
 func (a *applier) recordFault(f *Fault) {
 	b := append([]byte(nil), f.Digest[:]...)
 	b = binary.BigEndian.AppendUint64(b, uint64(a.monotonicTime()))
-	b = binary.BigEndian.AppendUint64(b, metaUint64(a, metaVersion))
-	a.put(meta, faultKey(f.Index), binary.BigEndian.AppendUint32(b, uint32(f.Type)))
+	b = binary.BigEndian.AppendUint64(b, db.MetaUint64(a, table.MetaVersion))
+	a.Put(table.Meta, faultKey(f.Index), binary.BigEndian.AppendUint32(b, uint32(f.Type)))
 }
 
 func decodeFault(k, b []byte) (*FaultRecord, error) {
-	index, ok := parseKeyNumber(k, len(tenantPrefix("fault")))
+	index, ok := table.ParseKeyNumber(k, len(table.TenantPrefix("fault")))
 	if !ok || len(b) != faultRecordSize {
-		return nil, corruptRowError(meta, k, errors.New("invalid fault record"))
+		return nil, db.CorruptRowError(table.Meta, k, errors.New("invalid fault record"))
 	}
 	return &FaultRecord{Index: index, Digest: [32]byte(b), AtNs: int64(binary.BigEndian.Uint64(b[32:])),
 		Version: binary.BigEndian.Uint64(b[40:]), Type: command.Type(binary.BigEndian.Uint32(b[48:]))}, nil
@@ -128,7 +123,7 @@ func decodeFault(k, b []byte) (*FaultRecord, error) {
 
 // Fault returns the record of the fault at an entry. Error: ErrNotFound.
 func (v *View) Fault(index uint64) (*FaultRecord, error) {
-	b := v.get(meta, faultKey(index))
+	b := v.Get(table.Meta, faultKey(index))
 	if b == nil {
 		return nil, ErrNotFound
 	}
@@ -137,9 +132,9 @@ func (v *View) Fault(index uint64) (*FaultRecord, error) {
 
 // LastFault returns the record of the most recent fault. Error: ErrNotFound.
 func (v *View) LastFault() (*FaultRecord, error) {
-	k := v.lastKey(meta, "fault")
+	k := v.LastKey(table.Meta, "fault")
 	if k == nil {
 		return nil, ErrNotFound
 	}
-	return decodeFault(k, v.get(meta, k))
+	return decodeFault(k, v.Get(table.Meta, k))
 }

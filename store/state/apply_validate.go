@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // maxName limits the length of a part of a row key. Ids have 30 bytes, and blob names and blind indexes 64.
@@ -48,7 +50,7 @@ func (a *applier) isLiveSubject(subject string) (bool, error) {
 	if subject == "" {
 		return false, nil
 	}
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, subject))
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}

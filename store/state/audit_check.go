@@ -10,6 +10,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // anchorRecord is the size and root of another log, as recorded in the system log.
@@ -48,11 +50,11 @@ type logChecker struct {
 // checkLog checks the leaves, tree and anchors of one epoch of an audit log. It returns the anchors that the
 // log itself contains, keyed by the anchored log's row name.
 func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]anchorRecord, error) {
-	head, err := load[command.Head](c, heads, key(name))
+	head, err := db.Load[command.Head](c, table.Heads, table.Key(name))
 	if errors.Is(err, ErrNotFound) {
 		head = &command.Head{}
 	} else if err != nil {
-		return nil, c.addFinding("row", describeRow(heads, key(name)), "the log head cannot be read: %v", err)
+		return nil, c.addFinding("row", table.DescribeRow(table.Heads, table.Key(name)), "the log head cannot be read: %v", err)
 	}
 	l := &logChecker{checker: c, name: name, dropped: head.Sealed, anchors: map[string][]anchorRecord{}}
 	if l.origin, err = logOrigin(c, name); err != nil {
@@ -61,14 +63,14 @@ func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]an
 	if err := l.checkSegments(head.Sealed); err != nil {
 		return nil, err
 	}
-	prefix := tenantPrefix(name)
-	err = c.eachRow(leaves, prefix, func(k, v []byte) error {
-		seq, ok := parseKeyNumber(k, len(prefix))
+	prefix := table.TenantPrefix(name)
+	err = c.eachRow(table.Leaves, prefix, func(k, v []byte) error {
+		seq, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok || seq >= head.Size {
-			return c.addFinding("log", describeRow(leaves, k), "leaf is beyond the log's size of %d", head.Size)
+			return c.addFinding("log", table.DescribeRow(table.Leaves, k), "leaf is beyond the log's size of %d", head.Size)
 		}
 		if seq < head.Sealed {
-			return c.addFinding("log", describeRow(leaves, k), "leaf is still in the state although the first %d leaves were sealed", head.Sealed)
+			return c.addFinding("log", table.DescribeRow(table.Leaves, k), "leaf is still in the state although the first %d leaves were sealed", head.Sealed)
 		}
 		for ; l.next < seq; l.next++ {
 			if err := l.reportMissingLeaf(); err != nil {
@@ -99,13 +101,13 @@ func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]an
 }
 
 func (l *logChecker) checkCosignatures(size uint64) error {
-	return l.eachRow(cosignatures, tenantPrefix(l.name), func(k, v []byte) error {
+	return l.eachRow(table.Cosignatures, table.TenantPrefix(l.name), func(k, v []byte) error {
 		c := &command.Cosignature{}
-		if ok, err := l.decode(cosignatures, k, v, c); !ok {
+		if ok, err := l.decode(table.Cosignatures, k, v, c); !ok {
 			return err
 		}
 		ok := c.Size <= size && string(cosignatureKey(l.name, c)) == string(k)
-		return l.expect(ok, "log", describeRow(cosignatures, k), "cosignature does not match its key, or is beyond the log's size of %d", size)
+		return l.expect(ok, "log", table.DescribeRow(table.Cosignatures, k), "cosignature does not match its key, or is beyond the log's size of %d", size)
 	})
 }
 
@@ -237,15 +239,15 @@ func (l *logChecker) checkTreeHashes(seq uint64, leaf tlog.Hash) error {
 }
 
 func (l *logChecker) checkStrayHashes(head *command.Head) error {
-	prefix := tenantPrefix(l.name)
-	return l.eachRow(hashes, prefix, func(k, _ []byte) error {
-		index, ok := parseKeyNumber(k, len(prefix))
+	prefix := table.TenantPrefix(l.name)
+	return l.eachRow(table.Hashes, prefix, func(k, _ []byte) error {
+		index, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok || index >= uint64(tlog.StoredHashCount(int64(head.Size))) {
-			return l.addFinding("log", describeRow(hashes, k), "hash is beyond the %d leaves of the log", head.Size)
+			return l.addFinding("log", table.DescribeRow(table.Hashes, k), "hash is beyond the %d leaves of the log", head.Size)
 		}
 		level, n := tlog.SplitStoredHashIndex(int64(index))
 		if level < segment.Height && uint64(n+1)<<level <= head.Sealed {
-			return l.addFinding("log", describeRow(hashes, k), "hash is still in the state although its leaves are sealed")
+			return l.addFinding("log", table.DescribeRow(table.Hashes, k), "hash is still in the state although its leaves are sealed")
 		}
 		return nil
 	})

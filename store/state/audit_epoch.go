@@ -11,6 +11,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // An audit log has epochs. After a recovery or restore it continues as a new log with a different origin,
@@ -41,9 +43,9 @@ func parseLogRowName(row string) (log string, epoch uint64, ok bool) {
 
 // resolveLogRow returns the row name for a log name. It uses the epoch in the name, or the current epoch if
 // the name has none.
-func resolveLogRow(r reader, log string) string {
+func resolveLogRow(r db.Reader, log string) string {
 	if !strings.Contains(log, "/") {
-		return logRowName(log, metaUint64(r, metaEpoch))
+		return logRowName(log, db.MetaUint64(r, table.MetaEpoch))
 	}
 	if importedLogCluster(log) != "" {
 		return log
@@ -53,14 +55,14 @@ func resolveLogRow(r reader, log string) string {
 }
 
 // logOrigin returns the origin, the permanent name, of the log stored under row.
-func logOrigin(r reader, row string) (string, error) {
-	f, _ := load[command.Found](r, meta, metaFound) // originOf reports a nil record
+func logOrigin(r db.Reader, row string) (string, error) {
+	f, _ := db.Load[command.Found](r, table.Meta, table.MetaFound) // originOf reports a nil record
 	return originOf(f, row)
 }
 
 // logOrigin is like the function logOrigin, but does not decode the bootstrap record for every event.
 func (a *applier) logOrigin(row string) (string, error) {
-	f, _ := loadShared[command.Found](&a.tx, meta, metaFound) // originOf reports a nil record
+	f, _ := db.LoadShared[command.Found](&a.Tx, table.Meta, table.MetaFound) // originOf reports a nil record
 	return originOf(f, row)
 }
 
@@ -79,7 +81,7 @@ func originOf(f *command.Found, row string) (string, error) {
 // startEpoch closes all audit logs. The first leaf of each successor records where the old log ended. Members
 // on an earlier release cannot continue past this entry.
 func (a *applier) startEpoch(p *command.StartEpoch) error {
-	epoch := metaUint64(a, metaEpoch)
+	epoch := db.MetaUint64(a, table.MetaEpoch)
 	if a.Tenant != "" || p.Epoch != epoch+1 || p.Reason == "" {
 		return refuse(Malformed)
 	}
@@ -91,11 +93,11 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 		beyond[s.Log] = s
 	}
 	logs := []string{audit.System}
-	a.scan(tenants, nil, nil, func(k, _ []byte) bool {
+	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		logs = append(logs, string(k))
 		return true
 	})
-	a.put(meta, metaEpoch, binary.BigEndian.AppendUint64(nil, p.Epoch))
+	a.Put(table.Meta, table.MetaEpoch, binary.BigEndian.AppendUint64(nil, p.Epoch))
 	if err := a.raiseVersion(command.MinVersion(a.Type)); err != nil {
 		return err
 	}
@@ -104,8 +106,8 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 			return err
 		}
 	}
-	if p.Reason != QuorumLost && a.get(meta, metaRollback) != nil { // a recovery brings nothing back
-		a.del(meta, metaRollback)
+	if p.Reason != QuorumLost && a.Get(table.Meta, table.MetaRollback) != nil { // a recovery brings nothing back
+		a.Del(table.Meta, table.MetaRollback)
 	}
 	a.answer.Id = strconv.FormatUint(p.Epoch, 10)
 	return a.detachTier(p.Reason)
@@ -113,12 +115,12 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 
 // raiseVersion raises the active version. Members that continue must support it.
 func (a *applier) raiseVersion(version uint32) error {
-	a.activateVersion(max(metaUint64(a, metaVersion), uint64(version)))
+	a.activateVersion(max(db.MetaUint64(a, table.MetaVersion), uint64(version)))
 	present, err := a.currentMembers()
 	for _, m := range present {
 		if m.Commands < version && err == nil {
 			m.Commands = version
-			err = a.store(members, key(m.Id), m)
+			err = a.Store(table.Members, table.Key(m.Id), m)
 		}
 	}
 	return err
@@ -126,7 +128,7 @@ func (a *applier) raiseVersion(version uint32) error {
 
 // logEpochStart writes the first event of a log in the new epoch, unless the closed log had no events.
 func (a *applier) logEpochStart(log, closed, reason string, beyond *command.Signed, n uint64) error {
-	if a.get(heads, key(closed)) == nil && beyond == nil {
+	if a.Get(table.Heads, table.Key(closed)) == nil && beyond == nil {
 		return nil
 	}
 	before, err := logOrigin(a, closed)
@@ -134,8 +136,8 @@ func (a *applier) logEpochStart(log, closed, reason string, beyond *command.Sign
 		return err
 	}
 	facts := map[string]string{"origin": before, "size": "0"}
-	if a.get(heads, key(closed)) != nil {
-		head, err := load[command.Head](a, heads, key(closed))
+	if a.Get(table.Heads, table.Key(closed)) != nil {
+		head, err := db.Load[command.Head](a, table.Heads, table.Key(closed))
 		if err != nil {
 			return err
 		}
@@ -157,7 +159,7 @@ func (a *applier) logEpochStart(log, closed, reason string, beyond *command.Sign
 }
 
 // Epoch returns the current epoch of the audit logs.
-func (v *View) Epoch() uint64 { return metaUint64(v, metaEpoch) }
+func (v *View) Epoch() uint64 { return db.MetaUint64(v, table.MetaEpoch) }
 
 // Logs returns the names of the system log and the tenants' logs in the current epoch.
 func (v *View) Logs() ([]string, error) {
@@ -178,7 +180,7 @@ func (v *View) AllLogs() ([]string, error) {
 	all := logs
 	for epoch := uint64(1); epoch < v.Epoch(); epoch++ {
 		for _, log := range logs {
-			if v.get(heads, key(logRowName(log, epoch))) != nil {
+			if v.Get(table.Heads, table.Key(logRowName(log, epoch))) != nil {
 				all = append(all, EpochLogName(log, epoch))
 			}
 		}

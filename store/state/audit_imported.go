@@ -11,6 +11,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // An imported tenant brings its audit logs along, closed and with the origins that they had. Their rows are named
@@ -54,23 +56,23 @@ func importedLogNames(t *command.Tenant) (names []string) {
 
 // ImportedLogs returns the logs that a tenant has brought from other clusters, the oldest first. The system log has none.
 func (v *View) ImportedLogs(log string) ([]*command.ImportedLog, error) {
-	t, err := loadOptional[command.Tenant](v, tenants, key(log))
+	t, err := db.LoadOptional[command.Tenant](v, table.Tenants, table.Key(log))
 	return t.GetImported().GetLogs(), err
 }
 
 // continueImportedLogs anchors a tenant's imported logs in the system log, and makes the command's event say how the
 // last of them ended, as the first event of an epoch does.
 func (a *applier) continueImportedLogs(t *command.Tenant) error {
-	own, err := loadShared[command.Found](&a.tx, meta, metaFound)
+	own, err := db.LoadShared[command.Found](&a.Tx, table.Meta, table.MetaFound)
 	if err != nil {
 		return err
 	}
 	for i, log := range importedLogNames(t) {
-		head, err := load[command.Head](a, heads, key(log))
+		head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return err
 		}
-		if rowTenant(heads, key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 || head.Size > audit.MaxSize ||
+		if table.RowTenant(table.Heads, table.Key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 || head.Size > audit.MaxSize ||
 			head.Anchored+head.Sealed != 0 {
 			return refuse(Malformed)
 		}
@@ -92,14 +94,14 @@ func (a *applier) continueImportedLogs(t *command.Tenant) error {
 func (c *checker) isKnownLog(row string) bool {
 	log, epoch, ok := parseLogRowName(row)
 	if importedLogCluster(row) != "" {
-		return slices.Contains(importedLogNames(loadOrNil[command.Tenant](c, tenants, log)), row)
+		return slices.Contains(importedLogNames(loadOrNil[command.Tenant](c, table.Tenants, log)), row)
 	}
-	return ok && epoch <= metaUint64(c, metaEpoch)
+	return ok && epoch <= db.MetaUint64(c, table.MetaEpoch)
 }
 
 // setSegmentHome tells the segment store which logs are this cluster's own, once that is known.
-func (s *State) setSegmentHome(r *tableReader) {
-	if f, err := load[command.Found](r, meta, metaFound); err == nil {
+func (s *State) setSegmentHome(r *db.Tables) {
+	if f, err := db.Load[command.Found](r, table.Meta, table.MetaFound); err == nil {
 		s.segments.SetHome(f.Cluster)
 	}
 }

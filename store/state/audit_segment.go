@@ -11,6 +11,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxLeavesPerSeal limits the leaves that one entry deletes. With their hashes that is 12,000 rows, deleted
@@ -23,8 +25,8 @@ const MaxLeavesPerSeal = 4096
 // sealed.
 func (a *applier) sealSegment(p *command.SealSegment) error {
 	log := resolveLogRow(a, p.Log)
-	head, err := load[command.Head](a, heads, key(log))
-	if err != nil && a.get(heads, key(log)) == nil {
+	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
+	if err != nil && a.Get(table.Heads, table.Key(log)) == nil {
 		return refuse(Malformed)
 	}
 	if err != nil {
@@ -49,14 +51,14 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 		}
 	}
 	for seq := head.Sealed; seq < p.Until; seq++ {
-		a.del(leaves, key(log, uint64Key(seq)))
+		a.Del(table.Leaves, table.Key(log, table.Uint64Key(seq)))
 		first := uint64(tlog.StoredHashIndex(0, int64(seq)))
 		for level := range min(bits.TrailingZeros64(seq+1)+1, segment.Height) {
-			a.del(hashes, key(log, uint64Key(first+uint64(level))))
+			a.Del(table.Hashes, table.Key(log, table.Uint64Key(first+uint64(level))))
 		}
 	}
 	head.Sealed = p.Until
-	if err := a.store(heads, key(log), head); err != nil || p.Until < end {
+	if err := a.Store(table.Heads, table.Key(log), head); err != nil || p.Until < end {
 		return err
 	}
 	_, err = a.appendEvent(audit.System, &command.Event{
@@ -69,7 +71,7 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 // leafSource returns a reader for the leaves of a log that are stored in the state.
 func (a *applier) leafSource(log string) segment.LeafSource {
 	return func(seq int64) ([]byte, error) {
-		b := a.get(leaves, key(log, uint64Key(uint64(seq))))
+		b := a.Get(table.Leaves, table.Key(log, table.Uint64Key(uint64(seq))))
 		if b == nil {
 			return nil, fmt.Errorf("%w: leaf %d of log %s is missing", ErrUnusable, seq, log)
 		}
@@ -86,16 +88,16 @@ const maxCosignatures = 32
 func (a *applier) storeCosignature(p *command.Cosign) error {
 	c := p.Cosignature
 	log := resolveLogRow(a, a.logName())
-	head, err := load[command.Head](a, heads, key(log))
+	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if err != nil || c.GetSize() == 0 || c.Size > head.Size || c.Witness == "" || c.Line == "" {
 		return refuse(Malformed)
 	}
 	k := cosignatureKey(log, c)
-	if a.get(cosignatures, k) != nil {
+	if a.Get(table.Cosignatures, k) != nil {
 		return refuse(Exists)
 	}
 	n := 0
-	a.scan(cosignatures, key(log, uint64Key(c.Size)), nil, func(_, _ []byte) bool {
+	a.Scan(table.Cosignatures, table.Key(log, table.Uint64Key(c.Size)), nil, func(_, _ []byte) bool {
 		n++
 		return n < maxCosignatures
 	})
@@ -103,11 +105,11 @@ func (a *applier) storeCosignature(p *command.Cosign) error {
 		return refuse(Cosigned)
 	}
 	a.answer.Id = c.Witness
-	return a.store(cosignatures, k, c)
+	return a.Store(table.Cosignatures, k, c)
 }
 
 // cosignatureKey returns the key of a cosignature: log, size ‖ SHA-256 of the witness's key.
 func cosignatureKey(log string, c *command.Cosignature) []byte {
 	witness := sha256.Sum256([]byte(c.Witness))
-	return key(log, uint64Key(c.Size)+string(witness[:]))
+	return table.Key(log, table.Uint64Key(c.Size)+string(witness[:]))
 }

@@ -13,6 +13,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Log reads one audit log: recent leaves from the state, and sealed ones from their files without holding the
@@ -54,7 +56,7 @@ func (v *View) Head(log string) (LogHead, error) {
 	if err != nil {
 		return LogHead{}, err
 	}
-	row, err := load[command.Head](v, heads, key(log))
+	row, err := db.Load[command.Head](v, table.Heads, table.Key(log))
 	if errors.Is(err, ErrNotFound) {
 		row, err = &command.Head{}, nil
 	}
@@ -92,7 +94,7 @@ func (l *Log) Leaf(seq int64) (leaf []byte, err error) {
 
 // leaf returns a copy of a leaf that is stored in the state.
 func (v *View) leaf(log string, seq int64) ([]byte, error) {
-	b := v.get(leaves, key(resolveLogRow(v, log), uint64Key(uint64(seq))))
+	b := v.Get(table.Leaves, table.Key(resolveLogRow(v, log), table.Uint64Key(uint64(seq))))
 	if b == nil {
 		return nil, fmt.Errorf("%w: leaf %d of log %s is missing", ErrUnusable, seq, log)
 	}
@@ -245,9 +247,9 @@ func (l *Log) WriteSegment(ctx context.Context, n int64) error {
 func (v *View) Cosignatures(log string, size int64) ([]*command.Cosignature, error) {
 	var all []*command.Cosignature
 	var err error
-	v.scan(cosignatures, key(resolveLogRow(v, log), uint64Key(uint64(size))), nil, func(k, _ []byte) bool {
+	v.Scan(table.Cosignatures, table.Key(resolveLogRow(v, log), table.Uint64Key(uint64(size))), nil, func(k, _ []byte) bool {
 		var c *command.Cosignature
-		if c, err = load[command.Cosignature](v, cosignatures, k); err == nil {
+		if c, err = db.Load[command.Cosignature](v, table.Cosignatures, k); err == nil {
 			all = append(all, c)
 		}
 		return err == nil
@@ -258,7 +260,7 @@ func (v *View) Cosignatures(log string, size int64) ([]*command.Cosignature, err
 // Openings returns the openings of an event's personal values, sealed under the subject's key. It returns
 // ErrNotFound if there are none or the subject was erased.
 func (v *View) Openings(tenant, subject, log string, seq int64) ([]byte, error) {
-	b := v.get(openings, key(tenant, subject, resolveLogRow(v, log), uint64Key(uint64(seq))))
+	b := v.Get(table.Openings, table.Key(tenant, subject, resolveLogRow(v, log), table.Uint64Key(uint64(seq))))
 	if b == nil {
 		return nil, ErrNotFound
 	}
@@ -316,7 +318,7 @@ func (l *Log) ImportSegment(n int64, r io.Reader) error {
 // it, or 0. Earlier leaves may carry a later time, but were written before it.
 func (l *Log) FirstAfterReset(at audit.Time) (int64, error) {
 	head, err := Read(l.state, func(v *View) (*command.Head, error) {
-		return loadOptional[command.Head](v, heads, key(resolveLogRow(v, l.name)))
+		return db.LoadOptional[command.Head](v, table.Heads, table.Key(resolveLogRow(v, l.name)))
 	})
 	for _, seq := range slices.Backward(head.GetTimeResets()) {
 		b, err := l.Leaf(seq)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxProbeChanges limits the changes in one report of the availability probe, and so the rows that it adds.
@@ -14,12 +16,6 @@ const MaxProbeChanges = 32
 
 // sinceAvailability is the version from which the state records outages.
 const sinceAvailability = 5
-
-// These names of rows in meta hold the period that the probe has covered, and each finished outage by its end.
-const (
-	metaProbed = "probed"
-	metaOutage = "outage"
-)
 
 // recordProbe extends the covered period to the command's time. Whatever the probe has not seen to be up is an
 // outage, so the time in which no node ran counts without anybody having to report it.
@@ -30,7 +26,7 @@ func (a *applier) recordProbe(p *command.Probe) error {
 	if len(p.ChangesNs) > MaxProbeChanges || !slices.IsSorted(p.ChangesNs) || len(p.ChangesNs) > 0 && p.ChangesNs[0] <= 0 {
 		return nil // a bad report must not stop the rest of a TICK
 	}
-	c, err := loadOptional[command.Probed](a, meta, key(metaProbed))
+	c, err := db.LoadOptional[command.Probed](a, table.Meta, table.Key(table.MetaProbed))
 	if err != nil {
 		return err
 	}
@@ -49,12 +45,12 @@ func (a *applier) recordProbe(p *command.Probe) error {
 			continue
 		}
 		if from > c.UpUntilNs {
-			a.put(meta, key(metaOutage, uint64Key(uint64(from))), []byte(uint64Key(uint64(c.UpUntilNs))))
+			a.Put(table.Meta, table.Key(table.MetaOutage, table.Uint64Key(uint64(from))), []byte(table.Uint64Key(uint64(c.UpUntilNs))))
 		}
 		c.UntilNs, c.UpUntilNs = to, to
 	}
 	c.UntilNs = max(c.UntilNs, a.ProposedAtNs)
-	return a.store(meta, key(metaProbed), c)
+	return a.Store(table.Meta, table.Key(table.MetaProbed), c)
 }
 
 // Availability says for how much of a period the cluster could not take verifications.
@@ -75,7 +71,7 @@ func (a Availability) Share() (share float64, measured bool) {
 
 // Availability returns the cluster's availability between two times, in Unix nanoseconds.
 func (v *View) Availability(fromNs, toNs int64) (out Availability, err error) {
-	c, err := loadOptional[command.Probed](v, meta, key(metaProbed))
+	c, err := db.LoadOptional[command.Probed](v, table.Meta, table.Key(table.MetaProbed))
 	if c == nil {
 		return out, err
 	}
@@ -88,10 +84,10 @@ func (v *View) Availability(fromNs, toNs int64) (out Availability, err error) {
 			out.Down, out.Outages, out.Longest = out.Down+down, out.Outages+1, max(out.Longest, down)
 		}
 	}
-	prefix := tenantPrefix(metaOutage)
-	v.scan(meta, prefix, key(metaOutage, uint64Key(uint64(fromNs))), func(k, row []byte) bool {
+	prefix := table.TenantPrefix(table.MetaOutage)
+	v.Scan(table.Meta, prefix, table.Key(table.MetaOutage, table.Uint64Key(uint64(fromNs))), func(k, row []byte) bool {
 		if len(k) != len(prefix)+8 || len(row) != 8 {
-			err = corruptRowError(meta, k, errors.New("invalid outage record"))
+			err = db.CorruptRowError(table.Meta, k, errors.New("invalid outage record"))
 			return false
 		}
 		start := int64(binary.BigEndian.Uint64(row))
@@ -104,6 +100,6 @@ func (v *View) Availability(fromNs, toNs int64) (out Availability, err error) {
 
 // ProbedUntil returns the time up to which the availability is recorded, or 0. A probe can forget what is older.
 func (v *View) ProbedUntil() int64 {
-	c, _ := load[command.Probed](v, meta, key(metaProbed)) // Availability reports a damaged row
+	c, _ := db.Load[command.Probed](v, table.Meta, table.Key(table.MetaProbed)) // Availability reports a damaged row
 	return c.GetUntilNs()
 }

@@ -5,12 +5,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
-)
-
-var (
-	metaBackup         = []byte(BackupRow)
-	metaSecondBackup   = []byte(SecondBackupRow)
-	metaRetiredBackups = []byte("retired_backups")
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -60,16 +56,16 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 			return refuse(Malformed)
 		}
 		a.answer.Id = BackupID
-		return a.store(meta, metaBackup, p.Backup)
+		return a.Store(table.Meta, table.MetaBackup, p.Backup)
 	}
 	both, err := loadBackups(a)
 	if err != nil {
 		return err
 	}
 	before := both.keyTargets()
-	slot, row := 0, metaBackup
+	slot, row := 0, table.MetaBackup
 	if p.Second {
-		slot, row = 1, metaSecondBackup
+		slot, row = 1, table.MetaSecondBackup
 	}
 	switch {
 	case p.Disable && p.Backup == nil && both[slot] != nil:
@@ -97,10 +93,10 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 	if p.SameAs != "" {
 		after = append(after, p.SameAs)
 		if !p.Second && both[1].GetKeys() == p.SameAs && both[1].EnabledNs == 0 { // the second backup has become the first
-			a.del(meta, metaSecondBackup)
+			a.Del(table.Meta, table.MetaSecondBackup)
 		}
 	}
-	return errors.Join(a.store(meta, row, both[slot]), a.retireBackups(before, after))
+	return errors.Join(a.Store(table.Meta, row, both[slot]), a.retireBackups(before, after))
 }
 
 // retireBackups adds the key targets that are no longer written to the retired list, and removes those that
@@ -115,10 +111,10 @@ func (a *applier) retireBackups(before, after []string) error {
 	}
 	all = slices.DeleteFunc(all, func(r *command.RetiredBackup) bool { return slices.Contains(after, r.Keys) })
 	if len(all) == 0 {
-		a.del(meta, metaRetiredBackups)
+		a.Del(table.Meta, table.MetaRetiredBackups)
 		return nil
 	}
-	return a.store(meta, metaRetiredBackups, &command.RetiredBackups{All: all[max(0, len(all)-maxRetired):]})
+	return a.Store(table.Meta, table.MetaRetiredBackups, &command.RetiredBackups{All: all[max(0, len(all)-maxRetired):]})
 }
 
 func isValidBackup(b *command.Backup) bool {
@@ -127,17 +123,17 @@ func isValidBackup(b *command.Backup) bool {
 	return named(b.GetTarget()) && named(b.GetKeys()) && b.Target != b.Keys && sized(b.Key) && sized(b.Receiver) && len(b.Access) <= maxAccess
 }
 
-func loadBackups(r reader) (both Backups, err error) {
-	for i, row := range [][]byte{metaBackup, metaSecondBackup} {
-		if both[i], err = load[command.Backup](r, meta, row); err != nil && !errors.Is(err, ErrNotFound) {
+func loadBackups(r db.Reader) (both Backups, err error) {
+	for i, row := range [][]byte{table.MetaBackup, table.MetaSecondBackup} {
+		if both[i], err = db.Load[command.Backup](r, table.Meta, row); err != nil && !errors.Is(err, ErrNotFound) {
 			return Backups{}, err
 		}
 	}
 	return both, nil
 }
 
-func loadRetiredBackups(r reader) ([]*command.RetiredBackup, error) {
-	row, err := load[command.RetiredBackups](r, meta, metaRetiredBackups)
+func loadRetiredBackups(r db.Reader) ([]*command.RetiredBackup, error) {
+	row, err := db.Load[command.RetiredBackups](r, table.Meta, table.MetaRetiredBackups)
 	if errors.Is(err, ErrNotFound) {
 		return nil, nil
 	}

@@ -7,13 +7,13 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Whoever has a backup and its recovery secret can read the data of all tenants. So if any tenant requires a second
 // person for its changes, a new target or secret needs one too. The approval comes first and the change after it,
 // because preparing a backup already writes keys to the target.
-
-var metaBackupProposal = []byte("backup_proposal")
 
 // sinceBackupProposals is the version from which a change of the backup can need four eyes.
 const sinceBackupProposals = 6
@@ -23,7 +23,7 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 	if err := a.dropLapsedProposals(); err != nil {
 		return err
 	}
-	b, err := loadOptional[command.BackupProposal](a, meta, metaBackupProposal)
+	b, err := db.LoadOptional[command.BackupProposal](a, table.Meta, table.MetaBackupProposal)
 	if err != nil {
 		return err
 	}
@@ -49,10 +49,10 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 	e.Action, e.ObjectType, e.ObjectId, a.answer.Id = string(action), "backup", b.Id, b.Id
 	addFact(e, "proposed_by", b.By.GetId())
 	if action == audit.ConfigReject {
-		a.del(meta, metaBackupProposal)
+		a.Del(table.Meta, table.MetaBackupProposal)
 		return nil
 	}
-	return a.store(meta, metaBackupProposal, b)
+	return a.Store(table.Meta, table.MetaBackupProposal, b)
 }
 
 // useBackupApproval refuses a change of a backup that needs an approval and has none. both holds the backups after the
@@ -75,7 +75,7 @@ func (a *applier) useBackupApproval(old, next *command.Backup, both Backups) err
 	addFact(a.Events[0], "approved_by", b.ApprovedBy.GetId())
 	awaitsSecret := func(o *command.Backup) bool { return o.GetEnabledNs() != 0 && !bytes.Equal(o.Receiver, next.Receiver) }
 	if b.Target != "" || !slices.ContainsFunc(both[:], awaitsSecret) { // one approval changes the secret of both backups
-		a.del(meta, metaBackupProposal)
+		a.Del(table.Meta, table.MetaBackupProposal)
 	}
 	return nil
 }
@@ -94,14 +94,14 @@ func IsSameBackupChange(b, change *command.BackupProposal) bool {
 // BackupNeedsApproval reports whether a tenant with real customers requires a second person for its changes.
 func (v *View) BackupNeedsApproval() (bool, error) { return backupNeedsApproval(v) }
 
-func backupNeedsApproval(r scanner) (needed bool, err error) {
-	if metaUint64(r, metaVersion) < sinceBackupProposals {
+func backupNeedsApproval(r db.Scanner) (needed bool, err error) {
+	if db.MetaUint64(r, table.MetaVersion) < sinceBackupProposals {
 		return false, nil
 	}
-	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
-		t, err1 := load[command.Tenant](r, tenants, k)
-		s, err2 := loadOptional[command.Standing](r, policyStatuses, key(string(k), Settings))
-		p, err3 := loadOptional[command.Policy](r, policies, policyKey(string(k), Settings, s.GetNumber()))
+	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
+		t, err1 := db.Load[command.Tenant](r, table.Tenants, k)
+		s, err2 := db.LoadOptional[command.Standing](r, table.PolicyStatuses, table.Key(string(k), Settings))
+		p, err3 := db.LoadOptional[command.Policy](r, table.Policies, policyKey(string(k), Settings, s.GetNumber()))
 		needed, err = p.GetSecond() && t.GetTest() == "" && t.GetDeletion() == nil, cmp.Or(err1, err2, err3)
 		return err == nil && !needed
 	})
@@ -113,8 +113,8 @@ func (v *View) BackupProposal(ns int64) (*command.BackupProposal, error) {
 	return loadBackupProposal(v, max(ns, v.Time()))
 }
 
-func loadBackupProposal(r reader, ns int64) (*command.BackupProposal, error) {
-	b, err := loadOptional[command.BackupProposal](r, meta, metaBackupProposal)
+func loadBackupProposal(r db.Reader, ns int64) (*command.BackupProposal, error) {
+	b, err := db.LoadOptional[command.BackupProposal](r, table.Meta, table.MetaBackupProposal)
 	if b == nil {
 		return nil, err
 	}

@@ -10,6 +10,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceCases is the version from which a session in review has a case. Before it, nobody is assigned to
@@ -63,13 +65,15 @@ func CaseID(session string) string { return id.WithKind(id.Case, session) }
 
 // monotonicTime returns the command time, which never goes backwards, so that a lease expires on all nodes at
 // once.
-func (a *applier) monotonicTime() int64 { return max(a.ProposedAtNs, int64(metaUint64(a, metaTime))) }
+func (a *applier) monotonicTime() int64 {
+	return max(a.ProposedAtNs, int64(db.MetaUint64(a, table.MetaTime)))
+}
 
 // loadCase returns the case of a session of the command's tenant.
 func (a *applier) loadCase(session string) (*command.Case, error) {
-	c, err := load[command.Case](a, cases, key(a.Tenant, session))
+	c, err := db.Load[command.Case](a, table.Cases, table.Key(a.Tenant, session))
 	if errors.Is(err, ErrNotFound) {
-		if s, err := load[command.Session](a, sessions, key(a.Tenant, session)); err == nil && s.State == Erased {
+		if s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, session)); err == nil && s.State == Erased {
 			return nil, refuse(SubjectErased)
 		}
 		return nil, refuse(NoCase)
@@ -98,7 +102,7 @@ func (a *applier) loadClaimedCase(session string) (*command.Case, error) {
 func (a *applier) isClaimed(c *command.Case) bool { return c.LeaseNs > a.monotonicTime() }
 
 func (a *applier) saveCase(c *command.Case) error {
-	return a.store(cases, key(c.Tenant, c.Session), c)
+	return a.Store(table.Cases, table.Key(c.Tenant, c.Session), c)
 }
 
 func (a *applier) claimCase(p *command.ClaimCase) error {
@@ -128,7 +132,7 @@ func (a *applier) claimCase(p *command.ClaimCase) error {
 	}
 	a.releaseClaim(c)
 	c.Holder, c.LeaseNs = a.Actor, a.monotonicTime()+int64(ClaimLease)
-	a.put(claims, claimKey(c), []byte(c.Holder.Id))
+	a.Put(table.Claims, claimKey(c), []byte(c.Holder.Id))
 	a.answer.Id = CaseID(c.Session)
 	for _, e := range a.Events { // the proposer may not have known which case it would get
 		e.ObjectType, e.ObjectId, e.Subject = "case", a.answer.Id, c.Subject
@@ -163,15 +167,15 @@ func (a *applier) findClaimableCase(p *command.ClaimCase) (*command.Case, error)
 func (a *applier) mostUrgentCase(queueNames []string) (first *command.Case, err error) {
 	var place []byte
 	for _, queueName := range queueNames {
-		prefix := append(key(a.Tenant, queueName), 0)
-		a.scan(queue, prefix, nil, func(k, _ []byte) bool {
+		prefix := append(table.Key(a.Tenant, queueName), 0)
+		a.Scan(table.Queue, prefix, nil, func(k, _ []byte) bool {
 			at := k[len(prefix):]
 			if first != nil && bytes.Compare(at, place) >= 0 {
 				return false
 			}
 			var c *command.Case
-			if c, err = load[command.Case](a, cases, key(a.Tenant, sessionAtPosition(at))); err != nil {
-				err = corruptRowError(queue, k, err)
+			if c, err = db.Load[command.Case](a, table.Cases, table.Key(a.Tenant, sessionAtPosition(at))); err != nil {
+				err = db.CorruptRowError(table.Queue, k, err)
 				return false
 			}
 			if a.isClaimed(c) || a.isKeptForAnother(c) {
@@ -251,10 +255,10 @@ const sinceDoubtedApprovals = 6
 
 // loadDecidedCase is loadCase, but treats a decision by the rules as a decided case of compliance.
 func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
-	if !a.isVersionActive(sinceDoubtedApprovals) || a.get(cases, key(a.Tenant, session)) != nil {
+	if !a.isVersionActive(sinceDoubtedApprovals) || a.Get(table.Cases, table.Key(a.Tenant, session)) != nil {
 		return a.loadCase(session)
 	}
-	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, session))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
 	if err != nil {
 		return nil, err
 	}
@@ -262,8 +266,8 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	keepsFinding := s.GetAlertsOf() != "" && original == nil && a.get(findings, findingKey(s)) != nil // so that it can still be appealed
-	keepsFinding = keepsFinding || (IsApplication(s) && a.get(findings, findingKey(s)) != nil)
+	keepsFinding := s.GetAlertsOf() != "" && original == nil && a.Get(table.Findings, findingKey(s)) != nil // so that it can still be appealed
+	keepsFinding = keepsFinding || (IsApplication(s) && a.Get(table.Findings, findingKey(s)) != nil)
 	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding && !(IsImported(s) && s.State == Monitored) {
 		return a.loadCase(session) // which says why there is none
 	}
@@ -300,9 +304,9 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	if len(c.Steps) >= maxSteps {
 		return refuse(TooManySteps)
 	}
-	s, err := load[command.Session](a, sessions, key(a.Tenant, p.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	if err != nil {
-		return corruptRowError(sessions, key(a.Tenant, p.Session), err)
+		return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, p.Session), err)
 	}
 	if p.Correction {
 		return a.openCorrection(c, s, p.Note)

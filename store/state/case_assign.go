@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxNotes limits the notes of a case. They are kept apart from its steps, so that they cannot use up maxSteps.
@@ -44,12 +46,12 @@ func (a *applier) isKeptForAnother(c *command.Case) bool {
 
 // hasAssigneeLeft reports whether a case's assignee was revoked or disabled, or may no longer work on its queue. The case
 // is then in the queue for everybody, without an entry that would have to find all such cases.
-func hasAssigneeLeft(r reader, c *command.Case) bool {
-	k := key(c.Tenant, c.Assignee)
-	if client, err := load[command.Client](r, clients, k); err == nil {
+func hasAssigneeLeft(r db.Reader, c *command.Case) bool {
+	k := table.Key(c.Tenant, c.Assignee)
+	if client, err := db.Load[command.Client](r, table.Clients, k); err == nil {
 		return client.RevokedNs != 0
 	}
-	u, err := load[command.User](r, users, k)
+	u, err := db.Load[command.User](r, table.Users, k)
 	return err == nil && (u.DisabledNs != 0 || !WorksOn(u.Roles, c.Desk))
 }
 

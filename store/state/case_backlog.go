@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"gatehouse/store/state/table"
 )
 
 // The labels of CountOtherDecisions say whether a case met its deadline. Earlier releases give none.
@@ -22,21 +24,21 @@ const (
 // or "" at the end. It reads single fields, because decoding the rows of a long queue takes seconds. branch costs another
 // read, and returns the label of the case's session, if any.
 func (v *View) EachQueued(tenant, queueName, after string, limit int, do func(openedNs, dueNs int64, branch func() string)) (next string) {
-	prefix := append(key(tenant, queueName), 0)
+	prefix := append(table.Key(tenant, queueName), 0)
 	from := append(prefix[:len(prefix):len(prefix)], after...)
 	if after != "" {
 		from = append(from, 0)
 	}
-	getCase, getSession := v.getNearby(cases), v.getNearby(sessions)
+	getCase, getSession := v.GetNearby(table.Cases), v.GetNearby(table.Sessions)
 	var row []byte
 	branch := func() string {
 		label, _ := protowire.ConsumeString(rawField(getSession(row), sessionBranchField))
 		return label
 	}
-	v.scan(queue, prefix, from, func(k, _ []byte) bool {
+	v.Scan(table.Queue, prefix, from, func(k, _ []byte) bool {
 		position := k[len(prefix):]
 		if session := sessionAtPosition(position); session != "" { // Check reports a malformed key
-			row = key(tenant, session)
+			row = table.Key(tenant, session)
 			opened, _ := protowire.ConsumeVarint(rawField(getCase(row), caseOpenedField))
 			do(int64(opened), int64(binary.BigEndian.Uint64(position[1:])), branch)
 		}

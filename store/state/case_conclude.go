@@ -6,18 +6,20 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // concludeCase ends a session with the reviewers' decision. An approved applicant becomes a customer.
 func (a *applier) concludeCase(c *command.Case, outcome string) error {
-	k := key(c.Tenant, c.Session)
-	s, err := load[command.Session](a, sessions, k)
+	k := table.Key(c.Tenant, c.Session)
+	s, err := db.Load[command.Session](a, table.Sessions, k)
 	if err != nil {
-		return corruptRowError(sessions, k, err)
+		return db.CorruptRowError(table.Sessions, k, err)
 	}
 	if outcome == Approved {
 		err = a.promoteToCustomer(s)
-	} else if a.corrected {
+	} else if a.Corrected {
 		err = a.restoreDeadlines(s)
 	}
 	if err != nil {
@@ -65,7 +67,7 @@ func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string
 
 // promoteToCustomer moves an applicant's face to the customers, if it is still stored.
 func (a *applier) promoteToCustomer(s *command.Session) error {
-	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
+	t, err := db.Load[command.Template](a, table.Templates, table.Key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Enrolled < firstApplicant {
 		return nil // expired, or not yet migrated and already in the right list
 	}
@@ -82,7 +84,7 @@ func (a *applier) promoteToCustomer(s *command.Session) error {
 
 // demoteToApplicant moves a customer's face back to the applicants.
 func (a *applier) demoteToApplicant(s *command.Session) error {
-	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
+	t, err := db.Load[command.Template](a, table.Templates, table.Key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Enrolled >= firstApplicant {
 		return nil
 	}
@@ -101,26 +103,23 @@ const MaxDecided = 500
 // sinceDecided is the version from which the state remembers them.
 const sinceDecided = 5
 
-// metaDecided names the rows in meta that count a tenant's decisions, and hold their sessions in a ring.
-const metaDecided = "decided"
-
 // rememberDecision adds a case that people have decided to the ring. Readers check each case, so nothing needs to be
 // removed when one is reopened, erased or rolled back.
 func (a *applier) rememberDecision(c *command.Case) {
 	if !a.isVersionActive(sinceDecided) || len(Votes(c)) == 0 {
 		return
 	}
-	n := metaUint64(a, key(metaDecided, c.Tenant))
-	a.put(meta, key(metaDecided, c.Tenant, uint64Key(n%MaxDecided)), []byte(c.Session))
-	a.put(meta, key(metaDecided, c.Tenant), []byte(uint64Key(n+1)))
+	n := db.MetaUint64(a, table.Key(table.MetaDecided, c.Tenant))
+	a.Put(table.Meta, table.Key(table.MetaDecided, c.Tenant, table.Uint64Key(n%MaxDecided)), []byte(c.Session))
+	a.Put(table.Meta, table.Key(table.MetaDecided, c.Tenant), []byte(table.Uint64Key(n+1)))
 }
 
 // DecidedCases returns those of the last MaxDecided decided cases that still are, the latest first.
 func (v *View) DecidedCases(tenant string) (all []*command.Case, err error) {
-	n := metaUint64(v, key(metaDecided, tenant))
+	n := db.MetaUint64(v, table.Key(table.MetaDecided, tenant))
 	for i := range min(n, MaxDecided) {
-		session := string(v.get(meta, key(metaDecided, tenant, uint64Key((n-1-i)%MaxDecided))))
-		c, err := loadOptional[command.Case](v, cases, key(tenant, session))
+		session := string(v.Get(table.Meta, table.Key(table.MetaDecided, tenant, table.Uint64Key((n-1-i)%MaxDecided))))
+		c, err := db.LoadOptional[command.Case](v, table.Cases, table.Key(tenant, session))
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,10 @@
 package state
 
-import "gatehouse/store/command"
+import (
+	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
+)
 
 // sinceScreenedApproval is the version from which the state machine itself refuses to
 // approve a case whose name was not screened.
@@ -17,7 +21,7 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if len(p.Identity) == 0 || len(p.Typed) == 0 || p.Screened == nil || (p.Triage == nil) != (p.Reason == "") {
 		return refuse(Malformed)
 	}
-	s, err := load[command.Session](a, sessions, key(a.Tenant, c.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, c.Session))
 	if err == nil && (IsMonitoring(s) || IsReauthentication(s)) {
 		return refuse(SessionClosed) // the next file would replace the typed identity, and a re-authentication has no document
 	}
@@ -27,7 +31,7 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if err := a.checkScreenedVersions(p.Screened); err != nil {
 		return err
 	}
-	if err := a.store(identities, key(a.Tenant, c.Session), &command.Identity{Sealed: p.Identity}); err != nil {
+	if err := a.Store(table.Identities, table.Key(a.Tenant, c.Session), &command.Identity{Sealed: p.Identity}); err != nil {
 		return err
 	}
 	if err := a.recordAlerts(c.Subject, c.Session, p.Alerts); err != nil {

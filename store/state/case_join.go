@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceJoinedCases is the version from which the screening hits of one person have one case. Each session in
@@ -65,16 +67,16 @@ func (v *View) Followers(tenant, session string) (ids []string, err error) {
 }
 
 // sessionsOfPerson returns the ids of the sessions of a subject and of the subjects linked to it.
-func sessionsOfPerson(r scanner, tenant, subject string) (ids []string) {
+func sessionsOfPerson(r db.Scanner, tenant, subject string) (ids []string) {
 	for _, one := range linkedSubjects(r, tenant, subject) {
 		ids = append(ids, sessionsOfSubject(r, tenant, one)...)
 	}
 	return ids
 }
 
-func sessionsOfSubject(r scanner, tenant, subject string) (ids []string) {
-	prefix := append(key(tenant, subject), 0)
-	r.scan(sessionsBySubject, prefix, nil, func(k, _ []byte) bool {
+func sessionsOfSubject(r db.Scanner, tenant, subject string) (ids []string) {
+	prefix := append(table.Key(tenant, subject), 0)
+	r.Scan(table.SessionsBySubject, prefix, nil, func(k, _ []byte) bool {
 		ids = append(ids, string(k[len(prefix):]))
 		return true
 	})
@@ -82,9 +84,9 @@ func sessionsOfSubject(r scanner, tenant, subject string) (ids []string) {
 }
 
 // loadCasesOfPerson returns the cases of a subject and of the subjects linked to it.
-func loadCasesOfPerson(r scanner, tenant, subject string) (all []*command.Case, err error) {
+func loadCasesOfPerson(r db.Scanner, tenant, subject string) (all []*command.Case, err error) {
 	for _, id := range sessionsOfPerson(r, tenant, subject) {
-		c, err := load[command.Case](r, cases, key(tenant, id))
+		c, err := db.Load[command.Case](r, table.Cases, table.Key(tenant, id))
 		if err == nil {
 			all = append(all, c)
 		} else if !errors.Is(err, ErrNotFound) {
@@ -95,7 +97,7 @@ func loadCasesOfPerson(r scanner, tenant, subject string) (all []*command.Case, 
 }
 
 // loadFollowers returns the cases that wait for the decision of c or, if c is decided, those that have got it.
-func loadFollowers(r scanner, c *command.Case) ([]*command.Case, error) {
+func loadFollowers(r db.Scanner, c *command.Case) ([]*command.Case, error) {
 	if c.Desk != QueueCompliance { // no other case leads
 		return nil, nil
 	}
@@ -106,7 +108,7 @@ func loadFollowers(r scanner, c *command.Case) ([]*command.Case, error) {
 }
 
 // isOnlyAboutHits reports whether nothing but screening hits and shared findings keeps the session of a case from approval.
-func isOnlyAboutHits(r scanner, c *command.Case) (bool, error) {
+func isOnlyAboutHits(r db.Scanner, c *command.Case) (bool, error) {
 	if len(c.Reasons) > 0 && !slices.ContainsFunc(c.Reasons, func(code string) bool { return !isSharedReason(code) }) {
 		return true, nil
 	}
@@ -115,8 +117,8 @@ func isOnlyAboutHits(r scanner, c *command.Case) (bool, error) {
 }
 
 // isApprovalUnderReview reports whether a session was approved, and has an undecided case now.
-func isApprovalUnderReview(r scanner, s *command.Session) (bool, error) {
-	c, err := loadOptional[command.Case](r, cases, key(s.Tenant, s.Id))
+func isApprovalUnderReview(r db.Scanner, s *command.Session) (bool, error) {
+	c, err := db.LoadOptional[command.Case](r, table.Cases, table.Key(s.Tenant, s.Id))
 	if c == nil || c.State == CaseDecided {
 		return false, err
 	}
@@ -134,7 +136,7 @@ func isApprovalUnderReview(r scanner, s *command.Session) (bool, error) {
 
 // IsOnlyHeldByScreening reports whether a session would be approved if screening had found nothing.
 func (v *View) IsOnlyHeldByScreening(s *command.Session) (bool, error) {
-	c, err := loadOptional[command.Case](v, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](v, table.Cases, table.Key(s.Tenant, s.Id))
 	if c == nil || s.State != InReview && s.State != Rejected {
 		return false, err
 	}
@@ -164,7 +166,7 @@ func (a *applier) joinCases(s *command.Session) error {
 	if !a.isVersionActive(sinceJoinedCases) || a.standsAlone(s) {
 		return nil
 	}
-	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) || err == nil && !isUndecidedHitCase(c) {
 		return nil
 	}
@@ -172,7 +174,7 @@ func (a *applier) joinCases(s *command.Session) error {
 		return err
 	}
 	// Test tenants delete single sessions, and simulate reviewers who expect a case for each.
-	if t, err := load[command.Tenant](a, tenants, key(s.Tenant)); err != nil || t.Test != "" {
+	if t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(s.Tenant)); err != nil || t.Test != "" {
 		return err
 	}
 	all, err := loadCasesOfPerson(a, s.Tenant, s.Subject)
@@ -214,7 +216,7 @@ func (a *applier) joinCases(s *command.Session) error {
 }
 
 func (a *applier) caseStandsAlone(c *command.Case) bool {
-	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	return err == nil && a.standsAlone(s) // the next use of the row reports the error
 }
 
@@ -252,7 +254,7 @@ func (a *applier) passToLeader(c *command.Case) error {
 	if c.State != CaseJoined {
 		return nil
 	}
-	leader, err := load[command.Case](a, cases, key(c.Tenant, c.Follows))
+	leader, err := db.Load[command.Case](a, table.Cases, table.Key(c.Tenant, c.Follows))
 	if errors.Is(err, ErrNotFound) { // the person is being erased
 		return nil
 	}
@@ -320,14 +322,14 @@ func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*comman
 		return nil, err
 	}
 	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {
-		s, err := load[command.Session](a, sessions, key(c.Tenant, id))
+		s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, id))
 		if err != nil {
-			return nil, corruptRowError(sessions, key(c.Tenant, id), err)
+			return nil, db.CorruptRowError(table.Sessions, table.Key(c.Tenant, id), err)
 		}
 		if id == c.Session || (!IsCleared(s) || IsReauthentication(s)) && s.State != InReview {
 			continue
 		}
-		f, err := load[command.Case](a, cases, key(c.Tenant, id))
+		f, err := db.Load[command.Case](a, table.Cases, table.Key(c.Tenant, id))
 		if errors.Is(err, ErrNotFound) {
 			f, err = &command.Case{Tenant: s.Tenant, Session: id, Subject: s.Subject, State: CaseDecided, Triage: proto.CloneOf(c.Triage),
 				Reasons: s.Reasons, OpenedNs: c.OpenedNs, DueNs: c.DueNs}, nil
@@ -364,10 +366,10 @@ func followsRank(c *command.Case) int {
 
 // settleFollower gives a case the decision of its leader, with copies of the votes.
 func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase) error {
-	k := key(f.Tenant, f.Session)
-	s, err := load[command.Session](a, sessions, k)
+	k := table.Key(f.Tenant, f.Session)
+	s, err := db.Load[command.Session](a, table.Sessions, k)
 	if err != nil {
-		return corruptRowError(sessions, k, err)
+		return db.CorruptRowError(table.Sessions, k, err)
 	}
 	if f.State == CaseOpen {
 		if err := a.dequeueCase(f); err != nil {
@@ -384,8 +386,8 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 	}
 	f.State, f.Follows, f.Desk = CaseDecided, leader.Session, QueueCompliance
 	if p.Outcome == Approved { // an entry can enrol one customer, so a TICK moves the face
-		if a.get(templates, k) != nil {
-			a.put(deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
+		if a.Get(table.Templates, k) != nil {
+			a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
 		}
 	} else if err := errors.Join(a.demoteToApplicant(s), a.restoreDeadlines(s)); err != nil {
 		return err
@@ -431,16 +433,16 @@ func (a *applier) reopenFollowers(c *command.Case) error {
 	if err != nil {
 		return err
 	}
-	t, err := load[command.Tenant](a, tenants, key(c.Tenant))
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(c.Tenant))
 	if err != nil {
 		return err
 	}
 	c.Follows, c.Separate = "", false
 	for _, f := range settled[:min(len(settled), 2*maxFollowers)] {
-		k := key(f.Tenant, f.Session)
-		s, err := load[command.Session](a, sessions, k)
+		k := table.Key(f.Tenant, f.Session)
+		s, err := db.Load[command.Session](a, table.Sessions, k)
 		if err != nil {
-			return corruptRowError(sessions, k, err)
+			return db.CorruptRowError(table.Sessions, k, err)
 		}
 		if err := a.demoteToApplicant(s); err != nil {
 			return err
@@ -470,8 +472,8 @@ func (a *applier) promoteFollower(row []byte, tenant, session string) error {
 	if a.enrolled {
 		return nil
 	}
-	a.del(deadlines, row)
-	s, err := load[command.Session](a, sessions, key(tenant, session))
+	a.Del(table.Deadlines, row)
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(tenant, session))
 	if errors.Is(err, ErrNotFound) || err == nil && !hasCustomerFace(s) {
 		return nil
 	}
@@ -482,17 +484,17 @@ func (a *applier) promoteFollower(row []byte, tenant, session string) error {
 }
 
 // awaitsPromotion reports whether the face of an approved follower is about to move to the customers.
-func awaitsPromotion(r reader, s *command.Session) bool {
-	return hasCustomerFace(s) && r.get(deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s)) != nil
+func awaitsPromotion(r db.Reader, s *command.Session) bool {
+	return hasCustomerFace(s) && r.Get(table.Deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s)) != nil
 }
 
 // hasLeader reports whether a joined case follows an undecided case of the same person at compliance. An erasure
 // in progress may have deleted it.
 func (c *checker) hasLeader(f *command.Case) bool {
-	u := loadOrNil[command.Subject](c, subjects, f.Tenant, f.Subject)
-	leader := loadOrNil[command.Case](c, cases, f.Tenant, f.Follows)
+	u := loadOrNil[command.Subject](c, table.Subjects, f.Tenant, f.Subject)
+	leader := loadOrNil[command.Case](c, table.Cases, f.Tenant, f.Follows)
 	if leader == nil {
-		return u != nil && loadOrNil[command.Subject](c, subjects, f.Tenant, personID(u)).GetErasedNs() != 0
+		return u != nil && loadOrNil[command.Subject](c, table.Subjects, f.Tenant, personID(u)).GetErasedNs() != 0
 	}
 	return (leader.State == CaseOpen || leader.State == CaseWaiting) && leader.Desk == QueueCompliance &&
 		slices.Contains(linkedSubjects(c, f.Tenant, f.Subject), leader.Subject)

@@ -8,10 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
-
-// metaCasesMigrated is the key of the cursor of openOldCases.
-var metaCasesMigrated = []byte("cases_opened")
 
 // openCase opens a case for a session that needs review. If the session already has a case, such as one that
 // waited for new pictures, that case is reused.
@@ -28,7 +27,7 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 		return nil, refuse(Malformed)
 	}
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: t, Desk: t.Desk, Reasons: s.Reasons}
-	if had, err := load[command.Case](a, cases, key(s.Tenant, s.Id)); err == nil {
+	if had, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id)); err == nil {
 		c.Steps, c.Earlier, c.Comments, c.SameFaceAs = had.Steps, had.Earlier, had.Comments, had.SameFaceAs
 		if why == listChanged { // earlier votes did not consider the new screening hit
 			a.addStep(c, &command.Step{Action: StepReopen, Reason: why})
@@ -53,14 +52,14 @@ func (a *applier) openOldCases() error {
 		return nil
 	}
 	n := uint64(0)
-	return a.backfill(sessions, metaCasesMigrated, func(k []byte) (bool, error) {
-		s, err := load[command.Session](a, sessions, k)
-		if err != nil || s.State != InReview || a.get(cases, k) != nil {
+	return a.backfill(table.Sessions, table.MetaCasesMigrated, func(k []byte) (bool, error) {
+		s, err := db.Load[command.Session](a, table.Sessions, k)
+		if err != nil || s.State != InReview || a.Get(table.Cases, k) != nil {
 			return false, err
 		}
 		n++
 		var t *command.Triage
-		if a.corrected {
+		if a.Corrected {
 			t = legacyTriage(s.Reasons)
 		}
 		e, err := a.openCase(s, t, a.deriveEventID(migratedCaseEventBase+n), "")

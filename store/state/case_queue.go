@@ -5,20 +5,22 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // queuePosition returns the sort key of a case in its queue: priority, then deadline.
 func queuePosition(c *command.Case) string {
-	return string([]byte{byte(c.GetTriage().GetPriority())}) + uint64Key(uint64(c.DueNs)) + c.Session
+	return string([]byte{byte(c.GetTriage().GetPriority())}) + table.Uint64Key(uint64(c.DueNs)) + c.Session
 }
 
 // sessionAtPosition extracts the session id from a queue position.
 func sessionAtPosition(place []byte) string { return string(place[min(len(place), 1+8):]) }
 
-func queueKey(c *command.Case) []byte { return key(c.Tenant, c.Desk, queuePosition(c)) }
+func queueKey(c *command.Case) []byte { return table.Key(c.Tenant, c.Desk, queuePosition(c)) }
 
 func claimKey(c *command.Case) []byte {
-	return key(c.Tenant, c.Desk, uint64Key(uint64(c.LeaseNs))+c.Session)
+	return table.Key(c.Tenant, c.Desk, table.Uint64Key(uint64(c.LeaseNs))+c.Session)
 }
 
 func caseDeadlineKey(c *command.Case) []byte {
@@ -36,9 +38,9 @@ func (a *applier) startReview(c *command.Case) error {
 
 // enqueueCase adds a case to its queue.
 func (a *applier) enqueueCase(c *command.Case) error {
-	a.put(queue, queueKey(c), nil)
+	a.Put(table.Queue, queueKey(c), nil)
 	if !c.Late {
-		a.put(deadlines, caseDeadlineKey(c), nil)
+		a.Put(table.Deadlines, caseDeadlineKey(c), nil)
 	}
 	return a.adjustQueueCounts(c, 1)
 }
@@ -47,9 +49,9 @@ func (a *applier) enqueueCase(c *command.Case) error {
 func (a *applier) dequeueCase(c *command.Case) error {
 	a.releaseClaim(c)
 	c.Assignee = ""
-	a.del(queue, queueKey(c))
+	a.Del(table.Queue, queueKey(c))
 	if !c.Late {
-		a.del(deadlines, caseDeadlineKey(c))
+		a.Del(table.Deadlines, caseDeadlineKey(c))
 	}
 	return a.adjustQueueCounts(c, -1)
 }
@@ -58,14 +60,14 @@ func (a *applier) dequeueCase(c *command.Case) error {
 func (a *applier) releaseClaim(c *command.Case) {
 	if c.Holder != nil {
 		a.countClaim(c)
-		a.del(claims, claimKey(c))
+		a.Del(table.Claims, claimKey(c))
 		c.Holder, c.LeaseNs = nil, 0
 	}
 }
 
 func (a *applier) adjustQueueCounts(c *command.Case, n int) error {
-	k := key(c.Tenant, c.Desk)
-	d, err := load[command.Desk](a, queueCounts, k)
+	k := table.Key(c.Tenant, c.Desk)
+	d, err := db.Load[command.Desk](a, table.QueueCounts, k)
 	if errors.Is(err, ErrNotFound) {
 		d, err = &command.Desk{}, nil
 	}
@@ -77,10 +79,10 @@ func (a *applier) adjustQueueCounts(c *command.Case, n int) error {
 		d.Late += uint64(n)
 	}
 	if d.Open == 0 {
-		a.del(queueCounts, k)
+		a.Del(table.QueueCounts, k)
 		return nil
 	}
-	return a.store(queueCounts, k, d)
+	return a.Store(table.QueueCounts, k, d)
 }
 
 // markOverdue marks a case whose deadline has passed, and logs that once.
@@ -91,7 +93,7 @@ func (a *applier) markOverdue(c *command.Case, event string) error {
 	if err := a.adjustQueueCounts(c, -1); err != nil {
 		return err
 	}
-	a.del(deadlines, caseDeadlineKey(c))
+	a.Del(table.Deadlines, caseDeadlineKey(c))
 	c.Late = true
 	if err := a.adjustQueueCounts(c, 1); err != nil {
 		return err
@@ -104,10 +106,10 @@ func (a *applier) markOverdue(c *command.Case, event string) error {
 
 // eachClaim calls do with the session and holder of each case in a queue that is claimed at time ns, until do
 // returns false.
-func eachClaim(r scanner, tenant, queueName string, ns int64, do func(session, holder string) bool) {
-	prefix := append(key(tenant, queueName), 0)
-	from := append(prefix[:len(prefix):len(prefix)], uint64Key(uint64(max(0, ns))+1)...)
-	r.scan(claims, prefix, from, func(k, v []byte) bool {
+func eachClaim(r db.Scanner, tenant, queueName string, ns int64, do func(session, holder string) bool) {
+	prefix := append(table.Key(tenant, queueName), 0)
+	from := append(prefix[:len(prefix):len(prefix)], table.Uint64Key(uint64(max(0, ns))+1)...)
+	r.Scan(table.Claims, prefix, from, func(k, v []byte) bool {
 		at := k[len(prefix):]
 		return len(at) < 8 || do(string(at[8:]), string(v))
 	})

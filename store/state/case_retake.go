@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // retakeCase requests new pictures. The session collects evidence again with its tries reset, and the case
@@ -21,10 +23,10 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	if len(c.Steps) >= maxSteps {
 		return refuse(TooManySteps)
 	}
-	k := key(a.Tenant, p.Session)
-	s, err := load[command.Session](a, sessions, k)
+	k := table.Key(a.Tenant, p.Session)
+	s, err := db.Load[command.Session](a, table.Sessions, k)
 	if err != nil {
-		return corruptRowError(sessions, k, err)
+		return db.CorruptRowError(table.Sessions, k, err)
 	}
 	found := 0
 	for _, e := range s.Evidence {
@@ -50,7 +52,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	a.cancelSimulatedReview(s)
 	s.Deaths = 0
 	s.State, s.Failure, s.ExpiresNs = Collecting, p.Retakes[slots[0]]+":"+slots[0], a.monotonicTime()+p.TtlNs
-	a.put(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	if err := a.saveCase(c); err != nil {
 		return err
@@ -78,9 +80,9 @@ func (a *applier) retireEvidence(s *command.Session, e *command.Evidence) error 
 		}
 		return a.deleteEvidence(e)
 	}
-	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
-		return corruptRowError(cases, key(s.Tenant, s.Id), err)
+		return db.CorruptRowError(table.Cases, table.Key(s.Tenant, s.Id), err)
 	}
 	e.Refused = ""
 	c.Earlier = append(c.Earlier, e)
@@ -89,15 +91,15 @@ func (a *applier) retireEvidence(s *command.Session, e *command.Evidence) error 
 
 // archiveResult keeps the current result of a session that is about to be decided again.
 func (a *applier) archiveResult(s *command.Session) {
-	a.put(results, key(s.Tenant, s.Id, uint64Key(a.serial(s.Tenant))), a.get(results, key(s.Tenant, s.Id)))
+	a.Put(table.Results, table.Key(s.Tenant, s.Id, table.Uint64Key(a.serial(s.Tenant))), a.Get(table.Results, table.Key(s.Tenant, s.Id)))
 }
 
 // requeueCase returns a waiting case to its queue, with or without new pictures.
 func (a *applier) requeueCase(s *command.Session, event, why string) (*command.Event, error) {
-	k := key(s.Tenant, s.Id)
-	c, err := load[command.Case](a, cases, k)
+	k := table.Key(s.Tenant, s.Id)
+	c, err := db.Load[command.Case](a, table.Cases, k)
 	if err != nil {
-		return nil, corruptRowError(cases, k, err)
+		return nil, db.CorruptRowError(table.Cases, k, err)
 	}
 	for _, e := range s.Evidence {
 		e.Refused, e.OnArrival = "", false // the reviewer sees whatever was uploaded
@@ -108,8 +110,8 @@ func (a *applier) requeueCase(s *command.Session, event, why string) (*command.E
 
 // deleteCase deletes the case of an erased person. Only the audit events remain.
 func (a *applier) deleteCase(s *command.Session) error {
-	k := key(s.Tenant, s.Id)
-	c, err := load[command.Case](a, cases, k)
+	k := table.Key(s.Tenant, s.Id)
+	c, err := db.Load[command.Case](a, table.Cases, k)
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -127,13 +129,13 @@ func (a *applier) deleteCase(s *command.Session) error {
 		}
 	}
 	var all [][]byte
-	a.scan(results, append(k[:len(k):len(k)], 0), nil, func(k, _ []byte) bool {
+	a.Scan(table.Results, append(k[:len(k):len(k)], 0), nil, func(k, _ []byte) bool {
 		all = append(all, slices.Clone(k))
 		return true
 	})
 	for _, earlier := range all {
-		a.del(results, earlier)
+		a.Del(table.Results, earlier)
 	}
-	a.del(cases, k)
+	a.Del(table.Cases, k)
 	return nil
 }

@@ -4,11 +4,13 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Case returns the case of a session.
 func (v *View) Case(tenant, session string) (*command.Case, error) {
-	return load[command.Case](v, cases, key(tenant, session))
+	return db.Load[command.Case](v, table.Cases, table.Key(tenant, session))
 }
 
 // CasePosition returns the position of an open case in its queue, as a cursor for Cases.
@@ -16,17 +18,17 @@ func CasePosition(c *command.Case) string { return queuePosition(c) }
 
 // Cases returns up to limit open cases that follow a position in a queue, most urgent first.
 func (v *View) Cases(tenant, queueName, after string, limit int) (all []*command.Case, err error) {
-	prefix := append(key(tenant, queueName), 0)
+	prefix := append(table.Key(tenant, queueName), 0)
 	from := append(prefix[:len(prefix):len(prefix)], after...)
 	if after != "" {
 		from = append(from, 0)
 	}
-	get := v.getNearby(cases) // the cases of one priority are due in about the order of their sessions
-	v.scan(queue, prefix, from, func(k, _ []byte) bool {
+	get := v.GetNearby(table.Cases) // the cases of one priority are due in about the order of their sessions
+	v.Scan(table.Queue, prefix, from, func(k, _ []byte) bool {
 		var c *command.Case
-		row := key(tenant, sessionAtPosition(k[len(prefix):]))
-		if c, err = decodeRow[command.Case](cases, row, get(row)); err != nil {
-			err = corruptRowError(queue, k, err)
+		row := table.Key(tenant, sessionAtPosition(k[len(prefix):]))
+		if c, err = db.DecodeRow[command.Case](table.Cases, row, get(row)); err != nil {
+			err = db.CorruptRowError(table.Queue, k, err)
 			return false
 		}
 		all = append(all, c)
@@ -43,7 +45,7 @@ func (v *View) ClaimedCases(tenant, queueName, actor string, ns int64) (all []*c
 		}
 		var c *command.Case
 		if c, err = v.Case(tenant, session); err != nil {
-			err = corruptRowError(claims, key(tenant, queueName, session), err)
+			err = db.CorruptRowError(table.Claims, table.Key(tenant, queueName, session), err)
 			return false
 		}
 		all = append(all, c)
@@ -62,7 +64,7 @@ type QueueCounts struct {
 // CountCases counts the cases in a queue at time ns, for an actor. Its cost does not depend on the number of
 // open cases.
 func (v *View) CountCases(tenant, queueName, actor string, ns int64) (n QueueCounts, err error) {
-	d, err := load[command.Desk](v, queueCounts, key(tenant, queueName))
+	d, err := db.Load[command.Desk](v, table.QueueCounts, table.Key(tenant, queueName))
 	if errors.Is(err, ErrNotFound) {
 		return n, nil
 	}
@@ -82,9 +84,9 @@ func (v *View) CountCases(tenant, queueName, actor string, ns int64) (n QueueCou
 
 // PreviousResults returns the superseded results of a session, oldest first.
 func (v *View) PreviousResults(tenant, session string) (all []*command.Result, err error) {
-	v.scan(results, append(key(tenant, session), 0), nil, func(k, _ []byte) bool {
+	v.Scan(table.Results, append(table.Key(tenant, session), 0), nil, func(k, _ []byte) bool {
 		var r *command.Result
-		if r, err = load[command.Result](v, results, k); err == nil {
+		if r, err = db.Load[command.Result](v, table.Results, k); err == nil {
 			all = append(all, r)
 		}
 		return err == nil

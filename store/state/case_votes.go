@@ -6,6 +6,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Votes returns the valid votes on a case: those cast since it was last reopened or retaken, or a judgement voided them.
@@ -137,7 +139,7 @@ func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
 		!slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Reason == ReasonSameOnFile }) {
 		return nil
 	}
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, c.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, c.Subject))
 	if err != nil || u.Person == "" || a.isErased(u) {
 		return err
 	}
@@ -186,7 +188,7 @@ func (a *applier) revealVotes(c *command.Case) {
 			continue
 		}
 		if len(s.Openings) > 0 {
-			a.put(openings, key(c.Tenant, c.Subject, s.Log, uint64Key(s.Seq)), s.Openings)
+			a.Put(table.Openings, table.Key(c.Tenant, c.Subject, s.Log, table.Uint64Key(s.Seq)), s.Openings)
 		}
 		s.Secret, s.Log, s.Seq, s.Openings = false, "", 0, nil
 	}

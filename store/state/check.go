@@ -3,7 +3,6 @@ package state
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"iter"
@@ -13,6 +12,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // maxFindings is the number of findings at which a check stops.
@@ -46,7 +47,7 @@ func (s *State) Check(ctx context.Context, blob func(name string) error, progres
 
 // checker holds the state of a running consistency check.
 type checker struct {
-	*tableReader
+	*db.Tables
 	ctx         context.Context
 	blob        func(name string) error
 	progress    func(done, total int)
@@ -67,9 +68,9 @@ const (
 	decided
 )
 
-func (c *checker) run(r *tableReader) (err error) {
-	c.tableReader, c.total = r, r.countRows()
-	if c.get(meta, metaFound) == nil {
+func (c *checker) run(r *db.Tables) (err error) {
+	c.Tables, c.total = r, r.CountRows()
+	if c.Get(table.Meta, table.MetaFound) == nil {
 		return c.checkEmpty()
 	}
 	c.findDeletedTenants()
@@ -93,11 +94,11 @@ func (c *checker) run(r *tableReader) (err error) {
 			anchors[row] = append(anchors[row], more...)
 		}
 	}
-	err = c.eachRow(tenants, nil, func(k, v []byte) error {
+	err = c.eachRow(table.Tenants, nil, func(k, v []byte) error {
 		r := &command.Tenant{}
-		ok, err := c.decode(tenants, k, v, r)
+		ok, err := c.decode(table.Tenants, k, v, r)
 		if ok {
-			err = c.expect(r.Id == string(k), "tenant", describeRow(tenants, k), "the tenant's key does not match its content")
+			err = c.expect(r.Id == string(k), "tenant", table.DescribeRow(table.Tenants, k), "the tenant's key does not match its content")
 		}
 		if ok && err == nil {
 			err = c.checkHSMKey(r)
@@ -123,9 +124,9 @@ func (c *checker) run(r *tableReader) (err error) {
 
 // checkEmpty checks that a cluster that was never bootstrapped has no rows.
 func (c *checker) checkEmpty() error {
-	for t := meta + 1; t < tableCount; t++ {
-		if k := c.uncheckedKey(t, nil); k != nil {
-			if err := c.addFinding("row", describeRow(t, k), "the row exists although the cluster's bootstrap record is missing"); err != nil {
+	for t := table.Meta + 1; t < table.Count; t++ {
+		if k := c.UncheckedKey(t, nil); k != nil {
+			if err := c.addFinding("row", table.DescribeRow(t, k), "the row exists although the cluster's bootstrap record is missing"); err != nil {
 				return err
 			}
 		}
@@ -135,35 +136,35 @@ func (c *checker) checkEmpty() error {
 
 // checkRowOwners checks that every row belongs to an existing tenant.
 func (c *checker) checkRowOwners() error {
-	for _, t := range []table{clients, subjects, references, sessions, sessionsBySubject, results, templates, enrolments, applicants, links, metadata, removals,
-		blocked, openings, heads, leaves, hashes, cosignatures, webhooks, outbox, abandonedEvents, backlogs, cases, queue, claims, queueCounts, users,
-		userNames, logins, signinBackoffs, providers, retentions, holds, policies, policyStatuses, quotas, usages, lists,
-		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps, customerImports, erasedReferences,
-		persons} {
-		for k := c.uncheckedKey(t, nil); k != nil; {
+	for _, t := range []table.Table{table.Clients, table.Subjects, table.References, table.Sessions, table.SessionsBySubject, table.Results, table.Templates, table.Enrolments, table.Applicants, table.Links, table.Metadata, table.Removals,
+		table.Blocked, table.Openings, table.Heads, table.Leaves, table.Hashes, table.Cosignatures, table.Webhooks, table.Outbox, table.AbandonedEvents, table.Backlogs, table.Cases, table.Queue, table.Claims, table.QueueCounts, table.Users,
+		table.UserNames, table.Logins, table.SigninBackoffs, table.Providers, table.Retentions, table.Holds, table.Policies, table.PolicyStatuses, table.Quotas, table.Usages, table.Lists,
+		table.Judgements, table.Identities, table.RaisedHits, table.ScreeningRecords, table.Shards, table.Statistics, table.Findings, table.Sharers, table.Revisions, table.FollowUps, table.CustomerImports, table.ErasedReferences,
+		table.Persons} {
+		for k := c.UncheckedKey(t, nil); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
 			if c.isBeingImported(t, k, nil) {
-				k = c.uncheckedKey(t, append(bytes.Clone(first), 1))
+				k = c.UncheckedKey(t, append(bytes.Clone(first), 1))
 				continue
 			}
 			owner := first
-			system := t == heads || t == leaves || t == hashes || t == cosignatures
+			system := t == table.Heads || t == table.Leaves || t == table.Hashes || t == table.Cosignatures
 			if system {
 				log, _, _ := parseLogRowName(string(first))
-				if err := c.expect(c.isKnownLog(string(first)), "log", describeRow(t, k), "there is no such epoch"); err != nil {
+				if err := c.expect(c.isKnownLog(string(first)), "log", table.DescribeRow(t, k), "there is no such epoch"); err != nil {
 					return err
 				}
 				owner = []byte(log)
 			}
-			if c.get(tenants, owner) == nil && !(system && string(owner) == audit.System) {
-				if err := c.addFinding("tenant", describeRow(t, k), "there is no such tenant"); err != nil {
+			if c.Get(table.Tenants, owner) == nil && !(system && string(owner) == audit.System) {
+				if err := c.addFinding("tenant", table.DescribeRow(t, k), "there is no such tenant"); err != nil {
 					return err
 				}
 			}
-			k = c.uncheckedKey(t, append(bytes.Clone(first), 1))
+			k = c.UncheckedKey(t, append(bytes.Clone(first), 1))
 		}
 		// No other check reads an audit log that has no head.
-		if t == leaves || t == hashes || t == cosignatures {
+		if t == table.Leaves || t == table.Hashes || t == table.Cosignatures {
 			if err := c.checkHeadsExist(t); err != nil {
 				return err
 			}
@@ -175,27 +176,27 @@ func (c *checker) checkRowOwners() error {
 // epochs iterates over all epochs of the audit logs.
 func (c *checker) epochs() iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
-		for epoch := uint64(1); epoch <= metaUint64(c, metaEpoch) && yield(epoch); epoch++ {
+		for epoch := uint64(1); epoch <= db.MetaUint64(c, table.MetaEpoch) && yield(epoch); epoch++ {
 		}
 	}
 }
 
-func (c *checker) checkHeadsExist(t table) error {
-	for k := c.uncheckedKey(t, nil); k != nil; {
+func (c *checker) checkHeadsExist(t table.Table) error {
+	for k := c.UncheckedKey(t, nil); k != nil; {
 		log, _, _ := bytes.Cut(k, []byte{0})
-		if c.get(heads, log) == nil && !c.isBeingImported(t, k, nil) {
+		if c.Get(table.Heads, log) == nil && !c.isBeingImported(t, k, nil) {
 			if err := c.addFinding("log", string(log), "the log's head is missing"); err != nil {
 				return err
 			}
 		}
-		k = c.uncheckedKey(t, append(bytes.Clone(log), 1))
+		k = c.UncheckedKey(t, append(bytes.Clone(log), 1))
 	}
 	return nil
 }
 
 func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) error {
 	c.logged = map[string]sessionEvents{}
-	logs := importedLogNames(loadOrNil[command.Tenant](c, tenants, id))
+	logs := importedLogNames(loadOrNil[command.Tenant](c, table.Tenants, id))
 	for epoch := range c.epochs() {
 		logs = append(logs, logRowName(id, epoch))
 	}
@@ -238,9 +239,9 @@ func (c *checker) expect(ok bool, kind, where, what string, args ...any) error {
 	return c.addFinding(kind, where, what, args...)
 }
 
-// eachRow calls do for every row of a table under a prefix.
-func (c *checker) eachRow(t table, prefix []byte, do func(k, v []byte) error) (err error) {
-	c.scan(t, prefix, nil, func(k, v []byte) bool {
+// EachRow calls do for every row of a table under a prefix.
+func (c *checker) eachRow(t table.Table, prefix []byte, do func(k, v []byte) error) (err error) {
+	c.Scan(t, prefix, nil, func(k, v []byte) bool {
 		if err = c.ctx.Err(); err == nil && !c.isLeftOver(t, k, v) && !c.isBeingImported(t, k, v) {
 			err = do(k, v)
 		}
@@ -262,9 +263,9 @@ func (c *checker) advanceProgress(n int) {
 }
 
 // decode unmarshals a row into m. If that fails, it records a finding and returns false.
-func (c *checker) decode(t table, k, v []byte, m proto.Message) (bool, error) {
+func (c *checker) decode(t table.Table, k, v []byte, m proto.Message) (bool, error) {
 	if err := proto.Unmarshal(v, m); err != nil {
-		return false, c.addFinding("row", describeRow(t, k), "the row cannot be read: %v", err)
+		return false, c.addFinding("row", table.DescribeRow(t, k), "the row cannot be read: %v", err)
 	}
 	return true, nil
 }
@@ -274,22 +275,10 @@ func (c *checker) decode(t table, k, v []byte, m proto.Message) (bool, error) {
 func loadOrNil[T any, P interface {
 	*T
 	proto.Message
-}](c *checker, t table, parts ...string) P {
-	m, err := load[T, P](c, t, key(parts...))
+}](c *checker, t table.Table, parts ...string) P {
+	m, err := db.Load[T, P](c, t, table.Key(parts...))
 	if err != nil {
 		return nil
 	}
 	return m
-}
-
-// describeRow names a row for a finding.
-func describeRow(t table, k []byte) string { return fmt.Sprintf("%s %q", t.name(), k) }
-
-// parseKeyNumber returns the number that follows the first prefix bytes of a key, and false if the key does
-// not end that way.
-func parseKeyNumber(k []byte, prefix int) (uint64, bool) {
-	if len(k) != prefix+8 {
-		return 0, false
-	}
-	return binary.BigEndian.Uint64(k[prefix:]), true
 }

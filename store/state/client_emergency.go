@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -24,7 +26,7 @@ func (a *applier) noteEmergency() error {
 		return err
 	}
 	t.EmergencyNs = a.monotonicTime()
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 // personsBehind returns a credential's holder, and then its issuers after a time. unproven is set if one of them is an
@@ -36,7 +38,7 @@ func (a *applier) personsBehind(id string, ns int64) (persons []string, unproven
 	}
 	persons = append([]string{id}, issuers...)
 	for i, one := range persons {
-		c, err := loadOptional[command.Client](a, clients, key(a.Tenant, one))
+		c, err := db.LoadOptional[command.Client](a, table.Clients, table.Key(a.Tenant, one))
 		if err != nil {
 			return nil, false, err
 		}
@@ -70,11 +72,11 @@ func (a *applier) dateRecoverySecret(next *command.Backup, before Backups) {
 
 // CoolingOff returns how long a tenant's credentials stay tied to their issuers.
 func (v *View) CoolingOff(tenant string) (time.Duration, error) {
-	s, err := loadOptional[command.Standing](v, policyStatuses, key(tenant, Settings))
+	s, err := db.LoadOptional[command.Standing](v, table.PolicyStatuses, table.Key(tenant, Settings))
 	if err != nil {
 		return 0, err
 	}
-	p, err := loadOptional[command.Policy](v, policies, policyKey(tenant, Settings, s.GetNumber()))
+	p, err := db.LoadOptional[command.Policy](v, table.Policies, policyKey(tenant, Settings, s.GetNumber()))
 	return coolingOffPeriod(p), err
 }
 

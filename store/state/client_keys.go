@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -47,19 +49,19 @@ func keyHashes(c *command.Client) (all []string) {
 
 func (a *applier) indexKeys(c *command.Client) {
 	for _, hash := range keyHashes(c) {
-		a.put(credentials, key(byKey, hash), key(c.Tenant, c.Id))
+		a.Put(table.Credentials, table.Key(byKey, hash), table.Key(c.Tenant, c.Id))
 	}
 }
 
 func (a *applier) unindexKeys(c *command.Client) {
 	for _, hash := range keyHashes(c) {
-		a.del(credentials, key(byKey, hash))
+		a.Del(table.Credentials, table.Key(byKey, hash))
 	}
 }
 
 // rotateClientKey gives a client a new key, if the command has one, and ends all its old keys within the overlap.
 func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
-	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
+	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 	switch {
 	case errors.Is(err, ErrNotFound), err == nil && c.RevokedNs != 0:
 		return refuse(NoClient)
@@ -67,7 +69,7 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 		return err
 	case len(c.Key) != sha256.Size, !isHashOrEmpty(p.Key), p.OverlapNs < 0, p.OverlapNs > int64(MaxKeyOverlap):
 		return refuse(Malformed)
-	case len(p.Key) > 0 && a.get(credentials, key(byKey, string(p.Key))) != nil:
+	case len(p.Key) > 0 && a.Get(table.Credentials, table.Key(byKey, string(p.Key))) != nil:
 		return refuse(Exists)
 	}
 	a.answer.Id = c.Id
@@ -91,7 +93,7 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 		return refuse(Malformed)
 	}
 	a.indexKeys(c)
-	return a.store(clients, key(c.Tenant, c.Id), c)
+	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)
 }
 
 // mergeClientKeys gives a restored client its newest keys, so that a key that was replaced since does not work again.
@@ -105,8 +107,8 @@ func (m *restoreMerger) mergeClientKeys(then, now *command.Client) error {
 	a.unindexKeys(then)
 	then.Key, then.OldKeys, then.RotatedNs, then.RotatedBy = now.Key, now.OldKeys, now.RotatedNs, now.RotatedBy
 	a.indexKeys(then)
-	if err := a.store(clients, key(then.Tenant, then.Id), then); err != nil {
+	if err := a.Store(table.Clients, table.Key(then.Tenant, then.Id), then); err != nil {
 		return err
 	}
-	return m.flushWrites(&a.tx)
+	return m.flushWrites(&a.Tx)
 }

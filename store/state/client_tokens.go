@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceAudienceClaims is the version from which new keys or roles leave the time of a tenant's claim to its audience as it is.
@@ -42,16 +44,16 @@ func (a *applier) storeTokenIssuer(next *command.TokenIssuer) error {
 		}
 	}
 	t.TokenIssuer, a.answer.Id = next, a.Tenant
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 func (a *applier) checkTokenIssuer(next *command.TokenIssuer) (err error) {
 	if next.Issuer == "" || next.Audience == "" || slices.ContainsFunc(next.Roles, func(g *command.Group) bool { return g.Role == PlatformAdmin }) {
 		return refuse(Malformed)
 	}
-	a.scan(tenants, nil, nil, func(k, _ []byte) bool {
+	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		var other *command.Tenant
-		if other, err = load[command.Tenant](a, tenants, k); err != nil {
+		if other, err = db.Load[command.Tenant](a, table.Tenants, k); err != nil {
 			return false
 		}
 		if o := other.TokenIssuer; other.Id != a.Tenant && o.GetIssuer() == next.Issuer && o.GetAudience() == next.Audience {
@@ -69,7 +71,7 @@ func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
 	if seen.GetTokenSubject() == "" || len(seen.Key)+len(seen.Certificate) > 0 || slices.Contains(seen.Roles, PlatformAdmin) {
 		return refuse(Malformed)
 	}
-	c, err := load[command.Client](a, clients, key(a.Tenant, seen.Id))
+	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, seen.Id))
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return a.createClient(a.Tenant, seen)
@@ -89,14 +91,14 @@ func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
 		a.Events = nil // another request was first
 		return nil
 	}
-	return a.store(clients, key(a.Tenant, c.Id), c)
+	return a.Store(table.Clients, table.Key(a.Tenant, c.Id), c)
 }
 
 // mergeTokenClients keeps the token clients that appeared after the restored time. Without its row, a revoked
 // one would be enrolled again by its next token.
 func (m *restoreMerger) mergeTokenClients() error {
-	return eachRow(m.newestRows, clients, func(k []byte, c *command.Client) error {
-		if c.TokenSubject == "" || m.rows.get(clients, k) != nil {
+	return db.EachRow(m.newestRows, table.Clients, func(k []byte, c *command.Client) error {
+		if c.TokenSubject == "" || m.rows.Get(table.Clients, k) != nil {
 			return nil
 		}
 		if c.RevokedNs != 0 {
@@ -105,16 +107,16 @@ func (m *restoreMerger) mergeTokenClients() error {
 			m.report.add(clientKept, c.Tenant, c.Id, "The client first sent an access token later. Its tokens still work.")
 		}
 		a := m.newApplier(c.Tenant)
-		a.put(clients, k, m.newestRows.get(clients, k))
-		return m.flushWrites(&a.tx)
+		a.Put(table.Clients, k, m.newestRows.Get(table.Clients, k))
+		return m.flushWrites(&a.Tx)
 	})
 }
 
 // reportTokenIssuers reports the issuers that were changed later. The newest applies, because an earlier one may
 // have been replaced for having leaked its keys.
 func (m *restoreMerger) reportTokenIssuers() error {
-	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
+	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
+		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
 		trusted := func(t *command.Tenant) *command.Tenant {
 			return &command.Tenant{TokenIssuer: t.TokenIssuer, TokenIssuerSetBy: t.TokenIssuerSetBy}
 		}

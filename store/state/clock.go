@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceClock is the version from which the state knows whether its time is confirmed, and people can reset it.
@@ -17,15 +19,8 @@ const sinceClock = 7
 // anything. It gives an operator a day to notice clocks that are wrong by years.
 const steadyClockPeriod = 24 * time.Hour
 
-var (
-	// metaTicks is the key that holds the time of the last TICK, and the time of the last doubt or jump by more than
-	// steadyClockPeriod.
-	metaTicks = []byte("ticks")
-	metaClock = []byte("clock")
-)
-
-func loadClock(r reader) (*command.Clock, error) {
-	c, err := loadOptional[command.Clock](r, meta, metaClock)
+func loadClock(r db.Reader) (*command.Clock, error) {
+	c, err := db.LoadOptional[command.Clock](r, table.Meta, table.MetaClock)
 	return cmp.Or(c, &command.Clock{}), err
 }
 
@@ -47,15 +42,15 @@ func (v *View) WrittenUntil(now time.Time) time.Time {
 	return time.Unix(0, v.Time())
 }
 
-func loadTicks(r reader) (last, steadySince int64) {
-	if b := r.get(meta, metaTicks); len(b) == 16 {
+func loadTicks(r db.Reader) (last, steadySince int64) {
+	if b := r.Get(table.Meta, table.MetaTicks); len(b) == 16 {
 		return int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[8:]))
 	}
 	return 0, 0
 }
 
 func (a *applier) storeTicks(steadySince int64) {
-	a.put(meta, metaTicks, []byte(uint64Key(uint64(a.ProposedAtNs))+uint64Key(uint64(steadySince))))
+	a.Put(table.Meta, table.MetaTicks, []byte(table.Uint64Key(uint64(a.ProposedAtNs))+table.Uint64Key(uint64(steadySince))))
 }
 
 // recordDoubt stores whether the clocks support the time of a TICK, and whether they have gone back.
@@ -70,10 +65,10 @@ func (a *applier) recordDoubt(doubt *command.UnconfirmedTime) error {
 		c.ReachedNs = max(c.ReachedNs, last)
 	}
 	c.Unconfirmed = doubt
-	return a.store(meta, metaClock, c)
+	return a.Store(table.Meta, table.MetaClock, c)
 }
 
-func isTimeUnconfirmed(r reader) bool {
+func isTimeUnconfirmed(r db.Reader) bool {
 	c, err := loadClock(r)
 	return err != nil || c.Unconfirmed != nil
 }
@@ -83,12 +78,12 @@ func (a *applier) trackClock() bool {
 	return isClockSteady(a, a.ProposedAtNs)
 }
 
-func isClockSteady(r reader, now int64) bool {
+func isClockSteady(r db.Reader, now int64) bool {
 	return now-steadySince(r, now) >= int64(steadyClockPeriod)
 }
 
 // steadySince returns the time of the last doubt or jump, as a TICK at the time now finds it.
-func steadySince(r reader, now int64) int64 {
+func steadySince(r db.Reader, now int64) int64 {
 	last, since := loadTicks(r)
 	if time.Duration(now-last).Abs() > steadyClockPeriod || isTimeUnconfirmed(r) {
 		return now
@@ -98,18 +93,18 @@ func steadySince(r reader, now int64) int64 {
 
 // pausedDeadlines returns the kinds of deadline that wait while the time may be wrong, because correcting it would not
 // undo them. Retention postpones its own.
-func pausedDeadlines(r reader, now int64) []string {
+func pausedDeadlines(r db.Reader, now int64) []string {
 	switch {
 	case isTimeUnconfirmed(r):
 		return []string{deadlineHold, deadlinePurge, deadlineFace, deadlineShorten}
-	case metaUint64(r, metaVersion) >= sinceSteadyHolds && !isClockSteady(r, now):
+	case db.MetaUint64(r, table.MetaVersion) >= sinceSteadyHolds && !isClockSteady(r, now):
 		return []string{deadlineHold}
 	}
 	return nil
 }
 
 // lastTrustedTime returns the time of the last TICK, or 0 if the clock had not been steady by then.
-func lastTrustedTime(r reader) int64 {
+func lastTrustedTime(r db.Reader) int64 {
 	if last, _ := loadTicks(r); isClockSteady(r, last) {
 		return last
 	}

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // The order of session ids decides which face and identity are on file. So the time in a new id never goes back or stands
@@ -36,7 +38,7 @@ func SessionIDTime(t *command.Tenant, created time.Time) time.Time {
 
 // NewSessionTimes returns the time of a tenant's new session and that of its id, given the node's time.
 func (v *View) NewSessionTimes(tenant string, now time.Time) (created, inID time.Time, err error) {
-	t, err := loadOptional[command.Tenant](v, tenants, key(tenant))
+	t, err := db.LoadOptional[command.Tenant](v, table.Tenants, table.Key(tenant))
 	created = time.Unix(0, max(v.Time(), now.UnixNano()))
 	if inID = SessionIDTime(t, created); created.Sub(now) > time.Minute { // the cluster's time stands still
 		inID = inID.Add(time.Duration(v.Index()) * idStep)
@@ -46,13 +48,13 @@ func (v *View) NewSessionTimes(tenant string, now time.Time) (created, inID time
 
 // keepIDOrder puts each tenant's new ids above all that it has, and those of commands on their way.
 func (r redater) keepIDOrder() error {
-	return r.each(tenants, nil, nil, func(k []byte) error {
-		t, err := load[command.Tenant](r, tenants, k)
+	return r.each(table.Tenants, nil, nil, func(k []byte) error {
+		t, err := db.Load[command.Tenant](r, table.Tenants, k)
 		if err != nil {
 			return err
 		}
 		floor := idTime(t, r.from) + int64(time.Duration(r.entry.Index)*idStep+time.Minute)
 		t.IdFloors = append(t.IdFloors, &command.IDFloor{BeginsNs: r.to, FloorNs: floor})
-		return r.store(tenants, k, t)
+		return r.Store(table.Tenants, k, t)
 	})
 }

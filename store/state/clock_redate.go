@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // redater adjusts the rows that govern running periods when the time goes back. A period that began at a time which is
@@ -65,10 +67,10 @@ func (r redater) moveInside(f protoreflect.FieldDescriptor, v protoreflect.Value
 }
 
 // each calls do for the keys that a table has now, from a key on. It leaves out unfinished imports and deleted tenants.
-func (r redater) each(t table, prefix, from []byte, do func(k []byte) error) error {
+func (r redater) each(t table.Table, prefix, from []byte, do func(k []byte) error) error {
 	var all [][]byte
-	r.scan(t, prefix, from, func(k, v []byte) bool {
-		if !isTenantDormant(r, rowTenant(t, k, v)) {
+	r.Scan(t, prefix, from, func(k, v []byte) bool {
+		if !isTenantDormant(r, table.RowTenant(t, k, v)) {
 			all = append(all, bytes.Clone(k))
 		}
 		return true
@@ -83,8 +85,8 @@ func (r redater) each(t table, prefix, from []byte, do func(k []byte) error) err
 
 // eachDeadline calls do for the deadlines that now lie ahead.
 func (r redater) eachDeadline(do func(row []byte, kind, tenant, id string) error) error {
-	return r.each(deadlines, nil, []byte(uint64Key(uint64(r.to)+1)), func(k []byte) error {
-		parts := splitKey(k[8:], 3)
+	return r.each(table.Deadlines, nil, []byte(table.Uint64Key(uint64(r.to)+1)), func(k []byte) error {
+		parts := table.SplitKey(k[8:], 3)
 		return do(k, parts[0], parts[1], parts[2])
 	})
 }
@@ -92,7 +94,7 @@ func (r redater) eachDeadline(do func(row []byte, kind, tenant, id string) error
 // completeErasures completes the erasures that TICKs would continue only at the time at which they began.
 func (r redater) completeErasures() error {
 	return r.eachDeadline(func(row []byte, kind, tenant, id string) error {
-		if kind != deadlineErase || r.get(deadlines, row) == nil {
+		if kind != deadlineErase || r.Get(table.Deadlines, row) == nil {
 			return nil
 		}
 		return r.resumeDeletion(kind, row, tenant, id)
@@ -103,17 +105,17 @@ func (r redater) moveDeadlines() error {
 	err := r.eachDeadline(func(row []byte, kind, tenant, id string) error {
 		switch kind {
 		case deadlineExpire:
-			return r.moveSession(key(tenant, id))
+			return r.moveSession(table.Key(tenant, id))
 		case deadlineBacklogBatch, deadlinePromote:
-			r.put(deadlines, append([]byte(uint64Key(uint64(r.to))), row[8:]...), nil)
-			r.del(deadlines, row)
+			r.Put(table.Deadlines, append([]byte(table.Uint64Key(uint64(r.to))), row[8:]...), nil)
+			r.Del(table.Deadlines, row)
 		case deadlineBackoff:
 			return r.runDeadline(row, kind, tenant, id, 0)
 		}
 		return nil
 	})
-	return errors.Join(err, r.each(jobs, nil, nil, r.moveSession), r.each(logins, nil, nil, func(k []byte) error {
-		l, err := load[command.Login](r, logins, k)
+	return errors.Join(err, r.each(table.Jobs, nil, nil, r.moveSession), r.each(table.Logins, nil, nil, func(k []byte) error {
+		l, err := db.Load[command.Login](r, table.Logins, k)
 		if err == nil {
 			r.endLogin(loginRow{k, l})
 		}
@@ -123,28 +125,28 @@ func (r redater) moveDeadlines() error {
 
 // moveSession adjusts the deadline and the link of a session that can still take pictures.
 func (r redater) moveSession(k []byte) error {
-	s, err := loadOptional[command.Session](r, sessions, k)
+	s, err := db.LoadOptional[command.Session](r, table.Sessions, k)
 	if s == nil {
 		return err
 	}
 	moved := &command.Session{ExpiresNs: s.ExpiresNs, Ticket: s.Ticket}
 	r.move(moved.ProtoReflect())
 	if isCollecting(s) {
-		r.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
-		r.put(deadlines, deadlineKey(moved.ExpiresNs, deadlineExpire, s), nil)
+		r.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+		r.Put(table.Deadlines, deadlineKey(moved.ExpiresNs, deadlineExpire, s), nil)
 	}
 	s.ExpiresNs = moved.ExpiresNs
-	return r.store(sessions, k, s)
+	return r.Store(table.Sessions, k, s)
 }
 
 // moveCases adjusts the deadlines of the open cases, and ends their claims.
 func (r redater) moveCases() error {
-	return r.each(queue, nil, nil, func(place []byte) error {
-		parts := splitKey(place, 3)
-		k := key(parts[0], sessionAtPosition([]byte(parts[2])))
-		c, err := load[command.Case](r, cases, k)
+	return r.each(table.Queue, nil, nil, func(place []byte) error {
+		parts := table.SplitKey(place, 3)
+		k := table.Key(parts[0], sessionAtPosition([]byte(parts[2])))
+		c, err := db.Load[command.Case](r, table.Cases, k)
 		if err != nil {
-			return corruptRowError(cases, k, err)
+			return db.CorruptRowError(table.Cases, k, err)
 		}
 		assignee := c.Assignee
 		if err := r.dequeueCase(c); err != nil {
@@ -158,79 +160,79 @@ func (r redater) moveCases() error {
 
 // moveRetention restarts the delay of shorter periods, and the search for expired data.
 func (r redater) moveRetention() error {
-	return r.each(retentions, nil, nil, func(k []byte) error {
+	return r.each(table.Retentions, nil, nil, func(k []byte) error {
 		row, err := loadRetention(r, string(k))
 		if err != nil {
 			return err
 		}
 		if row.FromNs != 0 {
-			r.del(deadlines, periodsDeadlineKey(string(k), row))
+			r.Del(table.Deadlines, periodsDeadlineKey(string(k), row))
 			row.FromNs = r.to + int64(ShorteningDelay)
-			r.put(deadlines, periodsDeadlineKey(string(k), row), nil)
+			r.Put(table.Deadlines, periodsDeadlineKey(string(k), row), nil)
 		}
 		row.Looked = ""
-		return r.store(retentions, k, row)
+		return r.Store(table.Retentions, k, row)
 	})
 }
 
 // moveSettings adjusts the credentials, the settings and the counters.
 func (r redater) moveSettings() error {
 	for _, of := range []struct {
-		table  table
+		table  table.Table
 		prefix []byte
 		row    proto.Message
 	}{
-		{tenants, nil, &command.Tenant{}},
-		{clients, nil, &command.Client{}},
-		{users, nil, &command.User{}},
-		{providers, nil, &command.Provider{}},
-		{invitations, nil, &command.Invitation{}},
-		{lists, nil, &command.List{}},
-		{policyStatuses, nil, &command.Standing{}},
-		{usages, nil, &command.Usage{}},
-		{meta, fullRescreeningKey(""), &command.FullRescreening{}},
+		{table.Tenants, nil, &command.Tenant{}},
+		{table.Clients, nil, &command.Client{}},
+		{table.Users, nil, &command.User{}},
+		{table.Providers, nil, &command.Provider{}},
+		{table.Invitations, nil, &command.Invitation{}},
+		{table.Lists, nil, &command.List{}},
+		{table.PolicyStatuses, nil, &command.Standing{}},
+		{table.Usages, nil, &command.Usage{}},
+		{table.Meta, table.FullRescreeningKey(""), &command.FullRescreening{}},
 	} {
 		if err := r.each(of.table, of.prefix, nil, func(k []byte) error { return r.moveRow(of.table, k, of.row) }); err != nil {
 			return err
 		}
 	}
 	return errors.Join(
-		r.moveRow(meta, metaBackup, &command.Backup{}),
-		r.moveRow(meta, metaSecondBackup, &command.Backup{}),
-		r.moveRow(meta, key(metaProbed), &command.Probed{}),
-		r.each(meta, tenantPrefix(metaOutage), key(metaOutage, uint64Key(uint64(r.to))), r.dropMeta),
-		r.each(meta, tenantPrefix("parked"), nil, r.dropMeta),
+		r.moveRow(table.Meta, table.MetaBackup, &command.Backup{}),
+		r.moveRow(table.Meta, table.MetaSecondBackup, &command.Backup{}),
+		r.moveRow(table.Meta, table.Key(table.MetaProbed), &command.Probed{}),
+		r.each(table.Meta, table.TenantPrefix(table.MetaOutage), table.Key(table.MetaOutage, table.Uint64Key(uint64(r.to))), r.dropMeta),
+		r.each(table.Meta, table.TenantPrefix("parked"), nil, r.dropMeta),
 	)
 }
 
 func (r redater) dropMeta(k []byte) error {
-	r.del(meta, k)
+	r.Del(table.Meta, k)
 	return nil
 }
 
-func (r redater) moveRow(t table, k []byte, row proto.Message) error {
-	b := r.get(t, k)
+func (r redater) moveRow(t table.Table, k []byte, row proto.Message) error {
+	b := r.Get(t, k)
 	if b == nil {
 		return nil
 	}
 	if err := proto.Unmarshal(b, row); err != nil {
-		return corruptRowError(t, k, err)
+		return db.CorruptRowError(t, k, err)
 	}
 	if c, ok := row.(*command.Client); ok && c.RotatedNs <= r.to {
 		r.from = max(r.reached, r.to)
 	}
 	r.move(row.ProtoReflect())
-	return r.store(t, k, row)
+	return r.Store(t, k, row)
 }
 
 // moveKeyAges keeps keys replaceable: a rotation takes those that are older than its request.
 func (r redater) moveKeyAges() error {
-	if int64(metaUint64(r, metaRotate)) > r.to {
-		r.put(meta, metaRotate, []byte(uint64Key(uint64(r.to))))
+	if int64(db.MetaUint64(r, table.MetaRotate)) > r.to {
+		r.Put(table.Meta, table.MetaRotate, []byte(table.Uint64Key(uint64(r.to))))
 	}
-	return r.each(shards, nil, nil, func(k []byte) error {
-		if b := r.get(shards, k); len(b) == 12 && int64(binary.BigEndian.Uint64(b[4:])) > r.to {
-			r.put(shards, k, encodeEpoch(binary.BigEndian.Uint32(b), r.to))
+	return r.each(table.Shards, nil, nil, func(k []byte) error {
+		if b := r.Get(table.Shards, k); len(b) == 12 && int64(binary.BigEndian.Uint64(b[4:])) > r.to {
+			r.Put(table.Shards, k, encodeEpoch(binary.BigEndian.Uint32(b), r.to))
 		}
 		return nil
 	})

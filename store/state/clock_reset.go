@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // TimeResetID is the id in the response to a RESET_TIME that has set the time.
@@ -29,7 +31,7 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 	if approves, err := a.approvesReset(c, p); err != nil || !approves {
 		e.Action = string(audit.ConfigPropose)
 		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, &command.ResetTime{ToNs: p.ToNs}
-		return cmp.Or(err, a.store(meta, metaClock, c))
+		return cmp.Or(err, a.Store(table.Meta, table.MetaClock, c))
 	}
 	e.Action = string(audit.TimeReset)
 	addFact(e, "proposed_by", c.Proposal.By.GetId())
@@ -40,7 +42,7 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 	if p.ToNs < from {
 		c.ResetFromNs, c.ResetToNs = from, p.ToNs
 	}
-	if err := errors.Join(a.store(meta, metaClock, c), a.logReset(e)); err != nil || p.ToNs >= from {
+	if err := errors.Join(a.Store(table.Meta, table.MetaClock, c), a.logReset(e)); err != nil || p.ToNs >= from {
 		return err
 	}
 	if err := (redater{a, from, p.ToNs, reached}).run(); err != nil {
@@ -51,7 +53,7 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 
 func (a *applier) setTime(ns int64) {
 	a.ProposedAtNs = ns
-	a.put(meta, metaTime, []byte(uint64Key(uint64(ns))))
+	a.Put(table.Meta, table.MetaTime, []byte(table.Uint64Key(uint64(ns))))
 }
 
 // approvesReset reports whether another person's proposal waits, and is about the same clocks. Its age is measured by
@@ -83,9 +85,9 @@ func (a *applier) logReset(e *command.Event) error {
 		return err
 	}
 	a.Events = nil
-	all, _ := a.keySuffixes(tenants, nil, "", math.MaxInt)
+	all, _ := a.keySuffixes(table.Tenants, nil, "", math.MaxInt)
 	for _, tenant := range all {
-		if a.get(heads, key(resolveLogRow(a, tenant))) == nil {
+		if a.Get(table.Heads, table.Key(resolveLogRow(a, tenant))) == nil {
 			continue
 		}
 		e.Id = a.deriveEventID(0)
@@ -99,7 +101,7 @@ func (a *applier) logReset(e *command.Event) error {
 // redateStraggler gives the new time to a command that was on its way during a reset. It would move the time ahead again.
 func (a *applier) redateStraggler() error {
 	const within = int64(time.Minute) // twice what a proposer waits for a commit
-	now := int64(metaUint64(a, metaTime))
+	now := int64(db.MetaUint64(a, table.MetaTime))
 	if a.ProposedAtNs <= now+within {
 		return nil
 	}
@@ -116,5 +118,5 @@ func (m *restoreMerger) repeatTimeReset(restored int64) error {
 	if restored <= a.ProposedAtNs {
 		return nil
 	}
-	return errors.Join(redater{a, restored, a.ProposedAtNs, a.ProposedAtNs}.run(), m.flushWrites(&a.tx))
+	return errors.Join(redater{a, restored, a.ProposedAtNs, a.ProposedAtNs}.run(), m.flushWrites(&a.Tx))
 }

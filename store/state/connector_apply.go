@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // sinceConnectors is the command version that introduced connectors. A node of an earlier release would decide
@@ -67,7 +68,7 @@ func (a *applier) changeConnectorSecret(p *command.ChangeConnectorSecret) error 
 		c.Secrets = append(c.Secrets, &command.Secret{Sealed: p.Secret, CreatedNs: a.ProposedAtNs})
 	}
 	a.answer.Id = p.Name
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 func findConnector(settings *command.Policy, name string) *command.Connector {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // States of an import of customers.
@@ -62,7 +64,7 @@ func AwaitedProposal(m *command.CustomerImport) *command.Proposal {
 
 // CustomerImport returns an import, or ErrNotFound.
 func (v *View) CustomerImport(tenant, id string) (*command.CustomerImport, error) {
-	return load[command.CustomerImport](v, customerImports, key(tenant, id))
+	return db.Load[command.CustomerImport](v, table.CustomerImports, table.Key(tenant, id))
 }
 
 // CustomerImports returns a tenant's imports, the oldest first.
@@ -70,10 +72,10 @@ func (v *View) CustomerImports(tenant string) ([]*command.CustomerImport, error)
 	return loadCustomerImports(v, tenant)
 }
 
-func loadCustomerImports(r scanner, tenant string) (all []*command.CustomerImport, err error) {
-	r.scan(customerImports, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+func loadCustomerImports(r db.Scanner, tenant string) (all []*command.CustomerImport, err error) {
+	r.Scan(table.CustomerImports, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var m *command.CustomerImport
-		if m, err = load[command.CustomerImport](r, customerImports, k); err == nil {
+		if m, err = db.Load[command.CustomerImport](r, table.CustomerImports, k); err == nil {
 			all = append(all, m)
 		}
 		return err == nil
@@ -82,7 +84,7 @@ func loadCustomerImports(r scanner, tenant string) (all []*command.CustomerImpor
 }
 
 func (a *applier) loadCustomerImport(id string) (*command.CustomerImport, error) {
-	m, err := loadOptional[command.CustomerImport](a, customerImports, key(a.Tenant, id))
+	m, err := db.LoadOptional[command.CustomerImport](a, table.CustomerImports, table.Key(a.Tenant, id))
 	if m == nil {
 		return nil, cmp.Or(err, refuse(NoCustomerImport))
 	}
@@ -128,7 +130,7 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	if err != nil {
 		return err
 	}
-	return a.store(customerImports, key(a.Tenant, m.Id), m)
+	return a.Store(table.CustomerImports, table.Key(a.Tenant, m.Id), m)
 }
 
 // proposeCustomerImport stores a new import. Only pictures can plant a face, and only fraud accuses anybody, so one without
@@ -167,7 +169,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 	}
 	describeImport(a.Events[0], m)
 	t.ImportingUntilNs = ImportClosesNs(m)
-	return cmp.Or(a.store(tenants, key(a.Tenant), t), a.store(customerImports, key(a.Tenant, m.Id), m))
+	return cmp.Or(a.Store(table.Tenants, table.Key(a.Tenant), t), a.Store(table.CustomerImports, table.Key(a.Tenant, m.Id), m))
 }
 
 func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
@@ -194,12 +196,12 @@ func describeImport(e *command.Event, m *command.CustomerImport) {
 
 func (a *applier) dropImportProposal(m *command.CustomerImport) error {
 	if m.State == ImportProposed {
-		a.del(customerImports, key(a.Tenant, m.Id))
+		a.Del(table.CustomerImports, table.Key(a.Tenant, m.Id))
 		return nil
 	}
 	m.Undo = nil
-	return a.store(customerImports, key(a.Tenant, m.Id), m)
+	return a.Store(table.CustomerImports, table.Key(a.Tenant, m.Id), m)
 }
 
 // HasJobs reports whether one of a tenant's sessions awaits its decision on any node.
-func (v *View) HasJobs(tenant string) bool { return v.lastKey(jobs, tenant) != nil }
+func (v *View) HasJobs(tenant string) bool { return v.LastKey(table.Jobs, tenant) != nil }

@@ -10,6 +10,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file has imported applications: what the bank's archive says about somebody whom it has not accepted. An application is a
@@ -39,7 +41,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 	s, err := findSessionOf(a, a.Tenant, m.Subject.Id, IsApplication)
 	switch {
 	case errors.Is(err, ErrNotFound):
-		if !first.NewRecord || a.get(blocked, key(a.Tenant, m.Session)) != nil {
+		if !first.NewRecord || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil {
 			return refuse(Exists)
 		}
 		first.Application = true
@@ -54,7 +56,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 			ExpiresNs: a.ProposedAtNs,
 			Imported:  first,
 		}
-		a.put(sessionsBySubject, key(a.Tenant, s.Subject, s.Id), nil)
+		a.Put(table.SessionsBySubject, table.Key(a.Tenant, s.Subject, s.Id), nil)
 		a.setMonitoringEnd(s, a.ProposedAtNs)
 		a.Events = append(a.Events, &command.Event{
 			Id:         a.deriveEventID(0),
@@ -72,7 +74,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 	case s.Id != m.Session:
 		return refuse(SearchAgain)
 	}
-	return cmp.Or(a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}), a.saveSession(s))
+	return cmp.Or(a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}), a.saveSession(s))
 }
 
 // ApplicationBar returns what speaks against giving a subject's application, which may be nil, the pictures with some blind indexes.
@@ -81,7 +83,7 @@ func (v *View) ApplicationBar(tenant, subject string, s *command.Session, pictur
 	return findApplicationBar(v, tenant, subject, s, pictures)
 }
 
-func findApplicationBar(r scanner, tenant, subject string, s *command.Session, pictures [][]byte) (PictureBar, error) {
+func findApplicationBar(r db.Scanner, tenant, subject string, s *command.Session, pictures [][]byte) (PictureBar, error) {
 	if is, err := hasWithdrawnConsent(r, tenant, subject); is || err != nil {
 		return BarWithdrawn, err
 	}
@@ -142,8 +144,8 @@ func (a *applier) dismissImportedFinding(s *command.Session, of *command.Custome
 	if !IsApplication(s) {
 		return false, nil
 	}
-	f, err1 := loadOptional[command.Finding](a, findings, findingKey(s))
-	c, err2 := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	c, err2 := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	others := slices.DeleteFunc(slices.Clone(s.Imported.Entries), func(e *command.ImportEntry) bool { return e.Import == of.Id })
 	isTakenUp := s.State == Rejected && len(Votes(c)) > 0 && IsFraud(Votes(c)[len(Votes(c))-1].Reason)
 	if err := errors.Join(err1, err2); err != nil || !Stands(f) || isTakenUp || importedFinding(others) == importedFinding(s.Imported.Entries) {

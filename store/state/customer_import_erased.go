@@ -4,10 +4,12 @@ import (
 	"bytes"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 func erasedReferenceKey(tenant string, day int64, reference []byte) []byte {
-	return key(tenant, uint64Key(uint64(max(0, day)))+string(reference))
+	return table.Key(tenant, table.Uint64Key(uint64(max(0, day)))+string(reference))
 }
 
 // rememberErasedReference keeps the blind index of a reference while an import is open, because its file may still have the
@@ -16,9 +18,9 @@ func (a *applier) rememberErasedReference(u *command.Subject) error {
 	if a.Type != command.Type_ERASE_SUBJECT && a.Type != command.Type_TICK && a.Type != command.Type_REAPPLY {
 		return nil
 	}
-	t, err := loadOptional[command.Tenant](a, tenants, key(u.Tenant))
+	t, err := db.LoadOptional[command.Tenant](a, table.Tenants, table.Key(u.Tenant))
 	if now := a.monotonicTime(); now < t.GetImportingUntilNs() {
-		a.put(erasedReferences, erasedReferenceKey(u.Tenant, now/nsPerDay, u.Reference), nil)
+		a.Put(table.ErasedReferences, erasedReferenceKey(u.Tenant, now/nsPerDay, u.Reference), nil)
 	}
 	return err
 }
@@ -28,9 +30,9 @@ func (v *View) WasErased(tenant string, reference []byte) bool {
 	return wasErased(v, tenant, reference, v.Time())
 }
 
-func wasErased(r reader, tenant string, reference []byte, ns int64) bool {
+func wasErased(r db.Reader, tenant string, reference []byte, ns int64) bool {
 	for ago := range int64(ImportDays + 1) {
-		if r.get(erasedReferences, erasedReferenceKey(tenant, ns/nsPerDay-ago, reference)) != nil {
+		if r.Get(table.ErasedReferences, erasedReferenceKey(tenant, ns/nsPerDay-ago, reference)) != nil {
 			return true
 		}
 	}
@@ -40,9 +42,9 @@ func wasErased(r reader, tenant string, reference []byte, ns int64) bool {
 // pruneErasedReferences deletes those that no open import can need, a bounded number per entry.
 func (a *applier) pruneErasedReferences() error {
 	var old [][]byte
-	a.scan(tenants, nil, nil, func(tenant, _ []byte) bool {
+	a.Scan(table.Tenants, nil, nil, func(tenant, _ []byte) bool {
 		needed := erasedReferenceKey(string(tenant), a.monotonicTime()/nsPerDay-ImportDays, nil)
-		a.scan(erasedReferences, tenantPrefix(string(tenant)), nil, func(k, _ []byte) bool {
+		a.Scan(table.ErasedReferences, table.TenantPrefix(string(tenant)), nil, func(k, _ []byte) bool {
 			if bytes.Compare(k, needed) >= 0 || len(old) == maxDeletedRows {
 				return false
 			}
@@ -52,7 +54,7 @@ func (a *applier) pruneErasedReferences() error {
 		return true
 	})
 	for _, k := range old {
-		a.del(erasedReferences, k)
+		a.Del(table.ErasedReferences, k)
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxImportEntries limits the imports that one customer is part of: one a month for ten years.
@@ -47,12 +49,12 @@ func (v *View) PictureBar(tenant, subject string) (PictureBar, error) {
 	return findPictureBar(v, tenant, subject)
 }
 
-func findPictureBar(r scanner, tenant, subject string) (bar PictureBar, err error) {
+func findPictureBar(r db.Scanner, tenant, subject string) (bar PictureBar, err error) {
 	if is, err := hasWithdrawnConsent(r, tenant, subject); is || err != nil {
 		return BarWithdrawn, err
 	}
 	for _, id := range sessionsOfPerson(r, tenant, subject) {
-		s, err := load[command.Session](r, sessions, key(tenant, id))
+		s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 		if err != nil || IsOnFile(s) && VerifiesPerson(s) {
 			return BarVerified, err
 		}
@@ -68,18 +70,18 @@ func findPictureBar(r scanner, tenant, subject string) (bar PictureBar, err erro
 	return bar, nil
 }
 
-func hasWithdrawnConsent(r scanner, tenant, subject string) (bool, error) {
+func hasWithdrawnConsent(r db.Scanner, tenant, subject string) (bool, error) {
 	for _, id := range linkedSubjects(r, tenant, subject) {
-		if u, err := load[command.Subject](r, subjects, key(tenant, id)); err != nil || u.ConsentWithdrawnNs != 0 {
+		if u, err := db.Load[command.Subject](r, table.Subjects, table.Key(tenant, id)); err != nil || u.ConsentWithdrawnNs != 0 {
 			return err == nil, err
 		}
 	}
 	return false, nil
 }
 
-func needsImportedPictures(r scanner, s *command.Session) (bool, error) {
-	u, err1 := load[command.Subject](r, subjects, key(s.Tenant, s.Subject))
-	f, err2 := loadOptional[command.Finding](r, findings, findingKey(s))
+func needsImportedPictures(r db.Scanner, s *command.Session) (bool, error) {
+	u, err1 := db.Load[command.Subject](r, table.Subjects, table.Key(s.Tenant, s.Subject))
+	f, err2 := db.LoadOptional[command.Finding](r, table.Findings, findingKey(s))
 	alerts, err3 := loadAlerts(r, s.Tenant, s.Subject)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return false, err
@@ -93,8 +95,8 @@ func (a *applier) importCustomer(p *command.ImportCustomer) error {
 		return err
 	}
 	m := p.Monitor.Customers[0]
-	first := &command.Imported{NewSubject: a.get(subjects, key(a.Tenant, m.Subject.GetId())) == nil,
-		NewRecord: a.get(sessions, key(a.Tenant, m.Session)) == nil}
+	first := &command.Imported{NewSubject: a.Get(table.Subjects, table.Key(a.Tenant, m.Subject.GetId())) == nil,
+		NewRecord: a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) == nil}
 	if first.NewSubject && wasErased(a, a.Tenant, m.Subject.GetReference(), a.monotonicTime()) {
 		return refuse(SearchAgain)
 	}
@@ -264,16 +266,16 @@ func (a *applier) dropImportedFace(s *command.Session) error {
 // unshareDocuments takes the subject of s out of the index of some documents, unless another of its sessions has them.
 func (a *applier) unshareDocuments(s *command.Session, documents [][]byte) error {
 	for _, id := range sessionsOfPerson(a, s.Tenant, s.Subject) {
-		o, err := load[command.Session](a, sessions, key(s.Tenant, id))
+		o, err := db.Load[command.Session](a, table.Sessions, table.Key(s.Tenant, id))
 		if err != nil {
-			return corruptRowError(sessions, key(s.Tenant, id), err)
+			return db.CorruptRowError(table.Sessions, table.Key(s.Tenant, id), err)
 		}
 		if o.Id != s.Id && o.Subject == s.Subject {
 			documents = slices.DeleteFunc(documents, func(d []byte) bool { return HasDocument(o, d) })
 		}
 	}
 	for _, d := range documents {
-		a.del(sharers, sharerKey(s.Tenant, d, s.Subject))
+		a.Del(table.Sharers, sharerKey(s.Tenant, d, s.Subject))
 	}
 	return nil
 }

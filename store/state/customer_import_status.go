@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file has what an import's status means for the relationship and the retention.
@@ -60,7 +62,7 @@ func (a *applier) beginRetention(s *command.Session, e *command.ImportEntry, isN
 		return err
 	}
 	t.ArchivedNs = max(t.ArchivedNs, a.ProposedAtNs)
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 // retainedFrom returns when the retention of an imported session has begun, or 0 if the import does not say, or staff have a say too.
@@ -94,15 +96,15 @@ func (a *applier) settleRelationship(s *command.Session) error {
 		u.Relationship, u.RelationshipNs = RelationshipEnded, cmp.Or(newest.EndedNs, newest.RetainedNs)
 		s.Imported.EndedNs = u.RelationshipNs
 	}
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 // isCustomerBeside reports whether the person of a monitoring record was verified, or is monitored as a customer under another reference.
-func isCustomerBeside(r scanner, s *command.Session) (bool, error) {
+func isCustomerBeside(r db.Scanner, s *command.Session) (bool, error) {
 	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
-		o, err := load[command.Session](r, sessions, key(s.Tenant, id))
+		o, err := db.Load[command.Session](r, table.Sessions, table.Key(s.Tenant, id))
 		if err != nil {
-			return false, corruptRowError(sessions, key(s.Tenant, id), err)
+			return false, db.CorruptRowError(table.Sessions, table.Key(s.Tenant, id), err)
 		}
 		isMonitored := IsMonitoring(o) && o.MonitoringEndedNs == 0 && ImportedStatus(o) == ""
 		if id != s.Id && IsOnFile(o) && (VerifiesPerson(o) || isMonitored) {
@@ -130,5 +132,5 @@ func (a *applier) dropImportedRelationship(s *command.Session) error {
 		return err
 	}
 	u.Relationship, u.RelationshipNs = "", 0
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }

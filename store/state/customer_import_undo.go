@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // maxUndone limits the customers that one entry of an undo changes, so that verifications do not wait for it.
@@ -16,7 +18,7 @@ const maxUndone = 16
 
 // continueUndo takes an import away from the next customers.
 func (a *applier) continueUndo(m *command.CustomerImport) error {
-	ids, more := a.keySuffixes(sessions, tenantPrefix(a.Tenant), m.UndoneThrough, maxRowsScanned)
+	ids, more := a.keySuffixes(table.Sessions, table.TenantPrefix(a.Tenant), m.UndoneThrough, maxRowsScanned)
 	limit, waiting := m.Erased+m.Kept+maxUndone, map[string]bool{} // by subject
 	for _, id := range ids {
 		if m.Erased+m.Kept+uint64(len(waiting)) == limit {
@@ -65,7 +67,7 @@ func (a *applier) undoSubject(m *command.CustomerImport, subject string) (mustWa
 // undoRows erases somebody who exists only because of an import. Anybody else loses what the import has added.
 func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) error {
 	s := rows[0]
-	u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(s.Tenant, s.Subject))
 	if err != nil {
 		return err
 	}
@@ -101,7 +103,7 @@ func (a *applier) isUntouched(u *command.Subject, rows []*command.Session) (bool
 		return (step.Action != StepReopen || step.Reason == "") && step.Reason != StepReasonDismissed
 	}
 	for _, s := range rows {
-		c, failed := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+		c, failed := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 		isWorked := len(c.GetComments()) > 0 || slices.ContainsFunc(c.GetSteps(), byStaff)
 		is, err = is && !isWorked && len(s.Imported.Entries) == 1 && len(Attachments(s)) == 0, errors.Join(err, failed)
 	}
@@ -117,7 +119,7 @@ func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
 		return err
 	}
 	needed, err1 := needsImportedPictures(a, s)
-	f, err2 := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err2 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	err := errors.Join(err1, err2)
 	switch {
 	case err != nil || HasImportedPictures(s), IsApplication(s) && Stands(f):
@@ -138,7 +140,7 @@ func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
 // repeatUndoneImports keeps a restore from bringing back the faces and findings that an undo has withdrawn.
 func (m *restoreMerger) repeatUndoneImports() error {
 	undone := map[string]*command.CustomerImport{}
-	err := eachRow(m.rows, customerImports, func(_ []byte, of *command.CustomerImport) error {
+	err := db.EachRow(m.rows, table.CustomerImports, func(_ []byte, of *command.CustomerImport) error {
 		if of.State == ImportUndone || of.UndoneThrough != "" {
 			undone[of.Id] = of
 		}
@@ -147,27 +149,27 @@ func (m *restoreMerger) repeatUndoneImports() error {
 	if err != nil || len(undone) == 0 {
 		return err
 	}
-	return m.eachRestoredRow(sessions, func(k, _ []byte) error {
-		a := m.newApplier(firstPart(k))
-		s, err := load[command.Session](a, sessions, k)
+	return m.eachRestoredRow(table.Sessions, func(k, _ []byte) error {
+		a := m.newApplier(table.FirstPart(k))
+		s, err := db.Load[command.Session](a, table.Sessions, k)
 		for _, e := range slices.Clone(s.GetImported().GetEntries()) {
 			if of := undone[e.Import]; of != nil && (of.State == ImportUndone || s.Id <= of.UndoneThrough) {
 				_, failed := a.dismissImportedFinding(s, of)
 				err = cmp.Or(err, failed, a.withdrawImportEntry(s, e.Import))
 			}
 		}
-		return errors.Join(err, m.flushWrites(&a.tx))
+		return errors.Join(err, m.flushWrites(&a.Tx))
 	})
 }
 
 // reportCustomerImports tells the operator of imports that were open at, or have changed since, the restore time.
 func (m *restoreMerger) reportCustomerImports() error {
-	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err1 := loadOptional[command.Tenant](m.rows, tenants, k)
+	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
+		then, err1 := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
 		were, err2 := loadCustomerImports(m.rows, now.Id)
 		are, err3 := loadCustomerImports(m.newestRows, now.Id)
 		isSame := slices.EqualFunc(were, are, func(a, b *command.CustomerImport) bool { return proto.Equal(a, b) })
-		wasOpen := int64(metaUint64(m.rows, metaTime)) < now.ImportingUntilNs
+		wasOpen := int64(db.MetaUint64(m.rows, table.MetaTime)) < now.ImportingUntilNs
 		if !isSame || wasOpen || then.GetImportingUntilNs() != now.ImportingUntilNs {
 			m.report.add(customerImportKept, now.Id, "",
 				"Imports of customers stay approved or undone. Rows that were imported later are gone: run those imports again.")

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Steps of a deletion that needs four eyes. The third is StepWithdraw.
@@ -32,7 +34,7 @@ func (a *applier) stepDeletion(object, step string) error {
 		return refuse(TooManyProposals)
 	case step == StepPropose:
 		t.Deletions = append(t.Deletions, &command.Deletion{Object: object, Proposal: &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}})
-		return a.store(tenants, key(a.Tenant), t)
+		return a.Store(table.Tenants, table.Key(a.Tenant), t)
 	case d == nil:
 		return refuse(NoChange)
 	case step == StepApprove:
@@ -59,7 +61,7 @@ func (a *applier) dropDeletion(object string) error {
 		return err
 	}
 	t.Deletions = slices.DeleteFunc(t.Deletions, func(d *command.Deletion) bool { return d.Object == object })
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 // PendingDeletion returns the proposal to detach a session or to delete a user, or nil if there is none.
@@ -76,7 +78,7 @@ func (a *applier) deleteUser(p *command.DeleteUser) error {
 	if p.Step == StepWithdraw {
 		return a.stepDeletion(p.User, p.Step)
 	}
-	u, err := loadOptional[command.User](a, users, key(a.Tenant, p.User))
+	u, err := db.LoadOptional[command.User](a, table.Users, table.Key(a.Tenant, p.User))
 	switch {
 	case err != nil:
 		return err
@@ -90,7 +92,7 @@ func (a *applier) deleteUser(p *command.DeleteUser) error {
 	}
 	empty := &command.User{Id: u.Id, Tenant: u.Tenant, CreatedBy: u.CreatedBy, CreatedNs: u.CreatedNs, DisabledNs: u.DisabledNs, LapsedNs: u.LapsedNs,
 		DeletedNs: a.ProposedAtNs, Revision: a.serial(a.Tenant)}
-	return errors.Join(a.updateNameIndex(u.Id, u.Login, nil), a.updateNameIndex(u.Id, u.External, nil), a.store(users, key(a.Tenant, u.Id), empty))
+	return errors.Join(a.updateNameIndex(u.Id, u.Login, nil), a.updateNameIndex(u.Id, u.External, nil), a.Store(table.Users, table.Key(a.Tenant, u.Id), empty))
 }
 
 // ActorsOfSubject returns the ids of those who have decided, judged or noted something that is still stored about a subject.
@@ -106,9 +108,9 @@ func (v *View) ActorsOfSubject(u *command.Subject) (ids []string, err error) {
 	for _, j := range judged {
 		ids = append(ids, j.By.GetId())
 	}
-	v.scan(sessionsBySubject, append(key(u.Tenant, u.Id), 0), nil, func(k, _ []byte) bool {
+	v.Scan(table.SessionsBySubject, append(table.Key(u.Tenant, u.Id), 0), nil, func(k, _ []byte) bool {
 		var c *command.Case
-		c, err = loadOptional[command.Case](v, cases, key(u.Tenant, splitKey(k, 3)[2]))
+		c, err = db.LoadOptional[command.Case](v, table.Cases, table.Key(u.Tenant, table.SplitKey(k, 3)[2]))
 		for _, s := range c.GetSteps() {
 			ids = append(ids, s.By.GetId())
 		}

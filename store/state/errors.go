@@ -1,17 +1,22 @@
 package state
 
-import "errors"
+import (
+	"errors"
 
+	"gatehouse/store/state/internal/db"
+)
+
+// The errors of the file, which callers cannot import.
 var (
 	// ErrUnusable means that the file is damaged, or that a fatal error (an undecodable entry, a failing
 	// disk) has stopped the state. No more entries are applied.
-	ErrUnusable = errors.New("the state cannot be used")
+	ErrUnusable = db.ErrUnusable
 	// ErrDamaged means that a page or a row of the file is corrupt. It is wrapped with ErrUnusable.
-	ErrDamaged = errors.New("the file is damaged")
+	ErrDamaged = db.ErrDamaged
 	// ErrNotFound means that a row does not exist.
-	ErrNotFound = errors.New("not found")
+	ErrNotFound = db.ErrNotFound
 	// ErrClosed means that the state has been closed.
-	ErrClosed = errors.New("the state is closed")
+	ErrClosed = db.ErrClosed
 )
 
 // errNoEntryIndex means that a row's key lacks the entry index that it must contain.

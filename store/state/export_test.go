@@ -5,25 +5,27 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // OpenSoonOver is OpenLazy with another size of what is large.
 func OpenSoonOver(path string, size int64) (*State, error) {
-	return open(path, Options{LazySize: max(size, 1)})
+	return open(path, db.Options{LazySize: max(size, 1)})
 }
 
 // Tables returns the table names.
 func Tables() (names []string) {
-	for t := range tableCount {
-		names = append(names, t.name())
+	for t := range table.Count {
+		names = append(names, t.Name())
 	}
 	return names
 }
 
 // RestoreRule reports whether a table is declared to return to the earlier time, or to stay as it is today.
 func RestoreRule(name string) (isRolledBack, isNewest bool) {
-	t, ok := tableByName(name)
-	return ok && tableSpecs[t].onRestore == rolledBack, ok && tableSpecs[t].onRestore == takenFromNewest
+	t, ok := table.ByName(name)
+	return ok && t.OnRestore() == table.RolledBack, ok && t.OnRestore() == table.TakenFromNewest
 }
 
 // SubjectFields returns the fields of a subject that have the given rule.
@@ -49,7 +51,7 @@ func (s *State) CacheLeaves() {
 // Rows returns a copy of a table.
 func (v *View) Rows(name string) map[string]string {
 	all := map[string]string{}
-	v.scan(table(slices.Index(Tables(), name)), nil, nil, func(k, row []byte) bool {
+	v.Scan(table.Table(slices.Index(Tables(), name)), nil, nil, func(k, row []byte) bool {
 		all[string(k)] = string(row)
 		return true
 	})
@@ -58,7 +60,7 @@ func (v *View) Rows(name string) map[string]string {
 
 // Keys returns the keys of a table.
 func (v *View) Keys(name string) (all []string) {
-	v.scan(table(slices.Index(Tables(), name)), nil, nil, func(k, _ []byte) bool {
+	v.Scan(table.Table(slices.Index(Tables(), name)), nil, nil, func(k, _ []byte) bool {
 		all = append(all, string(k))
 		return true
 	})
@@ -82,7 +84,7 @@ type Question func(*View) string
 func (q Question) Ask(v *View) (answer string, damaged bool) {
 	defer func() {
 		if p := recover(); p != nil {
-			damaged = isDamagePanic(p)
+			damaged = db.IsDamagePanic(p)
 		}
 	}()
 	return q(v), false
@@ -90,18 +92,18 @@ func (q Question) Ask(v *View) (answer string, damaged bool) {
 
 // Questions returns a lookup of each row, and short scans in both directions from the gap after it.
 func (v *View) Questions() (all []Question) {
-	for t := meta + 1; t < tableCount; t++ {
-		for _, k := range append(v.Keys(t.name()), "") {
+	for t := table.Meta + 1; t < table.Count; t++ {
+		for _, k := range append(v.Keys(t.Name()), "") {
 			all = append(all, func(v *View) string {
-				if row := v.get(t, key(k)); row != nil {
+				if row := v.Get(t, table.Key(k)); row != nil {
 					return string(row)
 				}
 				return "missing"
 			})
-			for _, scan := range []func(*View, table, []byte, []byte, func(k, v []byte) bool){(*View).scan, (*View).scanReverse} {
+			for _, scan := range []func(*View, table.Table, []byte, []byte, func(k, v []byte) bool){(*View).Scan, (*View).ScanReverse} {
 				all = append(all, func(v *View) (rows string) {
 					n := 0
-					scan(v, t, nil, key(k, ""), func(k, row []byte) bool {
+					scan(v, t, nil, table.Key(k, ""), func(k, row []byte) bool {
 						rows += string(k) + string(row)
 						n++
 						return n < 2

@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceApplicants is the version from which the subjects list holds only the faces of approved customers.
@@ -26,28 +28,24 @@ const (
 	applicantsPerEntry = 4096 // numbers reserved per entry, which moves at most maxPerTick faces
 )
 
-// metaFacesMigrated is the key of the cursor of migrateFaces: the last enrolment visited, or empty when it is
-// done.
-var metaFacesMigrated = []byte("faces_sorted")
-
 // applicantNumber returns the enrolment number of an entry's n-th applicant.
 func applicantNumber(index uint64, n int) uint64 {
 	return firstApplicant + index*applicantsPerEntry + uint64(n)
 }
 
 // enrolmentTable returns the table that holds the enrolment with this number.
-func enrolmentTable(number uint64) table {
+func enrolmentTable(number uint64) table.Table {
 	if number >= firstApplicant {
-		return applicants
+		return table.Applicants
 	}
-	return enrolments
+	return table.Enrolments
 }
 
 // enrolApplicant enrols a face in the applicants list until the given time. Under version 4 the caller
 // numbers the face within the entry, and two faces can get the same number. The corrected rules use a counter
 // instead.
 func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, until int64, n int) error {
-	if a.corrected {
+	if a.Corrected {
 		for a.isApplicantNumberUsed(tenant, a.applicants) {
 			a.applicants++
 		}
@@ -60,16 +58,16 @@ func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, un
 	if err := a.storeTemplate(tenant, FaceListApplicants, t); err != nil {
 		return err
 	}
-	a.put(deadlines, faceDeadlineKey(tenant, t), nil)
-	return a.store(applicants, key(tenant, uint64Key(t.Enrolled)), newEnrolment(FaceListApplicants, subject, t))
+	a.Put(table.Deadlines, faceDeadlineKey(tenant, t), nil)
+	return a.Store(table.Applicants, table.Key(tenant, table.Uint64Key(t.Enrolled)), newEnrolment(FaceListApplicants, subject, t))
 }
 
 // isApplicantNumberUsed reports whether this entry has, or has removed, an n-th applicant. Only a restore meets a number that its
 // counter has not reached, because it makes many changes under one index.
 func (a *applier) isApplicantNumberUsed(tenant string, n int) bool {
 	serial := a.serial(tenant)
-	number := uint64Key(applicantNumber(serial, n))
-	return a.get(applicants, key(tenant, number)) != nil || a.get(removals, key(tenant, uint64Key(serial)+number)) != nil
+	number := table.Uint64Key(applicantNumber(serial, n))
+	return a.Get(table.Applicants, table.Key(tenant, number)) != nil || a.Get(table.Removals, table.Key(tenant, table.Uint64Key(serial)+number)) != nil
 }
 
 func faceDeadlineKey(tenant string, t *command.Template) []byte {
@@ -108,12 +106,12 @@ func (a *applier) migrateFaces() error {
 		return nil
 	}
 	n := 0
-	return a.backfill(enrolments, metaFacesMigrated, func(k []byte) (bool, error) {
-		tenant := splitKey(k, 2)[0]
-		e, err := load[command.Enrolment](a, enrolments, k)
+	return a.backfill(table.Enrolments, table.MetaFacesMigrated, func(k []byte) (bool, error) {
+		tenant := table.SplitKey(k, 2)[0]
+		e, err := db.Load[command.Enrolment](a, table.Enrolments, k)
 		var s *command.Session
 		if err == nil && e.List == FaceListSubjects {
-			s, err = load[command.Session](a, sessions, key(tenant, e.Id))
+			s, err = db.Load[command.Session](a, table.Sessions, table.Key(tenant, e.Id))
 		}
 		if errors.Is(err, ErrNotFound) { // this entry may have erased the enrolment
 			return false, nil
@@ -121,9 +119,9 @@ func (a *applier) migrateFaces() error {
 		if err != nil || s == nil || hasCustomerFace(s) {
 			return false, err
 		}
-		t, err := load[command.Template](a, templates, key(tenant, s.Id))
+		t, err := db.Load[command.Template](a, table.Templates, table.Key(tenant, s.Id))
 		if err != nil {
-			return false, corruptRowError(templates, key(tenant, s.Id), err)
+			return false, db.CorruptRowError(table.Templates, table.Key(tenant, s.Id), err)
 		}
 		if err := a.unenrolFace(tenant, s.Id); err != nil {
 			return false, err
@@ -135,4 +133,4 @@ func (a *applier) migrateFaces() error {
 
 // isFaceMigrationDone reports whether migrateFaces has finished, so that the subjects list holds only
 // customers.
-func isFaceMigrationDone(r reader) bool { return isBackfillDone(r, metaFacesMigrated) }
+func isFaceMigrationDone(r db.Reader) bool { return isBackfillDone(r, table.MetaFacesMigrated) }

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceBlockedPictures is the version from which a blocklist entry keeps the picture that it was made from.
@@ -37,9 +39,9 @@ func (a *applier) blockFace(p *command.Block) error {
 	if err := a.checkTemplateModels(p.Template); err != nil {
 		return err
 	}
-	k := key(a.Tenant, b.Id)
+	k := table.Key(a.Tenant, b.Id)
 	// A session with the same id would use the same template row.
-	if a.get(blocked, k) != nil || a.get(sessions, k) != nil || a.get(subjects, key(a.Tenant, u.Id)) != nil {
+	if a.Get(table.Blocked, k) != nil || a.Get(table.Sessions, k) != nil || a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil {
 		return refuse(Exists)
 	}
 	if b.Session != "" {
@@ -54,10 +56,10 @@ func (a *applier) blockFace(p *command.Block) error {
 		return err
 	}
 	u.Blocked = b.Id
-	if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil {
+	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
-	if err := a.store(blocked, k, b); err != nil {
+	if err := a.Store(table.Blocked, k, b); err != nil {
 		return err
 	}
 	a.scheduleLoadTestExpiry(t, b.Id)
@@ -73,17 +75,17 @@ func (a *applier) keepBlockedPicture(t *command.Tenant, b *command.Blocked) erro
 		return nil
 	case !isValidName(e.Id) || !isValidName(e.Blob) || e.Slot != SlotSelfie || e.Stored < 0 || t.Test != "": // a test tenant holds no real files
 		return refuse(Malformed)
-	case a.get(blobs, key(e.Blob)) != nil: // a shared blob would be deleted with its first owner
+	case a.Get(table.Blobs, table.Key(e.Blob)) != nil: // a shared blob would be deleted with its first owner
 		return refuse(Exists)
 	}
-	a.put(blobs, key(b.Picture.Blob), key(b.Tenant, b.Id))
+	a.Put(table.Blobs, table.Key(b.Picture.Blob), table.Key(b.Tenant, b.Id))
 	a.answer.Named = append(a.answer.Named, b.Picture.Blob)
 	return a.addUsage(b.Tenant, b.Picture.Stored)
 }
 
 // checkSourceSession checks that the session a blocked face comes from exists and is not erased.
 func (a *applier) checkSourceSession(session string) error {
-	s, err := load[command.Session](a, sessions, key(a.Tenant, session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return refuse(NoSession)
@@ -97,8 +99,8 @@ func (a *applier) checkSourceSession(session string) error {
 
 // unblockFace removes a blocklist entry and erases its subject in the same way as a person's subject.
 func (a *applier) unblockFace(p *command.Unblock) error {
-	k := key(a.Tenant, p.Blocked)
-	b, err := load[command.Blocked](a, blocked, k)
+	k := table.Key(a.Tenant, p.Blocked)
+	b, err := db.Load[command.Blocked](a, table.Blocked, k)
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoBlocked)
 	}
@@ -106,7 +108,7 @@ func (a *applier) unblockFace(p *command.Unblock) error {
 		return err
 	}
 	a.answer.Id = b.Id
-	a.del(blocked, k)
+	a.Del(table.Blocked, k)
 	if e := b.Picture; e != nil {
 		if err := errors.Join(a.releaseBlob(e.Blob), a.addUsage(a.Tenant, -e.Stored)); err != nil {
 			return err
@@ -115,9 +117,9 @@ func (a *applier) unblockFace(p *command.Unblock) error {
 	if err := a.unenrolFace(a.Tenant, b.Id); err != nil {
 		return err
 	}
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, b.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, b.Subject))
 	if err != nil {
-		return corruptRowError(subjects, key(a.Tenant, b.Subject), err)
+		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, b.Subject), err)
 	}
 	return a.eraseSubjectData(u)
 }

@@ -6,26 +6,28 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // checkTemplates checks that each template belongs to a session or blocklist entry and has a matching
 // enrolment.
 func (c *checker) checkTemplates(tenant string) error {
-	return c.eachRow(templates, tenantPrefix(tenant), func(k, v []byte) error {
+	return c.eachRow(table.Templates, table.TenantPrefix(tenant), func(k, v []byte) error {
 		t := &command.Template{}
-		if ok, err := c.decode(templates, k, v, t); !ok {
+		if ok, err := c.decode(table.Templates, k, v, t); !ok {
 			return err
 		}
-		at, id := describeRow(templates, k), string(k[len(tenant)+1:])
+		at, id := table.DescribeRow(table.Templates, k), string(k[len(tenant)+1:])
 		want := &command.Enrolment{List: FaceListSubjects, Id: id, Model: t.Model, Second: t.Second.GetModel()}
-		if b := loadOrNil[command.Blocked](c, blocked, tenant, id); b != nil {
+		if b := loadOrNil[command.Blocked](c, table.Blocked, tenant, id); b != nil {
 			want.List, want.Subject = FaceListBlocklist, b.Subject
-		} else if s := loadOrNil[command.Session](c, sessions, tenant, id); s != nil {
+		} else if s := loadOrNil[command.Session](c, table.Sessions, tenant, id); s != nil {
 			want.Subject = s.Subject
 			if err := c.checkFaceList(at, tenant, s, t); err != nil {
 				return err
 			}
-			if enrolmentTable(t.Enrolled) == applicants {
+			if enrolmentTable(t.Enrolled) == table.Applicants {
 				want.List = FaceListApplicants
 			}
 		} else {
@@ -34,41 +36,41 @@ func (c *checker) checkTemplates(tenant string) error {
 		if err := c.expect(t.Session == id, "enrolment", at, "the blocklist entry's key does not match its content"); err != nil {
 			return err
 		}
-		e := loadOrNil[command.Enrolment](c, enrolmentTable(t.Enrolled), tenant, uint64Key(t.Enrolled))
+		e := loadOrNil[command.Enrolment](c, enrolmentTable(t.Enrolled), tenant, table.Uint64Key(t.Enrolled))
 		return c.expect(e != nil && proto.Equal(e, want), "enrolment", at, "the template's enrolment %d is missing or belongs to another template", t.Enrolled)
 	})
 }
 
 // checkFaceList checks that a face is in the list that matches its session's outcome.
 func (c *checker) checkFaceList(at, tenant string, s *command.Session, t *command.Template) error {
-	if enrolmentTable(t.Enrolled) == applicants {
+	if enrolmentTable(t.Enrolled) == table.Applicants {
 		if awaitsPromotion(c, s) {
 			return nil
 		}
 		if err := c.expect(!hasCustomerFace(s), "enrolment", at, "the session was approved, but the face is in the applicants list"); err != nil {
 			return err
 		}
-		u := loadOrNil[command.Subject](c, subjects, tenant, s.Subject)
-		keptForCase := hasUndecidedCase(s) && metaUint64(c, metaVersion) >= sinceRuleFixes
-		return c.expect(c.get(deadlines, faceDeadlineKey(tenant, t)) != nil || keptForCase || mayLackDeadline(c, u, s.Id),
+		u := loadOrNil[command.Subject](c, table.Subjects, tenant, s.Subject)
+		keptForCase := hasUndecidedCase(s) && db.MetaUint64(c, table.MetaVersion) >= sinceRuleFixes
+		return c.expect(c.Get(table.Deadlines, faceDeadlineKey(tenant, t)) != nil || keptForCase || mayLackDeadline(c, u, s.Id),
 			"enrolment", at, "the applicant's face has no deletion deadline")
 	}
 	return c.expect(hasCustomerFace(s) || !isFaceMigrationDone(c), "enrolment", at, "the session was not approved, but the face is in the customers list")
 }
 
 func (c *checker) checkEnrolments(tenant string) error {
-	return c.checkEnrolmentTable(enrolments, tenant)
+	return c.checkEnrolmentTable(table.Enrolments, tenant)
 }
 
 func (c *checker) checkApplicants(tenant string) error {
-	return c.checkEnrolmentTable(applicants, tenant)
+	return c.checkEnrolmentTable(table.Applicants, tenant)
 }
 
-func (c *checker) checkEnrolmentTable(of table, tenant string) error {
-	prefix := tenantPrefix(tenant)
+func (c *checker) checkEnrolmentTable(of table.Table, tenant string) error {
+	prefix := table.TenantPrefix(tenant)
 	return c.eachRow(of, prefix, func(k, v []byte) error {
-		at := describeRow(of, k)
-		n, ok := parseKeyNumber(k, len(prefix))
+		at := table.DescribeRow(of, k)
+		n, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok {
 			return c.addFinding("row", at, "the enrolment's key has no number")
 		}
@@ -79,48 +81,48 @@ func (c *checker) checkEnrolmentTable(of table, tenant string) error {
 		if ok, err := c.decode(of, k, v, e); !ok {
 			return err
 		}
-		t := loadOrNil[command.Template](c, templates, tenant, e.Id)
+		t := loadOrNil[command.Template](c, table.Templates, tenant, e.Id)
 		return c.expect(t != nil && t.Enrolled == n, "enrolment", at, "the enrolment has no matching template")
 	})
 }
 
 func (c *checker) checkRemovals(tenant string) error {
-	prefix := tenantPrefix(tenant)
-	return c.eachRow(removals, prefix, func(k, v []byte) error {
-		if ok, err := c.decode(removals, k, v, &command.Enrolment{}); !ok {
+	prefix := table.TenantPrefix(tenant)
+	return c.eachRow(table.Removals, prefix, func(k, v []byte) error {
+		if ok, err := c.decode(table.Removals, k, v, &command.Enrolment{}); !ok {
 			return err
 		}
-		at := describeRow(removals, k)
-		enrolled, ok := parseKeyNumber(k, len(prefix)+8)
+		at := table.DescribeRow(table.Removals, k)
+		enrolled, ok := table.ParseKeyNumber(k, len(prefix)+8)
 		if !ok {
 			return c.addFinding("row", at, "the removal's key has no entry index or enrolment number")
 		}
 		earliest := enrolled + 1
-		if enrolmentTable(enrolled) == applicants { // one entry may raise a hit and withdraw it
+		if enrolmentTable(enrolled) == table.Applicants { // one entry may raise a hit and withdraw it
 			earliest = (enrolled - firstApplicant) / applicantsPerEntry
 		}
 		if err := c.expect(earliest <= binary.BigEndian.Uint64(k[len(prefix):]), "enrolment", at, "the face was removed before it was enrolled"); err != nil {
 			return err
 		}
-		return c.expect(c.get(enrolmentTable(enrolled), key(tenant, uint64Key(enrolled))) == nil, "enrolment", at, "the removed enrolment is still there")
+		return c.expect(c.Get(enrolmentTable(enrolled), table.Key(tenant, table.Uint64Key(enrolled))) == nil, "enrolment", at, "the removed enrolment is still there")
 	})
 }
 
 func (c *checker) checkBlocklist(tenant string) error {
-	return c.eachRow(blocked, tenantPrefix(tenant), func(k, v []byte) error {
+	return c.eachRow(table.Blocked, table.TenantPrefix(tenant), func(k, v []byte) error {
 		b := &command.Blocked{}
-		if ok, err := c.decode(blocked, k, v, b); !ok {
+		if ok, err := c.decode(table.Blocked, k, v, b); !ok {
 			return err
 		}
-		at := describeRow(blocked, k)
-		u := loadOrNil[command.Subject](c, subjects, tenant, b.Subject)
+		at := table.DescribeRow(table.Blocked, k)
+		u := loadOrNil[command.Subject](c, table.Subjects, tenant, b.Subject)
 		for _, e := range []struct {
 			ok   bool
 			what string
 		}{
-			{string(key(b.Tenant, b.Id)) == string(k), "the blocklist entry's key does not match its content"},
+			{string(table.Key(b.Tenant, b.Id)) == string(k), "the blocklist entry's key does not match its content"},
 			{u != nil && u.ErasedNs == 0 && u.Blocked == b.Id, "the blocklist entry's subject is missing, erased or belongs to another entry"},
-			{c.get(templates, k) != nil, "the blocklist entry's template is missing"},
+			{c.Get(table.Templates, k) != nil, "the blocklist entry's template is missing"},
 		} {
 			if err := c.expect(e.ok, "blocklist", at, "%s", e.what); err != nil {
 				return err

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Names of the face lists that a face can be enrolled in.
@@ -26,9 +28,9 @@ func (a *applier) checkEnrollable(p *command.Complete) error {
 		return err
 	}
 	for _, list := range []struct {
-		table    table
+		table    table.Table
 		searched uint64
-	}{{enrolments, p.Searched}, {applicants, p.SearchedApplicants}} {
+	}{{table.Enrolments, p.Searched}, {table.Applicants, p.SearchedApplicants}} {
 		n, err := lastIndex(a, list.table, a.Tenant)
 		if err != nil {
 			return err
@@ -48,20 +50,20 @@ func isValidTemplate(t *command.Template, id string) bool {
 // enrolFace enrols a customer or a blocked face. The entry's index numbers the enrolment, so an entry can
 // enrol only one.
 func (a *applier) enrolFace(tenant, list, subject string, t *command.Template) error {
-	if a.corrected && a.enrolled {
+	if a.Corrected && a.enrolled {
 		return errors.New("cannot enrol a second face under the same log entry index")
 	}
 	t.Enrolled, a.enrolled = a.serial(tenant), true
 	if err := a.storeTemplate(tenant, list, t); err != nil {
 		return err
 	}
-	return a.store(enrolments, key(tenant, uint64Key(t.Enrolled)), newEnrolment(list, subject, t))
+	return a.Store(table.Enrolments, table.Key(tenant, table.Uint64Key(t.Enrolled)), newEnrolment(list, subject, t))
 }
 
 // loadEnrolment returns a template's enrolment, or nil if the enrolment is missing or belongs to another
 // template. Version 4 can cause either.
 func (a *applier) loadEnrolment(tenant string, t *command.Template) (*command.Enrolment, error) {
-	e, err := load[command.Enrolment](a, enrolmentTable(t.Enrolled), key(tenant, uint64Key(t.Enrolled)))
+	e, err := db.Load[command.Enrolment](a, enrolmentTable(t.Enrolled), table.Key(tenant, table.Uint64Key(t.Enrolled)))
 	if errors.Is(err, ErrNotFound) || err == nil && e.Id != t.Session {
 		return nil, nil
 	}
@@ -71,32 +73,32 @@ func (a *applier) loadEnrolment(tenant string, t *command.Template) (*command.En
 // unenrolFace deletes the template of a session or blocklist entry, if it has one, and leaves a temporary
 // removal record.
 func (a *applier) unenrolFace(tenant, id string) error {
-	t, err := load[command.Template](a, templates, key(tenant, id))
+	t, err := db.Load[command.Template](a, table.Templates, table.Key(tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	of, k := enrolmentTable(t.Enrolled), key(tenant, uint64Key(t.Enrolled))
+	of, k := enrolmentTable(t.Enrolled), table.Key(tenant, table.Uint64Key(t.Enrolled))
 	var e *command.Enrolment
-	if a.corrected {
+	if a.Corrected {
 		e, err = a.loadEnrolment(tenant, t)
 	} else {
-		e, err = load[command.Enrolment](a, of, k)
+		e, err = db.Load[command.Enrolment](a, of, k)
 	}
 	if err != nil {
-		return corruptRowError(of, k, err)
+		return db.CorruptRowError(of, k, err)
 	}
 	if err := a.recount(tenant, e.GetList(), id, nil); err != nil {
 		return err
 	}
-	a.del(templates, key(tenant, id))
+	a.Del(table.Templates, table.Key(tenant, id))
 	if e != nil {
-		a.del(of, k)
+		a.Del(of, k)
 	}
-	if of == applicants {
-		a.del(deadlines, faceDeadlineKey(tenant, t))
+	if of == table.Applicants {
+		a.Del(table.Deadlines, faceDeadlineKey(tenant, t))
 	}
 	if e == nil { // no gallery has the face
 		return nil
@@ -105,7 +107,7 @@ func (a *applier) unenrolFace(tenant, id string) error {
 	if a.isVersionActive(sinceRemovalPruning) {
 		e.RemovedNs = a.ProposedAtNs
 	}
-	return a.store(removals, key(tenant, uint64Key(a.serial(tenant))+uint64Key(t.Enrolled)), e)
+	return a.Store(table.Removals, table.Key(tenant, table.Uint64Key(a.serial(tenant))+table.Uint64Key(t.Enrolled)), e)
 }
 
 // sinceRemovalPruning is the version from which removal records expire.
@@ -115,8 +117,6 @@ const sinceRemovalPruning = 4
 // week is enough for any repair, and few outages last a day.
 const removalRetention = 7 * 24 * time.Hour
 
-func removalsPrunedKey(tenant string) []byte { return key("removals_gone", tenant) }
-
 // pruneRemovals deletes expired removal records, a bounded number per entry. It never deletes only some of
 // the records that one entry wrote.
 func (a *applier) pruneRemovals() (err error) {
@@ -124,20 +124,20 @@ func (a *applier) pruneRemovals() (err error) {
 		return nil
 	}
 	var all []string
-	a.scan(tenants, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
+	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	left := maxDeletedRows
 	for _, tenant := range all {
 		if isTenantDeleted(a, tenant) {
 			continue
 		}
 		var old [][]byte
-		a.scan(removals, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
-			if _, ok := parseKeyNumber(k, len(tenant)+1+8); !ok {
-				err = corruptRowError(removals, k, errNoEntryIndex)
+		a.Scan(table.Removals, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
+			if _, ok := table.ParseKeyNumber(k, len(tenant)+1+8); !ok {
+				err = db.CorruptRowError(table.Removals, k, errNoEntryIndex)
 				return false
 			}
 			var e *command.Enrolment
-			if e, err = load[command.Enrolment](a, removals, k); err != nil || e.RemovedNs+int64(removalRetention) > a.ProposedAtNs {
+			if e, err = db.Load[command.Enrolment](a, table.Removals, k); err != nil || e.RemovedNs+int64(removalRetention) > a.ProposedAtNs {
 				return false
 			}
 			if n := len(old); n >= left && (n == 0 || !bytes.HasPrefix(k, old[n-1][:len(tenant)+1+8])) {
@@ -150,10 +150,10 @@ func (a *applier) pruneRemovals() (err error) {
 			return err
 		}
 		for _, k := range old {
-			a.del(removals, k)
+			a.Del(table.Removals, k)
 		}
 		if n := len(old); n > 0 {
-			a.put(meta, removalsPrunedKey(tenant), old[n-1][len(tenant)+1:][:8])
+			a.Put(table.Meta, table.RemovalsPrunedKey(tenant), old[n-1][len(tenant)+1:][:8])
 			left = max(0, left-n)
 		}
 	}
@@ -162,14 +162,14 @@ func (a *applier) pruneRemovals() (err error) {
 
 // lastIndex returns the entry index in a tenant's last key of a table that is keyed by index, or 0 if there
 // are no rows.
-func lastIndex(r reader, t table, tenant string) (uint64, error) {
-	k := r.lastKey(t, tenant)
+func lastIndex(r db.Reader, t table.Table, tenant string) (uint64, error) {
+	k := r.LastKey(t, tenant)
 	if k == nil {
 		return 0, nil
 	}
 	at := k[len(tenant)+1:]
 	if len(at) < 8 {
-		return 0, corruptRowError(t, k, errNoEntryIndex)
+		return 0, db.CorruptRowError(t, k, errNoEntryIndex)
 	}
 	return binary.BigEndian.Uint64(at), nil
 }

@@ -1,6 +1,9 @@
 package state
 
-import "gatehouse/store/command"
+import (
+	"gatehouse/store/command"
+	"gatehouse/store/state/table"
+)
 
 // SupportsFaceIndex reports whether the state can record that a tenant has enabled the HNSW index.
 func (v *View) SupportsFaceIndex() bool {
@@ -14,5 +17,5 @@ func (a *applier) setFaceIndex(p *command.SetFaceIndex) error {
 		return err
 	}
 	t.FaceIndex = p.Enabled
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }

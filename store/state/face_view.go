@@ -7,6 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // NumberedEnrolment is an enrolment with its number, which is the index of the entry that made it except for
@@ -27,25 +29,25 @@ type Removal struct {
 // Enrolments returns up to limit current enrolments of a tenant, oldest first, from the entries after the
 // given index. Pass 0 to start at the beginning.
 func (v *View) Enrolments(tenant string, after uint64, limit int) ([]NumberedEnrolment, error) {
-	return v.listEnrolments(enrolments, tenant, after, limit)
+	return v.listEnrolments(table.Enrolments, tenant, after, limit)
 }
 
 // Applicants is like Enrolments for the applicants list, whose numbers are above all entry indexes.
 func (v *View) Applicants(tenant string, after uint64, limit int) ([]NumberedEnrolment, error) {
-	return v.listEnrolments(applicants, tenant, after, limit)
+	return v.listEnrolments(table.Applicants, tenant, after, limit)
 }
 
-func (v *View) listEnrolments(of table, tenant string, after uint64, limit int) ([]NumberedEnrolment, error) {
+func (v *View) listEnrolments(of table.Table, tenant string, after uint64, limit int) ([]NumberedEnrolment, error) {
 	var all []NumberedEnrolment
 	var err error
 	v.scanAfterIndex(of, tenant, after, func(k, row []byte, index uint64) bool {
-		if _, ok := parseKeyNumber(k, len(tenant)+1); !ok {
-			err = corruptRowError(of, k, errNoEntryIndex)
+		if _, ok := table.ParseKeyNumber(k, len(tenant)+1); !ok {
+			err = db.CorruptRowError(of, k, errNoEntryIndex)
 			return false
 		}
 		e := new(command.Enrolment)
 		if err = proto.Unmarshal(row, e); err != nil {
-			err = corruptRowError(of, k, err)
+			err = db.CorruptRowError(of, k, err)
 			return false
 		}
 		all = append(all, NumberedEnrolment{index, e})
@@ -59,17 +61,17 @@ func (v *View) listEnrolments(of table, tenant string, after uint64, limit int) 
 func (v *View) Removals(tenant string, after uint64, limit int) ([]Removal, error) {
 	var all []Removal
 	var err error
-	v.scanAfterIndex(removals, tenant, after, func(k, _ []byte, index uint64) bool {
+	v.scanAfterIndex(table.Removals, tenant, after, func(k, _ []byte, index uint64) bool {
 		if n := len(all); n >= limit && n > 0 && all[n-1].Index != index {
 			return false
 		}
-		enrolment, ok := parseKeyNumber(k, len(tenant)+1+8)
+		enrolment, ok := table.ParseKeyNumber(k, len(tenant)+1+8)
 		if !ok {
-			err = corruptRowError(removals, k, errNoEntryIndex)
+			err = db.CorruptRowError(table.Removals, k, errNoEntryIndex)
 			return false
 		}
 		var e *command.Enrolment
-		if e, err = load[command.Enrolment](v, removals, k); err != nil {
+		if e, err = db.Load[command.Enrolment](v, table.Removals, k); err != nil {
 			return false
 		}
 		all = append(all, Removal{index, enrolment, e.List, e.Id, e.Model, e.Second})
@@ -80,13 +82,13 @@ func (v *View) Removals(tenant string, after uint64, limit int) ([]Removal, erro
 
 // scanAfterIndex calls do for a tenant's rows whose keys begin with an entry index greater than after. A key
 // too short for an index is passed with index 0.
-func (v *View) scanAfterIndex(t table, tenant string, after uint64, do func(k, row []byte, index uint64) bool) {
+func (v *View) scanAfterIndex(t table.Table, tenant string, after uint64, do func(k, row []byte, index uint64) bool) {
 	if after+1 == 0 {
 		return
 	}
-	prefix := tenantPrefix(tenant)
-	from := append(tenantPrefix(tenant), uint64Key(after+1)...)
-	v.scan(t, prefix, from, func(k, row []byte) bool {
+	prefix := table.TenantPrefix(tenant)
+	from := append(table.TenantPrefix(tenant), table.Uint64Key(after+1)...)
+	v.Scan(t, prefix, from, func(k, row []byte) bool {
 		var index uint64
 		if at := k[len(prefix):]; len(at) >= 8 {
 			index = binary.BigEndian.Uint64(at)
@@ -97,12 +99,12 @@ func (v *View) scanAfterIndex(t table, tenant string, after uint64, do func(k, r
 
 // Enrolment returns the enrolment with number n, unless it was removed.
 func (v *View) Enrolment(tenant string, n uint64) (*command.Enrolment, error) {
-	return load[command.Enrolment](v, enrolmentTable(n), key(tenant, uint64Key(n)))
+	return db.Load[command.Enrolment](v, enrolmentTable(n), table.Key(tenant, table.Uint64Key(n)))
 }
 
 // NewestEnrolment returns the entry index of a tenant's newest current enrolment, or 0 if there is none.
 func (v *View) NewestEnrolment(tenant string) uint64 {
-	n, _ := lastIndex(v, enrolments, tenant)
+	n, _ := lastIndex(v, table.Enrolments, tenant)
 	return n
 }
 
@@ -111,37 +113,39 @@ func (v *View) SupportsApplicants() bool { return v.Version() >= sinceApplicants
 
 // NewestApplicant returns the enrolment number of a tenant's newest current applicant, or 0 if there is none.
 func (v *View) NewestApplicant(tenant string) uint64 {
-	n, _ := lastIndex(v, applicants, tenant)
+	n, _ := lastIndex(v, table.Applicants, tenant)
 	return n
 }
 
 // RemovalsPrunedUpTo returns the last entry whose removals may have been pruned for a tenant, or 0. A gallery
 // that has not seen that entry must be rebuilt.
 func (v *View) RemovalsPrunedUpTo(tenant string) uint64 {
-	return metaUint64(v, removalsPrunedKey(tenant))
+	return db.MetaUint64(v, table.RemovalsPrunedKey(tenant))
 }
 
 // NewestRemoval returns the entry index of a tenant's newest removal, or 0 if there is none.
 func (v *View) NewestRemoval(tenant string) uint64 {
-	n, _ := lastIndex(v, removals, tenant)
+	n, _ := lastIndex(v, table.Removals, tenant)
 	return n
 }
 
 // Template returns the face template of a session or blocklist entry.
 func (v *View) Template(tenant, id string) (*command.Template, error) {
-	return load[command.Template](v, templates, key(tenant, id))
+	return db.Load[command.Template](v, table.Templates, table.Key(tenant, id))
 }
 
 // BlocklistEntry returns a blocklist entry.
 func (v *View) BlocklistEntry(tenant, id string) (*command.Blocked, error) {
-	return load[command.Blocked](v, blocked, key(tenant, id))
+	return db.Load[command.Blocked](v, table.Blocked, table.Key(tenant, id))
 }
 
 // Blocklist lists up to limit entries after the given one, in the order of
 // their ids.
 func (v *View) Blocklist(tenant, after string, limit int) ([]*command.Blocked, error) {
-	return loadPage[command.Blocked](v, blocked, tenant, after, limit)
+	return loadPage[command.Blocked](v, table.Blocked, tenant, after, limit)
 }
 
 // PrefetchEnrolments loads the enrolments into the page cache before a full scan.
-func (s *State) PrefetchEnrolments(ctx context.Context) error { return s.Prefetch(ctx, enrolments) }
+func (s *State) PrefetchEnrolments(ctx context.Context) error {
+	return s.Prefetch(ctx, table.Enrolments)
+}

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Alert is a list entry that stands against a person: nobody has judged it, or it is a true match that was not accepted.
@@ -45,7 +47,7 @@ func (all Alerts) AreOfStrangers() bool {
 // Alerts returns the alerts of a person, under all of their subjects.
 func (v *View) Alerts(tenant, subject string) (Alerts, error) { return loadAlerts(v, tenant, subject) }
 
-func loadAlerts(r scanner, tenant, subject string) (all Alerts, err error) {
+func loadAlerts(r db.Scanner, tenant, subject string) (all Alerts, err error) {
 	person := linkedSubjects(r, tenant, subject)
 	judged, err1 := loadJudgements(r, tenant, person)
 	history, err2 := loadScreeningHistory(r, tenant, person)
@@ -77,7 +79,7 @@ func loadAlerts(r scanner, tenant, subject string) (all Alerts, err error) {
 		if !isAlertRecord(h) && h.Kind != RecordTrueMatch {
 			continue
 		}
-		s, err := loadOptional[command.Session](r, sessions, key(tenant, h.Session))
+		s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(tenant, h.Session))
 		if err != nil {
 			return all, err
 		}
@@ -99,16 +101,16 @@ func loadAlerts(r scanner, tenant, subject string) (all Alerts, err error) {
 }
 
 // hasVictim reports whether s, which may be nil, is a stranger's session under a reference that still has a customer's face on file.
-func hasVictim(r scanner, s *command.Session) (bool, error) {
+func hasVictim(r db.Scanner, s *command.Session) (bool, error) {
 	if !IsStranger(s) {
 		return false, nil
 	}
 	return hasFaceOnFile(r, s)
 }
 
-func hasFaceOnFile(r scanner, s *command.Session) (bool, error) {
+func hasFaceOnFile(r db.Scanner, s *command.Session) (bool, error) {
 	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
-		o, err := loadOptional[command.Session](r, sessions, key(s.Tenant, id))
+		o, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(s.Tenant, id))
 		if err != nil || o != nil && IsOnFile(o) && GivesFace(o) {
 			return err == nil, err
 		}
@@ -121,7 +123,7 @@ func isAlertRecord(h *command.ScreeningRecord) bool {
 }
 
 // openAlerts returns the alerts of a history that wait for a judgement. Before version 7, a rejection ends them.
-func openAlerts(r reader, tenant string, judged []Judged, history []*command.ScreeningRecord) (open []*command.ScreeningRecord, err error) {
+func openAlerts(r db.Reader, tenant string, judged []Judged, history []*command.ScreeningRecord) (open []*command.ScreeningRecord, err error) {
 	current := currentAlerts(r, history)
 	for _, h := range history {
 		// A later judgement settles an alert too: a case shows only the newest form of an entry.
@@ -130,11 +132,11 @@ func openAlerts(r reader, tenant string, judged []Judged, history []*command.Scr
 		if current[alertKey{h.Session, h.List, h.Entry}] != h || covers || j.GetIndex() > h.Index || isConfirmedSince(r, h, history) {
 			continue
 		}
-		s, err := loadOptional[command.Session](r, sessions, key(tenant, h.Session)) // a load test's session may be gone
+		s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(tenant, h.Session)) // a load test's session may be gone
 		if err != nil {
 			return nil, err
 		}
-		if s != nil && (hasUndecidedCase(s) || s.State == Rejected && metaUint64(r, metaVersion) >= sinceFindings) {
+		if s != nil && (hasUndecidedCase(s) || s.State == Rejected && db.MetaUint64(r, table.MetaVersion) >= sinceFindings) {
 			open = append(open, h)
 		}
 	}
@@ -146,8 +148,8 @@ const sinceSettlingConfirmations = 8
 
 // isConfirmedSince reports whether the entry of an alert was judged a true match after it. That keeps the judgement's index if
 // the entry has returned to the form that was judged before.
-func isConfirmedSince(r reader, alert *command.ScreeningRecord, history []*command.ScreeningRecord) bool {
-	return metaUint64(r, metaVersion) >= sinceSettlingConfirmations && slices.ContainsFunc(history, func(h *command.ScreeningRecord) bool {
+func isConfirmedSince(r db.Reader, alert *command.ScreeningRecord, history []*command.ScreeningRecord) bool {
+	return db.MetaUint64(r, table.MetaVersion) >= sinceSettlingConfirmations && slices.ContainsFunc(history, func(h *command.ScreeningRecord) bool {
 		return h.Kind == RecordTrueMatch && h.List == alert.List && h.Entry == alert.Entry && h.Index > alert.Index
 	})
 }
@@ -163,7 +165,7 @@ func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
 	if !a.isVersionActive(sinceFindings) {
 		return false, nil
 	}
-	s, err1 := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
+	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	alerts, err2 := loadAlerts(a, c.Tenant, c.Subject)
 	return IsStranger(s) && (len(alerts.Standing) == 0 || alerts.AreOfStrangers()), errors.Join(err1, err2)
 }
@@ -172,7 +174,7 @@ func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
 // file. Nobody can tell an alias from a mistyped reference there, so that customer needs a decision of their own. So does a stranger's
 // victim who has an alert too, and the rival of a contested applicant.
 func (a *applier) mayBeAboutStranger(c *command.Case) (bool, error) {
-	s, err := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	if err != nil {
 		return false, err
 	}

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceFindings is the version from which what speaks against a person outlasts the session in which it came up.
@@ -142,11 +144,11 @@ func (r *Ruling) end() {
 // IsDoubt reports whether f is open although no check has failed.
 func IsDoubt(f *command.Finding) bool { return f.GetState() == FindingOpen && len(f.Sealed) == 0 }
 
-func findingKey(s *command.Session) []byte { return key(s.Tenant, s.Subject, s.Id) }
+func findingKey(s *command.Session) []byte { return table.Key(s.Tenant, s.Subject, s.Id) }
 
 // Finding returns a session's finding, or nil.
 func (v *View) Finding(s *command.Session) (*command.Finding, error) {
-	return loadOptional[command.Finding](v, findings, findingKey(s))
+	return db.LoadOptional[command.Finding](v, table.Findings, findingKey(s))
 }
 
 // rule changes a session's past and finding. The caller saves the session.
@@ -154,7 +156,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 	if !a.isVersionActive(sinceFindings) {
 		return nil
 	}
-	had, err1 := loadOptional[command.Finding](a, findings, findingKey(s))
+	had, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	isTest, err2 := a.isTestLog(s.Tenant)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
@@ -167,7 +169,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 	a.revise(s.Tenant, s.Subject)
 	f := r.Finding
 	if f == nil {
-		a.del(findings, findingKey(s))
+		a.Del(table.Findings, findingKey(s))
 		return nil
 	}
 	if !MarksImpostor(s, f) {
@@ -176,10 +178,10 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 		}
 	}
 	f.Session, f.Origin = s.Id, cmp.Or(f.Origin, s.Id)
-	if f.State == FindingConfirmed || Stands(f) && f.Face && a.get(templates, key(s.Tenant, s.Id)) == nil {
+	if f.State == FindingConfirmed || Stands(f) && f.Face && a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil {
 		a.requestFollowUp(s.Tenant, s.Subject)
 	}
-	return a.store(findings, findingKey(s), f)
+	return a.Store(table.Findings, findingKey(s), f)
 }
 
 // doubt opens a finding because staff question a session.
@@ -187,9 +189,9 @@ func (a *applier) doubt(c *command.Case, face bool) error {
 	if !a.isVersionActive(sinceFindings) {
 		return nil
 	}
-	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	if err != nil {
-		return corruptRowError(sessions, key(c.Tenant, c.Session), err)
+		return db.CorruptRowError(table.Sessions, table.Key(c.Tenant, c.Session), err)
 	}
 	return a.rule(s, func(r *Ruling) {
 		r.Suspect(&command.Finding{Face: face, Compliance: c.Desk == QueueCompliance}, a.monotonicTime())
@@ -286,7 +288,7 @@ func (a *applier) needsFace(s *command.Session) (bool, error) {
 	if !a.isVersionActive(sinceFindings) {
 		return false, nil
 	}
-	f, err1 := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	alerts, err2 := loadAlerts(a, s.Tenant, s.Subject)
 	isAlerted := slices.ContainsFunc(alerts.Standing, func(alert *Alert) bool { return alert.IsAbout(s) })
 	return IsOnFile(s) || ShowsPresenter(s, f) && (Stands(f) && f.Face || isAlerted), errors.Join(err1, err2)
@@ -294,11 +296,11 @@ func (a *applier) needsFace(s *command.Session) (bool, error) {
 
 // keepApplicantFace starts another period for an applicant's face, if it is still stored.
 func (a *applier) keepApplicantFace(s *command.Session) error {
-	t, err := loadOptional[command.Template](a, templates, key(s.Tenant, s.Id))
-	if t == nil || enrolmentTable(t.Enrolled) != applicants {
+	t, err := db.LoadOptional[command.Template](a, table.Templates, table.Key(s.Tenant, s.Id))
+	if t == nil || enrolmentTable(t.Enrolled) != table.Applicants {
 		return err
 	}
 	t.UntilNs = a.ProposedAtNs + int64(ApplicantRetention)
-	a.put(deadlines, faceDeadlineKey(s.Tenant, t), nil)
-	return a.store(templates, key(s.Tenant, s.Id), t)
+	a.Put(table.Deadlines, faceDeadlineKey(s.Tenant, t), nil)
+	return a.Store(table.Templates, table.Key(s.Tenant, s.Id), t)
 }

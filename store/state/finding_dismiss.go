@@ -6,6 +6,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // dismissalPrefix tells a proposed dismissal from a proposed detachment of the same session among a tenant's deletions.
@@ -51,7 +53,7 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 
 	if p.Withdraw {
 		f.Dismissals = nil
-		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.store(findings, findingKey(s), f))
+		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.Store(table.Findings, findingKey(s), f))
 	}
 	if len(p.Note) == 0 {
 		return refuse(Malformed)
@@ -86,7 +88,7 @@ func (a *applier) endAsError(s *command.Session, f *command.Finding) error {
 	f.State = FindingEnded
 	f.Dismissed = true
 	a.revise(s.Tenant, s.Subject)
-	return cmp.Or(a.dropImpostorRecord(s.Tenant, f), a.store(findings, findingKey(s), f))
+	return cmp.Or(a.dropImpostorRecord(s.Tenant, f), a.Store(table.Findings, findingKey(s), f))
 }
 
 // loadFindingToDismiss returns a session with its finding, provided that this stands, and that the actor's role may judge it.
@@ -95,12 +97,12 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 	if s == nil {
 		return nil, nil, cmp.Or(err, refuse(NoFinding))
 	}
-	f, err1 := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	original, err2 := loadOriginal(a, s)
 	if err := cmp.Or(err1, err2); err != nil || !Stands(f) || original != nil {
 		return nil, nil, cmp.Or(err, refuse(NoFinding))
 	}
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -118,7 +120,7 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 // requireOtherThanSender refuses the actor who has sent a session, or the detached one whose finding it keeps. Whoever runs an
 // import only passes on the bank's archive.
 func (a *applier) requireOtherThanSender(s *command.Session) error {
-	sent, err := loadOptional[command.Session](a, sessions, key(s.Tenant, cmp.Or(s.AlertsOf, s.Id)))
+	sent, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(s.Tenant, cmp.Or(s.AlertsOf, s.Id)))
 	if sent != nil && !IsApplication(sent) && sent.CreatedBy == a.Actor.GetId() {
 		return refuse(OwnSession)
 	}
@@ -147,7 +149,7 @@ func (a *applier) proposeDismissal(s *command.Session, f *command.Finding, step 
 	}
 
 	f.Dismissals = []*command.Step{step}
-	return a.store(findings, findingKey(s), f)
+	return a.Store(table.Findings, findingKey(s), f)
 }
 
 // release ends what a dismissed finding has done to a customer's session. Its proposer has found that it shares no other
@@ -164,7 +166,7 @@ func (a *applier) release(p *command.FollowUp) error {
 	if s == nil || !IsOnFile(s) {
 		return err
 	}
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if c == nil || c.Disputed {
 		return err
 	}
@@ -191,7 +193,7 @@ func (a *applier) release(p *command.FollowUp) error {
 // markDisputed notes in the undecided cases of some sessions that the person's record calls for them, so that no dismissal closes them.
 func (a *applier) markDisputed(ids []string) error {
 	for _, id := range ids {
-		c, err := loadOptional[command.Case](a, cases, key(a.Tenant, id))
+		c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, id))
 		if err != nil {
 			return err
 		}

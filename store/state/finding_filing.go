@@ -5,15 +5,12 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
-
-// filingKey is the key in meta of the last session that a tenant's migration to findings has filed. Its value is empty once
-// all are.
-func filingKey(tenant string) []byte { return key("filed", tenant) }
 
 // Filing returns the progress of a tenant's migration to findings.
 func (v *View) Filing(tenant string) (after string, finished bool) {
-	return string(v.get(meta, filingKey(tenant))), isBackfillDone(v, filingKey(tenant))
+	return string(v.Get(table.Meta, table.FilingKey(tenant))), isBackfillDone(v, table.FilingKey(tenant))
 }
 
 // MaxFilings limits the sessions of one FILE_SESSIONS.
@@ -32,11 +29,11 @@ func (a *applier) fileSessions(p *command.FileSessions) error {
 			return err
 		}
 	}
-	switch k := filingKey(a.Tenant); {
+	switch k := table.FilingKey(a.Tenant); {
 	case p.Finished:
-		a.put(meta, k, nil)
-	case !isBackfillDone(a, k) && p.After > string(a.get(meta, k)):
-		a.put(meta, k, []byte(p.After))
+		a.Put(table.Meta, k, nil)
+	case !isBackfillDone(a, k) && p.After > string(a.Get(table.Meta, k)):
+		a.Put(table.Meta, k, []byte(p.After))
 	}
 	return nil
 }
@@ -61,7 +58,7 @@ func (a *applier) fileSession(f *command.Filing) error {
 		return err
 	}
 	a.revise(s.Tenant, s.Subject)
-	if err := cmp.Or(a.store(sessions, key(s.Tenant, s.Id), s), a.recordAlerts(s.Subject, s.Id, f.Alerts), a.fileAlerts(s)); err != nil {
+	if err := cmp.Or(a.Store(table.Sessions, table.Key(s.Tenant, s.Id), s), a.recordAlerts(s.Subject, s.Id, f.Alerts), a.fileAlerts(s)); err != nil {
 		return err
 	}
 	return a.raiseAll(s.Id, f.Raised)

@@ -5,6 +5,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // FollowUp says that a subject's findings have yet to be compared with the customers. That takes keys and a gallery, so
@@ -16,8 +18,8 @@ type FollowUp struct {
 
 // FollowUps returns up to limit follow-ups of a tenant, beginning with the subject from.
 func (v *View) FollowUps(tenant, from string, limit int) (all []FollowUp) {
-	v.scan(followUps, tenantPrefix(tenant), key(tenant, from), func(k, row []byte) bool {
-		all = append(all, FollowUp{splitKey(k, 2)[1], revisionIn(row)})
+	v.Scan(table.FollowUps, table.TenantPrefix(tenant), table.Key(tenant, from), func(k, row []byte) bool {
+		all = append(all, FollowUp{table.SplitKey(k, 2)[1], revisionIn(row)})
 		return len(all) < limit
 	})
 	return all
@@ -27,25 +29,25 @@ func (a *applier) requestFollowUp(tenant, subject string) {
 	if a.Type == command.Type_FILE_SESSIONS {
 		a.requestQuietFollowUp(tenant, subject)
 	} else if n := a.revise(tenant, subject); n != 0 {
-		a.put(followUps, key(tenant, subject), []byte(uint64Key(n)))
+		a.Put(table.FollowUps, table.Key(tenant, subject), []byte(table.Uint64Key(n)))
 	}
 }
 
 // requestQuietFollowUp asks for a follow-up that opens cases only for sanctions, unless one is due already.
 func (a *applier) requestQuietFollowUp(tenant, subject string) {
-	if k := key(tenant, subject); a.revise(tenant, subject) != 0 && a.get(followUps, k) == nil {
-		a.put(followUps, k, []byte(uint64Key(0)))
+	if k := table.Key(tenant, subject); a.revise(tenant, subject) != 0 && a.Get(table.FollowUps, k) == nil {
+		a.Put(table.FollowUps, k, []byte(table.Uint64Key(0)))
 	}
 }
 
 // followUpOnImport lets the findings under a reference reach the customer whom a file has just put there.
 func (a *applier) followUpOnImport(s *command.Session) {
-	if _, hasOthers := a.keySuffixes(sessionsBySubject, append(key(s.Tenant, s.Subject), 0), "", 1); !hasOthers {
+	if _, hasOthers := a.keySuffixes(table.SessionsBySubject, append(table.Key(s.Tenant, s.Subject), 0), "", 1); !hasOthers {
 		return
 	}
 	for _, subject := range linkedSubjects(a, s.Tenant, s.Subject) {
-		for _, t := range []table{findings, screeningRecords} {
-			if _, has := a.keySuffixes(t, append(key(s.Tenant, subject), 0), "", 0); has {
+		for _, t := range []table.Table{table.Findings, table.ScreeningRecords} {
+			if _, has := a.keySuffixes(t, append(table.Key(s.Tenant, subject), 0), "", 0); has {
 				a.requestFollowUp(s.Tenant, s.Subject)
 				return
 			}
@@ -58,8 +60,8 @@ func (a *applier) followUp(p *command.FollowUp) error {
 	if _, err := a.loadTenant(); err != nil {
 		return err
 	}
-	if k := key(a.Tenant, p.Finished); p.Finished != "" && revisionIn(a.get(followUps, k)) == p.Revision {
-		a.delIfStored(followUps, k)
+	if k := table.Key(a.Tenant, p.Finished); p.Finished != "" && revisionIn(a.Get(table.FollowUps, k)) == p.Revision {
+		a.delIfStored(table.FollowUps, k)
 	}
 	if p.Template != nil {
 		if err := a.enrolForFinding(p.Template); err != nil {
@@ -100,10 +102,10 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 		return err
 	}
 	s, err := a.loadLiveSession(t.Session)
-	if s == nil || hasCustomerFace(s) || s.Outcome == "" && !IsMonitoring(s) || a.get(templates, key(s.Tenant, s.Id)) != nil {
+	if s == nil || hasCustomerFace(s) || s.Outcome == "" && !IsMonitoring(s) || a.Get(table.Templates, table.Key(s.Tenant, s.Id)) != nil {
 		return err
 	}
-	u, err1 := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
+	u, err1 := db.Load[command.Subject](a, table.Subjects, table.Key(s.Tenant, s.Subject))
 	r, err2 := loadRetention(a, s.Tenant)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
@@ -120,11 +122,11 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 
 // loadLiveSession returns a session of the command's tenant, or nil if it is missing or its erasure has begun.
 func (a *applier) loadLiveSession(id string) (*command.Session, error) {
-	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, id))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 	if s == nil || s.State == Erased {
 		return nil, err
 	}
-	u, err := loadOptional[command.Subject](a, subjects, key(a.Tenant, s.Subject))
+	u, err := db.LoadOptional[command.Subject](a, table.Subjects, table.Key(a.Tenant, s.Subject))
 	if u == nil || a.isErased(u) {
 		return nil, err
 	}

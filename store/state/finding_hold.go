@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Reasons of a case whose session shares a finding.
@@ -55,7 +57,7 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 			return err
 		}
 	}
-	leader, err := loadOptional[command.Case](a, cases, key(a.Tenant, leading))
+	leader, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, leading))
 	if err != nil {
 		return err
 	}
@@ -64,7 +66,7 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 
 // holdUndecided gives a session's case the reason and the urgency of p.
 func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*command.Case, error) {
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if c == nil || slices.Contains(c.Reasons, p.Reason) && c.Desk == QueueCompliance {
 		return c, err
 	}
@@ -152,7 +154,7 @@ func (a *applier) isContested(s *command.Session) bool {
 
 // revokeApproval returns an approved session to review because of a finding. Its case is not stored yet.
 func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason string) (*command.Case, error) {
-	had, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	had, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +195,7 @@ func (a *applier) noteSameFace(session, match string) error {
 	if match == "" {
 		return nil
 	}
-	c, err := load[command.Case](a, cases, key(a.Tenant, session))
+	c, err := db.Load[command.Case](a, table.Cases, table.Key(a.Tenant, session))
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file has the record of a confirmed impostor: a subject with its own key and retention, which has their face and their finding,
@@ -21,12 +23,12 @@ func MarksImpostor(s *command.Session, f *command.Finding) bool {
 // victim is erased.
 func (v *View) Original(s *command.Session) (*command.Session, error) { return loadOriginal(v, s) }
 
-func loadOriginal(r reader, s *command.Session) (*command.Session, error) {
+func loadOriginal(r db.Reader, s *command.Session) (*command.Session, error) {
 	if s.GetAlertsOf() == "" {
 		return nil, nil
 	}
 
-	original, err := loadOptional[command.Session](r, sessions, key(s.Tenant, s.AlertsOf))
+	original, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(s.Tenant, s.AlertsOf))
 	if original.GetState() == Erased {
 		return nil, err
 	}
@@ -45,7 +47,7 @@ func (a *applier) keepImpostor(p *command.Impostor, basis *command.Basis) error 
 	if s == nil {
 		return err
 	}
-	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	if !MarksImpostor(s, f) || f.KeptIn != "" {
 		return err
 	}
@@ -70,7 +72,7 @@ func (a *applier) keepImpostor(p *command.Impostor, basis *command.Basis) error 
 	}
 
 	f.KeptIn = record.Subject
-	return a.store(findings, findingKey(s), f)
+	return a.Store(table.Findings, findingKey(s), f)
 }
 
 // dropImpostorRecord erases the record that repeats a finding, because that has ended or moved. Under a hold, the record only
@@ -79,10 +81,10 @@ func (a *applier) dropImpostorRecord(tenant string, f *command.Finding) error {
 	if f.GetKeptIn() == "" {
 		return nil
 	}
-	k := key(tenant, f.KeptIn)
-	u, err := load[command.Subject](a, subjects, k)
+	k := table.Key(tenant, f.KeptIn)
+	u, err := db.Load[command.Subject](a, table.Subjects, k)
 	if err != nil {
-		return corruptRowError(subjects, k, err)
+		return db.CorruptRowError(table.Subjects, k, err)
 	}
 
 	f.KeptIn = ""
@@ -96,7 +98,7 @@ func (a *applier) dropImpostorRecord(tenant string, f *command.Finding) error {
 		return err
 	}
 	a.revise(tenant, u.Id)
-	a.delIfStored(findings, findingKey(s))
+	a.delIfStored(table.Findings, findingKey(s))
 	return a.unenrolFace(tenant, s.Id)
 }
 
@@ -105,12 +107,12 @@ func (a *applier) loadKeptFinding(u *command.Subject) (*command.Session, *comman
 	if u.ImpostorIn == "" {
 		return nil, nil, nil
 	}
-	s, err := loadOptional[command.Session](a, sessions, key(u.Tenant, u.ImpostorIn))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(u.Tenant, u.ImpostorIn))
 	if s == nil {
 		return nil, nil, err
 	}
 
-	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	if f.GetKeptIn() != u.Id {
 		return nil, nil, err
 	}
@@ -130,7 +132,7 @@ func (a *applier) forgetImpostor(u *command.Subject) error {
 		f.KeptIn = ""
 	}
 	a.revise(s.Tenant, s.Subject)
-	if err := a.store(findings, findingKey(s), f); err != nil {
+	if err := a.Store(table.Findings, findingKey(s), f); err != nil {
 		return err
 	}
 
@@ -142,7 +144,7 @@ func (a *applier) forgetImpostor(u *command.Subject) error {
 }
 
 // isHeldWithVictim reports whether u is the record of an impostor whose session is under the victim's legal hold.
-func isHeldWithVictim(r reader, u *command.Subject) bool {
+func isHeldWithVictim(r db.Reader, u *command.Subject) bool {
 	if u.ImpostorIn == "" {
 		return false
 	}
@@ -154,9 +156,9 @@ func isHeldWithVictim(r reader, u *command.Subject) bool {
 // loadFindingsOfPerson returns the rows of findings under all subjects of a person.
 func (a *applier) loadFindingsOfPerson(tenant, subject string) (all []*command.Finding, err error) {
 	for _, one := range linkedSubjects(a, tenant, subject) {
-		ids, _ := a.keySuffixes(findings, append(key(tenant, one), 0), "", math.MaxInt)
+		ids, _ := a.keySuffixes(table.Findings, append(table.Key(tenant, one), 0), "", math.MaxInt)
 		for _, id := range ids {
-			f, err := loadOptional[command.Finding](a, findings, key(tenant, one, id))
+			f, err := db.LoadOptional[command.Finding](a, table.Findings, table.Key(tenant, one, id))
 			if err != nil {
 				return nil, err
 			}

@@ -9,15 +9,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sharerKey returns the key which says that a subject has presented a document, or is a true match of an entry.
 func sharerKey(tenant string, index []byte, subject string) []byte {
-	return key(tenant, string(index)+subject)
+	return table.Key(tenant, string(index)+subject)
 }
 
 func entryIndex(list, entry string) []byte {
-	sum := sha256.Sum256(key(list, entry))
+	sum := sha256.Sum256(table.Key(list, entry))
 	return sum[:]
 }
 
@@ -26,9 +28,9 @@ func (v *View) Sharers(tenant string, document []byte) []string {
 	return loadSharers(v, tenant, document)
 }
 
-func loadSharers(r scanner, tenant string, index []byte) (subjects []string) {
+func loadSharers(r db.Scanner, tenant string, index []byte) (subjects []string) {
 	prefix := sharerKey(tenant, index, "")
-	r.scan(sharers, prefix, nil, func(k, _ []byte) bool {
+	r.Scan(table.Sharers, prefix, nil, func(k, _ []byte) bool {
 		subjects = append(subjects, string(k[len(prefix):]))
 		return true
 	})
@@ -47,7 +49,7 @@ func (a *applier) mark(s *command.Session, m *command.Marks) error {
 	s.Marks = proto.CloneOf(m)
 	s.Marks.Documents, s.Marks.ImportedFaces = nil, importedFaces
 	for _, record := range importedFaces {
-		a.put(sharers, sharerKey(s.Tenant, importedFaceIndex(record), s.Subject), nil)
+		a.Put(table.Sharers, sharerKey(s.Tenant, importedFaceIndex(record), s.Subject), nil)
 	}
 	for _, d := range documents {
 		if len(d) != sha256.Size {
@@ -55,7 +57,7 @@ func (a *applier) mark(s *command.Session, m *command.Marks) error {
 		}
 		if !HasDocument(s, d) {
 			s.Marks.Documents = append(s.Marks.Documents, d)
-			a.put(sharers, sharerKey(s.Tenant, d, s.Subject), nil)
+			a.Put(table.Sharers, sharerKey(s.Tenant, d, s.Subject), nil)
 		}
 	}
 	return nil
@@ -73,58 +75,58 @@ func indexesOfMarks(m *command.Marks) [][]byte {
 // unmark deletes a session's marks, past and finding. It removes the subject from the sharers of those documents.
 func (a *applier) unmark(s *command.Session) {
 	for _, d := range indexesOfMarks(s.Marks) {
-		a.del(sharers, sharerKey(s.Tenant, d, s.Subject))
+		a.Del(table.Sharers, sharerKey(s.Tenant, d, s.Subject))
 	}
-	a.delIfStored(findings, findingKey(s))
+	a.delIfStored(table.Findings, findingKey(s))
 	s.Marks, s.Past = nil, nil
 }
 
 // indexDocuments makes a subject a sharer of the documents in all its sessions.
 func (a *applier) indexDocuments(tenant, subject string) error {
-	ids, _ := a.keySuffixes(sessionsBySubject, append(key(tenant, subject), 0), "", math.MaxInt)
+	ids, _ := a.keySuffixes(table.SessionsBySubject, append(table.Key(tenant, subject), 0), "", math.MaxInt)
 	for _, id := range ids {
-		s, err := loadOptional[command.Session](a, sessions, key(tenant, id))
+		s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(tenant, id))
 		if err != nil {
 			return err
 		}
 		for _, d := range indexesOfMarks(s.GetMarks()) {
-			a.put(sharers, sharerKey(tenant, d, subject), nil)
+			a.Put(table.Sharers, sharerKey(tenant, d, subject), nil)
 		}
 	}
 	return nil
 }
 
 // delIfStored deletes a row that only newer versions write, without changing the hash of older ones.
-func (a *applier) delIfStored(t table, k []byte) {
-	if a.get(t, k) != nil {
-		a.del(t, k)
+func (a *applier) delIfStored(t table.Table, k []byte) {
+	if a.Get(t, k) != nil {
+		a.Del(t, k)
 	}
 }
 
 // storeJudgement stores a new judgement, and indexes it if it is a true match.
 func (a *applier) storeJudgement(j Judged) error {
 	if a.revise(a.Tenant, j.Subject); j.Same && a.isVersionActive(sinceFindings) {
-		a.put(sharers, sharerKey(a.Tenant, entryIndex(j.List, j.Entry), j.Subject), nil)
+		a.Put(table.Sharers, sharerKey(a.Tenant, entryIndex(j.List, j.Entry), j.Subject), nil)
 		a.requestFollowUp(a.Tenant, j.Subject)
 	}
-	return a.store(judgements, j.key(a.Tenant), j.Judgement)
+	return a.Store(table.Judgements, j.key(a.Tenant), j.Judgement)
 }
 
 // deleteJudgement deletes the judgement with the key k.
 func (a *applier) deleteJudgement(k []byte) {
-	parts := splitKey(k, 4)
-	a.del(judgements, k)
-	a.delIfStored(sharers, sharerKey(parts[0], entryIndex(parts[2], parts[3]), parts[1]))
+	parts := table.SplitKey(k, 4)
+	a.Del(table.Judgements, k)
+	a.delIfStored(table.Sharers, sharerKey(parts[0], entryIndex(parts[2], parts[3]), parts[1]))
 }
 
 // matchesOfOthers returns the true matches on the given entries of all subjects but those of person.
-func matchesOfOthers(r scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
-	if !isBackfillDone(r, filingKey(tenant)) {
+func matchesOfOthers(r db.Scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
+	if !isBackfillDone(r, table.FilingKey(tenant)) {
 		return scanMatchesOfOthers(r, tenant, person, entries)
 	}
 	for e := range entries {
 		for _, subject := range loadSharers(r, tenant, entryIndex(e.list, e.entry)) {
-			j, err := loadOptional[command.Judgement](r, judgements, key(tenant, subject, e.list, e.entry))
+			j, err := db.LoadOptional[command.Judgement](r, table.Judgements, table.Key(tenant, subject, e.list, e.entry))
 			if err != nil {
 				return nil, err
 			}
@@ -147,15 +149,15 @@ type Accused struct {
 
 // AllAccused returns those of a tenant.
 func (v *View) AllAccused(tenant string) (all []Accused, err error) {
-	v.scan(findings, append(key(tenant), 0), nil, func(k, row []byte) bool {
+	v.Scan(table.Findings, append(table.Key(tenant), 0), nil, func(k, row []byte) bool {
 		if !bytes.Contains(row, []byte(FindingConfirmed)) { // most are not, and need not be decoded
 			return true
 		}
 		f := &command.Finding{}
 		if err = proto.Unmarshal(row, f); err != nil {
-			err = corruptRowError(findings, k, err)
+			err = db.CorruptRowError(table.Findings, k, err)
 		} else if f.State == FindingConfirmed {
-			all = append(all, Accused{splitKey(k, 3)[1], f.Session, f.Session, f.SinceNs})
+			all = append(all, Accused{table.SplitKey(k, 3)[1], f.Session, f.Session, f.SinceNs})
 		}
 		return err == nil
 	})

@@ -7,6 +7,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file ends the suspicions that a wrong photograph from the bank's archive has raised. The state only notes which may rest on
@@ -51,17 +53,17 @@ func (a *applier) withdrawFromSuspicions(record *command.Session) error {
 		return err
 	}
 	u.Reauthentications = 0
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 func (a *applier) requestRecheck(s *command.Session) error {
-	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	if f.GetState() != FindingOpen || IsDoubt(f) || IsMonitoring(s) {
 		return err
 	}
 	f.Recheck = true
 	a.requestFollowUp(s.Tenant, s.Subject)
-	return a.store(findings, findingKey(s), f)
+	return a.Store(table.Findings, findingKey(s), f)
 }
 
 // settleRecheck stores what a follow-up has found. The session keeps its outcome and its case, as after a dismissal.
@@ -76,14 +78,14 @@ func (a *applier) settleRecheck(p *command.FollowUp) error {
 	if s == nil {
 		return err
 	}
-	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	if !f.GetRecheck() {
 		return err
 	}
 
 	f.Recheck = false
 	if !p.Unfounded || f.State != FindingOpen {
-		return a.store(findings, findingKey(s), f)
+		return a.Store(table.Findings, findingKey(s), f)
 	}
 	a.Events = append(a.Events, &command.Event{
 		Id:         a.deriveEventID(0),

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // revise counts a change to something that a subject's standing is computed from. It returns the new revision, or 0 if
@@ -15,12 +17,12 @@ func (a *applier) revise(tenant, subject string) uint64 {
 	if !a.isVersionActive(sinceFindings) {
 		return 0
 	}
-	k := key(tenant, subject)
-	if u, err := load[command.Subject](a, subjects, k); err != nil || u.ErasedNs != 0 { // the next use of the row reports the error
+	k := table.Key(tenant, subject)
+	if u, err := db.Load[command.Subject](a, table.Subjects, k); err != nil || u.ErasedNs != 0 { // the next use of the row reports the error
 		return 0
 	}
-	n := revisionIn(a.get(revisions, k)) + 1
-	a.put(revisions, k, []byte(uint64Key(n)))
+	n := revisionIn(a.Get(table.Revisions, k)) + 1
+	a.Put(table.Revisions, k, []byte(table.Uint64Key(n)))
 	return n
 }
 
@@ -39,7 +41,7 @@ func (v *View) Basis(tenant string, subjects []string, documents [][]byte) *comm
 	return b
 }
 
-func sumRevisions(r scanner, tenant string, b *command.Basis) []byte {
+func sumRevisions(r db.Scanner, tenant string, b *command.Basis) []byte {
 	all := slices.Clone(b.Subjects)
 	for _, d := range b.Documents {
 		all = append(all, loadSharers(r, tenant, d)...)
@@ -47,7 +49,7 @@ func sumRevisions(r scanner, tenant string, b *command.Basis) []byte {
 	h := sha256.New()
 	for _, one := range all {
 		for _, subject := range linkedSubjects(r, tenant, one) {
-			h.Write(key(subject, uint64Key(revisionIn(r.get(revisions, key(tenant, subject))))))
+			h.Write(table.Key(subject, table.Uint64Key(revisionIn(r.Get(table.Revisions, table.Key(tenant, subject))))))
 		}
 	}
 	return h.Sum(nil)

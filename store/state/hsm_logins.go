@@ -6,6 +6,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // A token locks itself after a few wrong PINs, and nodes that restart together would each try one. So every login
@@ -18,11 +20,9 @@ const (
 	maxTokens = 64
 )
 
-var metaHSMLogins = []byte("hsm_logins")
-
 // HSMLogins returns the count of a token's logins.
 func (v *View) HSMLogins(token string) (*command.TokenLogins, error) {
-	all, err := loadOptional[command.HSMLogins](v, meta, metaHSMLogins)
+	all, err := db.LoadOptional[command.HSMLogins](v, table.Meta, table.MetaHSMLogins)
 	return tokenLogins(all, token), err
 }
 
@@ -87,7 +87,7 @@ func (a *applier) settleLogin(p *command.SettleLogin) error {
 // resetLogins allows logins again. Any node may hold the PIN that was rejected, or that of an unresolved login, so
 // each must have its PIN file written again first.
 func (a *applier) resetLogins(*command.ResetLogins) error {
-	all, err := loadOptional[command.HSMLogins](a, meta, metaHSMLogins)
+	all, err := db.LoadOptional[command.HSMLogins](a, table.Meta, table.MetaHSMLogins)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (a *applier) changeLogins(token, node string, change func(*command.TokenLog
 	if !isValidName(token) || !isValidName(node) {
 		return refuse(Malformed)
 	}
-	all, err := loadOptional[command.HSMLogins](a, meta, metaHSMLogins)
+	all, err := db.LoadOptional[command.HSMLogins](a, table.Meta, table.MetaHSMLogins)
 	if err != nil {
 		return err
 	}
@@ -124,21 +124,21 @@ func (a *applier) changeLogins(token, node string, change func(*command.TokenLog
 func (a *applier) storeLogins(tokens []*command.TokenLogins) error {
 	tokens = slices.DeleteFunc(tokens, func(t *command.TokenLogins) bool { return FailedLogins(t) == 0 && t.PinAfterNs == 0 })
 	if len(tokens) == 0 {
-		a.del(meta, metaHSMLogins)
+		a.Del(table.Meta, table.MetaHSMLogins)
 		return nil
 	}
-	return a.store(meta, metaHSMLogins, &command.HSMLogins{Tokens: tokens})
+	return a.Store(table.Meta, table.MetaHSMLogins, &command.HSMLogins{Tokens: tokens})
 }
 
 func (c *checker) checkHSMLogins() error {
-	all, err := loadOptional[command.HSMLogins](c, meta, metaHSMLogins)
+	all, err := db.LoadOptional[command.HSMLogins](c, table.Meta, table.MetaHSMLogins)
 	if err != nil {
-		return c.addFinding("row", describeRow(meta, metaHSMLogins), "the count of HSM logins cannot be decoded")
+		return c.addFinding("row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "the count of HSM logins cannot be decoded")
 	}
 	seen := map[string]bool{}
 	for _, t := range all.GetTokens() {
 		ok := isValidName(t.Token) && !seen[t.Token] && t.Rejected <= MaxFailedLogins && len(t.Pending) <= MaxFailedLogins
-		if err := c.expect(ok, "row", describeRow(meta, metaHSMLogins), "a token is listed twice or has too many logins"); err != nil {
+		if err := c.expect(ok, "row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "a token is listed twice or has too many logins"); err != nil {
 			return err
 		}
 		seen[t.Token] = true

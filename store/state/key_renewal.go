@@ -8,6 +8,8 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceShardRotation is the version that introduced the rotation of the shards' erasure keys. Before it, an
@@ -26,12 +28,6 @@ const (
 	maxErasuresScanned = 32 << 10
 )
 
-var (
-	metaRenewal         = []byte("renewal") // the shard rotation in progress
-	metaFinal           = []byte("final")   // the last entry whose erasures are final
-	metaErasureBackfill = []byte("owed")    // cursor of findOldErasures
-)
-
 // hasCurrentKeyEpoch reports whether a new subject's key is wrapped by an erasure key that is not being
 // retired, and is protected if its tenant is.
 func (a *applier) hasCurrentKeyEpoch(u *command.Subject) bool {
@@ -39,15 +35,15 @@ func (a *applier) hasCurrentKeyEpoch(u *command.Subject) bool {
 }
 
 // shardEpoch returns the lowest key epoch that a shard accepts, or 0 if it accepts any.
-func shardEpoch(r reader, tenant string, shard byte) uint32 {
-	if b := r.get(shards, key(tenant, string([]byte{shard}))); len(b) == 12 {
+func shardEpoch(r db.Reader, tenant string, shard byte) uint32 {
+	if b := r.Get(table.Shards, table.Key(tenant, string([]byte{shard}))); len(b) == 12 {
 		return binary.BigEndian.Uint32(b)
 	}
 	return 0
 }
 
 // shardEpochs returns shardEpoch for each shard of a tenant.
-func shardEpochs(r reader, tenant string) (all [256]uint32) {
+func shardEpochs(r db.Reader, tenant string) (all [256]uint32) {
 	for shard := range all {
 		all[shard] = shardEpoch(r, tenant, byte(shard))
 	}
@@ -63,19 +59,21 @@ func (a *applier) queueKeyDestruction(u *command.Subject, ns int64) error {
 	if !a.isVersionActive(sinceShardRotation) {
 		return nil
 	}
-	t, err := load[command.Tenant](a, tenants, key(u.Tenant))
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(u.Tenant))
 	if err != nil {
-		return corruptRowError(tenants, key(u.Tenant), err)
+		return db.CorruptRowError(table.Tenants, table.Key(u.Tenant), err)
 	}
 	if t.Test == LoadTestTenant { // load tests have thousands of subjects, and no real people
 		return nil
 	}
 	u.ErasedIndex = a.entry.Index
-	a.put(erasures, erasureKey(u), encodeEpoch(max(1, keys.EpochOf(u.Key)), ns))
+	a.Put(table.Erasures, erasureKey(u), encodeEpoch(max(1, keys.EpochOf(u.Key)), ns))
 	return nil
 }
 
-func erasureKey(u *command.Subject) []byte { return key(uint64Key(u.ErasedIndex)+u.Tenant, u.Id) }
+func erasureKey(u *command.Subject) []byte {
+	return table.Key(table.Uint64Key(u.ErasedIndex)+u.Tenant, u.Id)
+}
 
 // pendingErasure is a decoded row of the erasures table.
 type pendingErasure struct {
@@ -87,27 +85,27 @@ type pendingErasure struct {
 
 func decodeErasure(k, v []byte) (pendingErasure, error) {
 	if len(k) < 8 || len(v) != 12 {
-		return pendingErasure{}, corruptRowError(erasures, k, errNoEntryIndex)
+		return pendingErasure{}, db.CorruptRowError(table.Erasures, k, errNoEntryIndex)
 	}
-	at := splitKey(k[8:], 2)
+	at := table.SplitKey(k[8:], 2)
 	return pendingErasure{binary.BigEndian.Uint64(k), at[0], at[1], binary.BigEndian.Uint32(v), int64(binary.BigEndian.Uint64(v[4:]))}, nil
 }
 
 // isStillDeleting reports whether later TICKs still have rows to delete for an erasure.
-func isStillDeleting(r scanner, e pendingErasure) bool {
-	return r.get(deadlines, erasureDeadlineKey(&command.Subject{Tenant: e.tenant, Id: e.subject, ErasedNs: e.ns})) != nil
+func isStillDeleting(r db.Scanner, e pendingErasure) bool {
+	return r.Get(table.Deadlines, erasureDeadlineKey(&command.Subject{Tenant: e.tenant, Id: e.subject, ErasedNs: e.ns})) != nil
 }
 
 // startShardRotation starts to rotate the erasure keys of some shards. From now on these shards reject keys
 // of earlier epochs, so a scan of their subjects after this entry finds every old key.
 func (a *applier) startShardRotation(p *command.RenewShards) error {
 	r := p.Renewal
-	if a.get(meta, metaRenewal) != nil {
+	if a.Get(table.Meta, table.MetaRenewal) != nil {
 		return refuse(OtherRenewal)
 	}
 	n := 0
 	for _, s := range r.GetShards() {
-		if n += len(s.Shards); n > MaxShards || len(s.Shards) != len(s.Epochs) || a.get(tenants, key(s.Tenant)) == nil {
+		if n += len(s.Shards); n > MaxShards || len(s.Shards) != len(s.Epochs) || a.Get(table.Tenants, table.Key(s.Tenant)) == nil {
 			return refuse(Malformed)
 		}
 		if isTenantDeleted(a, s.Tenant) { // all its keys are destroyed, so it has no shards to rotate
@@ -119,7 +117,7 @@ func (a *applier) startShardRotation(p *command.RenewShards) error {
 			if s.Epochs[i] <= max(1, shardEpoch(a, s.Tenant, shard)) {
 				return refuse(Malformed)
 			}
-			a.put(shards, key(s.Tenant, string([]byte{shard})), encodeEpoch(s.Epochs[i], a.ProposedAtNs))
+			a.Put(table.Shards, table.Key(s.Tenant, string([]byte{shard})), encodeEpoch(s.Epochs[i], a.ProposedAtNs))
 		}
 	}
 	if n == 0 {
@@ -130,7 +128,7 @@ func (a *applier) startShardRotation(p *command.RenewShards) error {
 		return err
 	}
 	a.answer.Id = KeyRotationID
-	return a.store(meta, metaRenewal, &command.Renewal{Id: a.entry.Index, Until: until, Shards: r.Shards, BegunNs: a.ProposedAtNs})
+	return a.Store(table.Meta, table.MetaRenewal, &command.Renewal{Id: a.entry.Index, Until: until, Shards: r.Shards, BegunNs: a.ProposedAtNs})
 }
 
 // KeyRotationID is the id in the response to a key rotation command.
@@ -142,7 +140,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 	epochs := map[string]uint32{} // only used for lookups, so map order does not matter
 	n := 0
 	until = a.entry.Index - 1
-	a.scan(erasures, nil, []byte(uint64Key(lastRotatedErasure(a.tableReader)+1)), func(k, v []byte) bool {
+	a.Scan(table.Erasures, nil, []byte(table.Uint64Key(lastRotatedErasure(a.Tables)+1)), func(k, v []byte) bool {
 		var e pendingErasure
 		if e, err = decodeErasure(k, v); err != nil {
 			return false
@@ -163,7 +161,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 	})
 	// One entry can erase several people. If only some of them are covered, until may have the same value as
 	// in the last rotation, whose row must not be replaced.
-	if n == 0 || a.corrected && until <= lastRotatedErasure(a.tableReader) {
+	if n == 0 || a.Corrected && until <= lastRotatedErasure(a.Tables) {
 		until = 0
 	}
 	return until, err
@@ -171,7 +169,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 
 // loadShardRotation returns the rotation in progress, and refuses the command if the rotation's id differs.
 func (a *applier) loadShardRotation(id uint64) (*command.Renewal, error) {
-	r, err := load[command.Renewal](a, meta, metaRenewal)
+	r, err := db.Load[command.Renewal](a, table.Meta, table.MetaRenewal)
 	if errors.Is(err, ErrNotFound) || err == nil && r.Id != id {
 		return nil, refuse(OtherRenewal)
 	}
@@ -189,8 +187,8 @@ func (a *applier) rewrapSubjects(p *command.RewrapSubjects) error {
 	}
 	epochs := shardEpochs(a, p.Tenant)
 	for _, w := range p.Subjects {
-		k := key(p.Tenant, w.Id)
-		u, err := load[command.Subject](a, subjects, k)
+		k := table.Key(p.Tenant, w.Id)
+		u, err := db.Load[command.Subject](a, table.Subjects, k)
 		if errors.Is(err, ErrNotFound) {
 			continue
 		}
@@ -202,7 +200,7 @@ func (a *applier) rewrapSubjects(p *command.RewrapSubjects) error {
 			continue
 		}
 		u.Key = w.Key
-		if err := a.store(subjects, k, u); err != nil {
+		if err := a.Store(table.Subjects, k, u); err != nil {
 			return err
 		}
 	}
@@ -216,12 +214,12 @@ func (a *applier) endShardRotation(p *command.EndRenewal) error {
 	if err != nil {
 		return err
 	}
-	a.del(meta, metaRenewal)
+	a.Del(table.Meta, table.MetaRenewal)
 	if r.Until == 0 {
 		return nil
 	}
 	r.Shards, r.EndedNs, r.Ended = nil, a.ProposedAtNs, a.entry.Index
-	return a.store(renewals, key(uint64Key(r.Until)), r)
+	return a.Store(table.Renewals, table.Key(table.Uint64Key(r.Until)), r)
 }
 
 // recordWipe records that a node's disk holds nothing of the data erased up to an entry.
@@ -229,16 +227,16 @@ func (a *applier) recordWipe(p *command.NoteWiped) (err error) {
 	if !isValidName(p.Node) {
 		return refuse(Malformed)
 	}
-	if a.get(members, key(p.Node)) != nil {
+	if a.Get(table.Members, table.Key(p.Node)) != nil {
 		if _, err := a.loadMember(p.Node); err != nil {
 			return err
 		}
 	}
 	a.answer.Id = KeyRotationID
 	var all []*command.Renewal
-	a.scan(renewals, nil, []byte(uint64Key(metaUint64(a, metaFinal)+1)), func(k, _ []byte) bool {
+	a.Scan(table.Renewals, nil, []byte(table.Uint64Key(db.MetaUint64(a, table.MetaFinal)+1)), func(k, _ []byte) bool {
 		var r *command.Renewal
-		if r, err = load[command.Renewal](a, renewals, k); err != nil || r.Until > p.Until {
+		if r, err = db.Load[command.Renewal](a, table.Renewals, k); err != nil || r.Until > p.Until {
 			return false
 		}
 		all = append(all, r)
@@ -247,7 +245,7 @@ func (a *applier) recordWipe(p *command.NoteWiped) (err error) {
 	for _, r := range all {
 		if err == nil && !hasWiped(r, p.Node) {
 			r.Wiped = append(r.Wiped, &command.Wiped{Node: p.Node, AtNs: a.ProposedAtNs})
-			err = a.store(renewals, key(uint64Key(r.Until)), r)
+			err = a.Store(table.Renewals, table.Key(table.Uint64Key(r.Until)), r)
 		}
 	}
 	return err
@@ -262,8 +260,8 @@ func (a *applier) findOldErasures() error {
 	if !a.isVersionActive(sinceShardRotation) {
 		return nil
 	}
-	return a.backfill(subjects, metaErasureBackfill, func(k []byte) (bool, error) {
-		u, err := load[command.Subject](a, subjects, k)
+	return a.backfill(table.Subjects, table.MetaErasureBackfill, func(k []byte) (bool, error) {
+		u, err := db.Load[command.Subject](a, table.Subjects, k)
 		if errors.Is(err, ErrNotFound) { // this entry has deleted the subject
 			return false, nil
 		}
@@ -273,7 +271,7 @@ func (a *applier) findOldErasures() error {
 		if err := a.queueKeyDestruction(u, u.ErasedNs); err != nil {
 			return false, err
 		}
-		return true, a.store(subjects, k, u)
+		return true, a.Store(table.Subjects, k, u)
 	})
 }
 
@@ -287,7 +285,7 @@ func (a *applier) finishErasures() error {
 		return err
 	}
 	for i, k := range wipedErasures(a, final, a.ProposedAtNs, maxPerTick) {
-		if err := a.runTask(task{erasures, k}, func() error { return a.finishErasure(k, uint64(i)) }); err != nil {
+		if err := a.runTask(task{table.Erasures, k}, func() error { return a.finishErasure(k, uint64(i)) }); err != nil {
 			return err
 		}
 	}
@@ -296,12 +294,12 @@ func (a *applier) finishErasures() error {
 
 // wipedErasures returns the keys of up to limit erasures whose entry index is at most final. It skips parked
 // erasures.
-func wipedErasures(r scanner, final uint64, ns int64, limit int) (all [][]byte) {
-	r.scan(erasures, nil, nil, func(k, _ []byte) bool {
-		if string(k) >= uint64Key(final+1) {
+func wipedErasures(r db.Scanner, final uint64, ns int64, limit int) (all [][]byte) {
+	r.Scan(table.Erasures, nil, nil, func(k, _ []byte) bool {
+		if string(k) >= table.Uint64Key(final+1) {
 			return false
 		}
-		if !(task{erasures, k}).isParked(r, ns) {
+		if !(task{table.Erasures, k}).isParked(r, ns) {
 			all = append(all, slices.Clone(k))
 		}
 		return len(all) < limit
@@ -310,15 +308,15 @@ func wipedErasures(r scanner, final uint64, ns int64, limit int) (all [][]byte) 
 }
 
 func hasErasuresToFinalise(v *View, ns int64) bool {
-	return len(wipedErasures(v, metaUint64(v, metaFinal), ns, 1)) > 0
+	return len(wipedErasures(v, db.MetaUint64(v, table.MetaFinal), ns, 1)) > 0
 }
 
 func (a *applier) finishErasure(k []byte, n uint64) error {
-	e, err := decodeErasure(k, a.get(erasures, k))
+	e, err := decodeErasure(k, a.Get(table.Erasures, k))
 	if err != nil {
 		return err
 	}
-	a.del(erasures, k)
+	a.Del(table.Erasures, k)
 	if e.subject == "" {
 		return a.finishTenantDeletion(e.tenant)
 	}
@@ -334,11 +332,11 @@ const finalErasureEventBase = 1 << 32
 // finaliseShardRotations marks the rotations for which every member has wiped its disk as final. It returns
 // the last entry whose erasures are final.
 func (a *applier) finaliseShardRotations() (final uint64, err error) {
-	final = metaUint64(a, metaFinal)
+	final = db.MetaUint64(a, table.MetaFinal)
 	var all []*command.Renewal
-	a.scan(renewals, nil, []byte(uint64Key(final+1)), func(k, _ []byte) bool {
+	a.Scan(table.Renewals, nil, []byte(table.Uint64Key(final+1)), func(k, _ []byte) bool {
 		var r *command.Renewal
-		if r, err = load[command.Renewal](a, renewals, k); err == nil {
+		if r, err = db.Load[command.Renewal](a, table.Renewals, k); err == nil {
 			all = append(all, r)
 		}
 		return err == nil && len(all) < maxPerTick
@@ -355,10 +353,10 @@ func (a *applier) finaliseShardRotations() (final uint64, err error) {
 			break // a member that has not wiped for this rotation has not wiped for later rotations
 		}
 		r.FinalNs, final = a.ProposedAtNs, r.Until
-		if err := a.store(renewals, key(uint64Key(r.Until)), r); err != nil {
+		if err := a.Store(table.Renewals, table.Key(table.Uint64Key(r.Until)), r); err != nil {
 			return final, err
 		}
 	}
-	a.put(meta, metaFinal, binary.BigEndian.AppendUint64(nil, final))
+	a.Put(table.Meta, table.MetaFinal, binary.BigEndian.AppendUint64(nil, final))
 	return final, nil
 }

@@ -7,15 +7,15 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
-
-var metaRotate = []byte("rotate_keys") // keys older than this time must be replaced
 
 // MaxResealed limits the rows resealed by one entry. A user's row is a few hundred bytes.
 const MaxResealed = 256
 
 func (a *applier) requestRotation() {
-	a.put(meta, metaRotate, binary.BigEndian.AppendUint64(nil, uint64(a.ProposedAtNs)))
+	a.Put(table.Meta, table.MetaRotate, binary.BigEndian.AppendUint64(nil, uint64(a.ProposedAtNs)))
 }
 
 // rotateKeys requests the replacement of all existing keys.
@@ -26,9 +26,9 @@ func (a *applier) rotateKeys(*command.RotateKeys) error {
 }
 
 // resealableTable returns the named table, if it holds data sealed under the key-ring or a tenant's key.
-func resealableTable(name string) (table, bool) {
-	for _, t := range []table{meta, tenants, users, webhooks, providers, policies} {
-		if t.name() == name {
+func resealableTable(name string) (table.Table, bool) {
+	for _, t := range []table.Table{table.Meta, table.Tenants, table.Users, table.Webhooks, table.Providers, table.Policies} {
+		if t.Name() == name {
 			return t, true
 		}
 	}
@@ -44,31 +44,22 @@ func (a *applier) resealRows(p *command.Reseal) error {
 	a.answer.Id = KeyRotationID
 	for _, r := range p.Rows {
 		t, ok := resealableTable(r.Table)
-		sealed := bytes.Equal(r.Key, metaAuthority) || bytes.Equal(r.Key, metaBackup) ||
-			a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, metaSecondBackup) ||
-			a.isVersionActive(sinceTier) && bytes.Equal(r.Key, metaTier) ||
-			a.isVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, metaAPIAuthority)
-		if !ok || len(r.Row) == 0 || t == meta && !sealed {
+		sealed := bytes.Equal(r.Key, table.MetaAuthority) || bytes.Equal(r.Key, table.MetaBackup) ||
+			a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup) ||
+			a.isVersionActive(sinceTier) && bytes.Equal(r.Key, table.MetaTier) ||
+			a.isVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority)
+		if !ok || len(r.Row) == 0 || t == table.Meta && !sealed {
 			return refuse(Malformed)
 		}
-		if sum := sha256.Sum256(a.get(t, r.Key)); bytes.Equal(sum[:], r.Before) {
-			a.put(t, r.Key, r.Row)
+		if sum := sha256.Sum256(a.Get(t, r.Key)); bytes.Equal(sum[:], r.Before) {
+			a.Put(t, r.Key, r.Row)
 		}
 	}
 	return nil
 }
 
 // RotationCutoff returns the time before which keys must be replaced, or 0 if no rotation was requested.
-func (v *View) RotationCutoff() int64 { return int64(metaUint64(v, metaRotate)) }
-
-// Keys of the meta rows that SealedRows can return.
-const (
-	AuthorityRow    = "authority"
-	APIAuthorityRow = "api_authority"
-	BackupRow       = "backup"
-	SecondBackupRow = "second_backup"
-	TierRow         = "tier"
-)
+func (v *View) RotationCutoff() int64 { return int64(db.MetaUint64(v, table.MetaRotate)) }
 
 // SealedRows returns the keys and raw rows of a table that RESEAL may replace, sorted by key. parts selects a
 // tenant's rows or a single row.
@@ -77,9 +68,9 @@ func (v *View) SealedRows(name string, parts ...string) (keys, rows [][]byte) {
 	if !ok {
 		return nil, nil
 	}
-	of := key(parts...)
-	v.scan(t, of, nil, func(k, row []byte) bool {
-		if t != meta && isTenantDeleted(v, firstPart(k)) { // it has no key
+	of := table.Key(parts...)
+	v.Scan(t, of, nil, func(k, row []byte) bool {
+		if t != table.Meta && isTenantDeleted(v, table.FirstPart(k)) { // it has no key
 			return true
 		}
 		if bytes.Equal(k, of) || len(of) == 0 || len(k) > len(of) && k[len(of)] == 0 {
@@ -95,7 +86,7 @@ func (v *View) OldShards(t *command.Tenant, before int64) *command.Shards {
 	old := &command.Shards{Tenant: t.Id}
 	for shard := range 256 {
 		epoch, since := uint32(1), max(t.CreatedNs, t.GetImported().GetAtNs())
-		if b := v.get(shards, key(t.Id, string([]byte{byte(shard)}))); len(b) == 12 {
+		if b := v.Get(table.Shards, table.Key(t.Id, string([]byte{byte(shard)}))); len(b) == 12 {
 			epoch, since = binary.BigEndian.Uint32(b), int64(binary.BigEndian.Uint64(b[4:]))
 		}
 		if since < before {
@@ -107,7 +98,7 @@ func (v *View) OldShards(t *command.Tenant, before int64) *command.Shards {
 
 // ScanCursor is a position in the tables, for FindBytes.
 type ScanCursor struct {
-	table table
+	table table.Table
 	after []byte
 	Done  bool
 }
@@ -116,14 +107,14 @@ type ScanCursor struct {
 // sequences. It returns the table name of the first match, or "", and advances at.
 func (v *View) FindBytes(begins [][]byte, at *ScanCursor) (found string) {
 	looked := 0
-	for ; at.table < tableCount; at.table, at.after = at.table+1, nil {
-		v.scan(at.table, nil, at.after, func(k, row []byte) bool {
+	for ; at.table < table.Count; at.table, at.after = at.table+1, nil {
+		v.Scan(at.table, nil, at.after, func(k, row []byte) bool {
 			if looked++; looked > maxRowsScanned {
 				at.after = bytes.Clone(k) // the next call starts with this row
 				return false
 			}
 			if slices.ContainsFunc(begins, func(b []byte) bool { return bytes.Contains(row, b) }) {
-				found = at.table.name()
+				found = at.table.Name()
 			}
 			return found == ""
 		})

@@ -7,6 +7,8 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // SupportsShardRotation reports whether all members support the rotation of erasure keys.
@@ -14,13 +16,13 @@ func (v *View) SupportsShardRotation() bool { return v.Version() >= sinceShardRo
 
 // ShardRotation returns the rotation of erasure keys that is in progress. Error: ErrNotFound.
 func (v *View) ShardRotation() (*command.Renewal, error) {
-	return load[command.Renewal](v, meta, metaRenewal)
+	return db.Load[command.Renewal](v, table.Meta, table.MetaRenewal)
 }
 
 // lastRotatedErasure returns the last entry whose erasures a finished rotation covers, or 0 if there is none.
-func lastRotatedErasure(r *tableReader) (until uint64) {
-	r.scanReverse(renewals, nil, []byte{0xff}, func(k, _ []byte) bool {
-		until, _ = parseKeyNumber(k, 0)
+func lastRotatedErasure(r *db.Tables) (until uint64) {
+	r.ScanReverse(table.Renewals, nil, []byte{0xff}, func(k, _ []byte) bool {
+		until, _ = table.ParseKeyNumber(k, 0)
 		return false
 	})
 	return until
@@ -32,7 +34,7 @@ func lastRotatedErasure(r *tableReader) (until uint64) {
 func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) {
 	of, at, n := map[string]*command.Shards{}, map[string]int{}, 0
 	deleted := map[string]bool{}
-	v.scan(erasures, nil, []byte(uint64Key(lastRotatedErasure(v.tableReader)+1)), func(k, row []byte) bool {
+	v.Scan(table.Erasures, nil, []byte(table.Uint64Key(lastRotatedErasure(v.Tables)+1)), func(k, row []byte) bool {
 		var e pendingErasure
 		if e, err = decodeErasure(k, row); err != nil || isStillDeleting(v, e) {
 			return false
@@ -67,7 +69,7 @@ func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) 
 // ErrNotFound.
 func (v *View) OldestPendingErasure() (entry uint64, ns int64, err error) {
 	err = ErrNotFound
-	v.scan(erasures, nil, nil, func(k, row []byte) bool {
+	v.Scan(table.Erasures, nil, nil, func(k, row []byte) bool {
 		var e pendingErasure
 		e, err = decodeErasure(k, row)
 		entry, ns = e.index, e.ns
@@ -80,15 +82,15 @@ func (v *View) OldestPendingErasure() (entry uint64, ns int64, err error) {
 // are older than their shard's epoch. last is the cursor for the next call, or empty at the end.
 func (v *View) OutdatedKeys(tenant, after string) (all []keys.WrappedKey, last string, err error) {
 	epochs := shardEpochs(v, tenant)
-	from := key(tenant, after)
+	from := table.Key(tenant, after)
 	if after != "" {
 		from = append(from, 0) // skip the subject with the id after
 	}
 	looked := 0
-	v.scan(subjects, tenantPrefix(tenant), from, func(k, row []byte) bool {
+	v.Scan(table.Subjects, table.TenantPrefix(tenant), from, func(k, row []byte) bool {
 		u := &command.Subject{}
 		if e := proto.Unmarshal(row, u); e != nil {
-			err = corruptRowError(subjects, k, e)
+			err = db.CorruptRowError(table.Subjects, k, e)
 			return false
 		}
 		if len(u.Key) > 0 && keys.EpochOf(u.Key) < epochs[keys.Shard(u.Id)] {
@@ -106,10 +108,10 @@ func (v *View) OutdatedKeys(tenant, after string) (all []keys.WrappedKey, last s
 
 // EachSubjectKey calls do with the wrapped key of each subject of a tenant that is not erased.
 func (v *View) EachSubjectKey(tenant string, do func(keys.WrappedKey) error) (err error) {
-	v.scan(subjects, tenantPrefix(tenant), nil, func(k, row []byte) bool {
+	v.Scan(table.Subjects, table.TenantPrefix(tenant), nil, func(k, row []byte) bool {
 		u := &command.Subject{}
 		if err = proto.Unmarshal(row, u); err != nil {
-			err = corruptRowError(subjects, k, err)
+			err = db.CorruptRowError(table.Subjects, k, err)
 		} else if len(u.Key) > 0 {
 			err = do(keys.WrappedKey{Subject: u.Id, Key: u.Key})
 		}
@@ -121,11 +123,11 @@ func (v *View) EachSubjectKey(tenant string, do func(keys.WrappedKey) error) (er
 // RotationAwaitingWipe returns the newest finished rotation, if the node has not yet wiped its disk for it.
 // Error: ErrNotFound.
 func (v *View) RotationAwaitingWipe(node string) (*command.Renewal, error) {
-	until := lastRotatedErasure(v.tableReader)
-	if until <= metaUint64(v, metaFinal) {
+	until := lastRotatedErasure(v.Tables)
+	if until <= db.MetaUint64(v, table.MetaFinal) {
 		return nil, ErrNotFound
 	}
-	r, err := load[command.Renewal](v, renewals, key(uint64Key(until)))
+	r, err := db.Load[command.Renewal](v, table.Renewals, table.Key(table.Uint64Key(until)))
 	if err == nil && hasWiped(r, node) {
 		return nil, ErrNotFound
 	}
@@ -136,8 +138,8 @@ func (v *View) RotationAwaitingWipe(node string) (*command.Renewal, error) {
 // the given entry. It returns ErrNotFound if there is none yet.
 func (v *View) RotationForErasure(erased uint64) (r *command.Renewal, err error) {
 	err = ErrNotFound
-	v.scan(renewals, nil, []byte(uint64Key(erased)), func(k, _ []byte) bool {
-		r, err = load[command.Renewal](v, renewals, k)
+	v.Scan(table.Renewals, nil, []byte(table.Uint64Key(erased)), func(k, _ []byte) bool {
+		r, err = db.Load[command.Renewal](v, table.Renewals, k)
 		return false
 	})
 	if !errors.Is(err, ErrNotFound) {
@@ -151,24 +153,24 @@ func (v *View) RotationForErasure(erased uint64) (r *command.Renewal, err error)
 
 // checkErasures checks that each pending erasure refers to a subject erased by that entry.
 func (c *checker) checkErasures() error {
-	return c.eachRow(erasures, nil, func(k, v []byte) error {
+	return c.eachRow(table.Erasures, nil, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
 		if err != nil {
-			return c.addFinding("row", describeRow(erasures, k), "cannot decode the erasure record")
+			return c.addFinding("row", table.DescribeRow(table.Erasures, k), "cannot decode the erasure record")
 		}
-		u := loadOrNil[command.Subject](c, subjects, e.tenant, e.subject)
-		return c.expect(u != nil && u.ErasedNs != 0 && u.ErasedIndex == e.index, "subject", describeRow(erasures, k),
+		u := loadOrNil[command.Subject](c, table.Subjects, e.tenant, e.subject)
+		return c.expect(u != nil && u.ErasedNs != 0 && u.ErasedIndex == e.index, "subject", table.DescribeRow(table.Erasures, k),
 			"the erasure record matches no erased subject")
 	})
 }
 
 func (c *checker) checkShardRotations() error {
-	return c.eachRow(renewals, nil, func(k, v []byte) error {
+	return c.eachRow(table.Renewals, nil, func(k, v []byte) error {
 		r := &command.Renewal{}
-		if ok, err := c.decode(renewals, k, v, r); !ok {
+		if ok, err := c.decode(table.Renewals, k, v, r); !ok {
 			return err
 		}
-		return c.expect(uint64Key(r.Until) == string(k) && r.EndedNs != 0 && (r.FinalNs != 0) == (r.Until <= metaUint64(c, metaFinal)),
-			"row", describeRow(renewals, k), "the key rotation has not ended, or its row key does not match its content")
+		return c.expect(table.Uint64Key(r.Until) == string(k) && r.EndedNs != 0 && (r.FinalNs != 0) == (r.Until <= db.MetaUint64(c, table.MetaFinal)),
+			"row", table.DescribeRow(table.Renewals, k), "the key rotation has not ended, or its row key does not match its content")
 	})
 }

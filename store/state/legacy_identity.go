@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file holds the rules by which the versions before 8 derive a customer's face from the sessions. Their commands must still
@@ -11,12 +13,12 @@ import (
 
 // findNewestApprovedFace returns the newest approved identity verification that still has its template or, if no verification is on
 // file, an imported record.
-func findNewestApprovedFace(r scanner, tenant, subject string) (*command.Session, error) {
+func findNewestApprovedFace(r db.Scanner, tenant, subject string) (*command.Session, error) {
 	for _, id := range slices.Backward(slices.Sorted(slices.Values(sessionsOfPerson(r, tenant, subject)))) {
-		if r.get(templates, key(tenant, id)) == nil {
+		if r.Get(table.Templates, table.Key(tenant, id)) == nil {
 			continue
 		}
-		if s, err := load[command.Session](r, sessions, key(tenant, id)); err != nil || (s.State == Approved && VerifiesPerson(s)) {
+		if s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id)); err != nil || (s.State == Approved && VerifiesPerson(s)) {
 			return s, err
 		}
 	}
@@ -25,15 +27,15 @@ func findNewestApprovedFace(r scanner, tenant, subject string) (*command.Session
 
 // findImportedFace returns the record with a person's imported face. A verification ends its use even while that is under review,
 // because it may have shown that the imported face is another person's.
-func findImportedFace(r scanner, tenant, subject string) (found *command.Session, err error) {
+func findImportedFace(r db.Scanner, tenant, subject string) (found *command.Session, err error) {
 	for _, id := range sessionsOfPerson(r, tenant, subject) {
-		s, err := load[command.Session](r, sessions, key(tenant, id))
+		s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 		switch {
 		case err != nil:
 			return nil, err
 		case IsOnFile(s) && VerifiesPerson(s):
 			return nil, ErrNotFound
-		case s.State == Monitored && HasImportedFace(s) && r.get(templates, key(tenant, id)) != nil:
+		case s.State == Monitored && HasImportedFace(s) && r.Get(table.Templates, table.Key(tenant, id)) != nil:
 			found = s
 		}
 	}
@@ -44,8 +46,8 @@ func findImportedFace(r scanner, tenant, subject string) (found *command.Session
 }
 
 // findApprovedFace returns the session that a re-authentication was compared with, if that is approved or has the imported face.
-func findApprovedFace(r scanner, s *command.Session) (*command.Session, error) {
-	from, err := loadOptional[command.Session](r, sessions, key(s.Tenant, s.FaceSession))
+func findApprovedFace(r db.Scanner, s *command.Session) (*command.Session, error) {
+	from, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(s.Tenant, s.FaceSession))
 	if err != nil || from.GetState() == Approved {
 		return from, err
 	}

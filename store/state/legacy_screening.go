@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file holds the guards of command versions 5 and 6 that findings have replaced. They apply until a tenant's sessions
@@ -33,8 +35,8 @@ func (a *applier) holdSameFace(match *command.Case, found []string) error {
 	triage := &command.Triage{Priority: match.Triage.Priority, WithinNs: match.Triage.WithinNs, Desk: QueueCompliance}
 	own, leaders := linkedSubjects(a, a.Tenant, match.Subject), map[string]*command.Case{}
 	for _, id := range found {
-		s, err1 := loadOptional[command.Session](a, sessions, key(a.Tenant, id))
-		c, err2 := loadOptional[command.Case](a, cases, key(a.Tenant, id))
+		s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
+		c, err2 := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, id))
 		live, err3 := a.isLiveSubject(s.GetSubject())
 		switch err = errors.Join(err1, err2, err3); {
 		case err != nil:
@@ -82,7 +84,7 @@ func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, e
 	}
 	known := linkedSubjects(v, tenant, subject)
 	for _, id := range found {
-		s, err := loadOptional[command.Session](v, sessions, key(tenant, id))
+		s, err := db.LoadOptional[command.Session](v, table.Sessions, table.Key(tenant, id))
 		if err != nil {
 			return "", err
 		}
@@ -113,9 +115,9 @@ func (a *applier) holdApprovedSessions(c *command.Case, category string) error {
 	}
 	held := 0
 	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {
-		s, err := load[command.Session](a, sessions, key(c.Tenant, id))
+		s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, id))
 		if err != nil {
-			return corruptRowError(sessions, key(c.Tenant, id), err)
+			return db.CorruptRowError(table.Sessions, table.Key(c.Tenant, id), err)
 		}
 		if id == c.Session || !IsCleared(s) || IsReauthentication(s) {
 			continue
@@ -141,18 +143,18 @@ func (a *applier) holdApprovedSessions(c *command.Case, category string) error {
 
 // scanMatchesOfOthers returns the true matches on the given entries of all subjects but those of person. It reads
 // the keys of the tenant's judgements, which only an approval with an unconfirmed alert has to pay for.
-func scanMatchesOfOthers(r scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
+func scanMatchesOfOthers(r db.Scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
 	if len(entries) == 0 {
 		return nil, nil
 	}
-	r.scan(judgements, tenantPrefix(tenant), nil, func(k, v []byte) bool {
-		parts := splitKey(k, 4)
+	r.Scan(table.Judgements, table.TenantPrefix(tenant), nil, func(k, v []byte) bool {
+		parts := table.SplitKey(k, 4)
 		if !entries[entryKey{parts[2], parts[3]}] || slices.Contains(person, parts[1]) {
 			return true
 		}
 		j := Judged{&command.Judgement{}, parts[1], parts[2], parts[3]}
 		if err = proto.Unmarshal(v, j.Judgement); err != nil {
-			err = corruptRowError(judgements, k, err)
+			err = db.CorruptRowError(table.Judgements, k, err)
 		} else if j.Same {
 			found = append(found, EarlierMatch{Judged: j, OfOther: true})
 		}

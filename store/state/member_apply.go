@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -22,14 +24,12 @@ const (
 	maxWitness     = 512         // a name of up to 255 bytes, a hash, and a 45-byte key in base64
 )
 
-var metaRing = []byte("ring")
-
 // setKeyRing activates a key-ring, provided that its predecessor is still the active one.
 func (a *applier) setKeyRing(p *command.SetRing) error {
 	if len(p.Ring.GetSum()) != sha256.Size {
 		return refuse(Malformed)
 	}
-	r, err := load[command.Ring](a, meta, metaRing)
+	r, err := db.Load[command.Ring](a, table.Meta, table.MetaRing)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
@@ -37,7 +37,7 @@ func (a *applier) setKeyRing(p *command.SetRing) error {
 		return refuse(RingChanged)
 	}
 	a.answer.Id = RingID
-	return a.store(meta, metaRing, p.Ring)
+	return a.Store(table.Meta, table.MetaRing, p.Ring)
 }
 
 // RingID is the id in the response to a change of the key-ring.
@@ -46,7 +46,7 @@ const RingID = "keyring"
 // createInvitation stores an invitation for one node, and deletes expired invitations.
 func (a *applier) createInvitation(p *command.Invite) error {
 	i := p.Invitation
-	if !isValidName(i.GetId()) || len(i.Secret) != sha256.Size || i.ExpiresNs <= a.ProposedAtNs || a.get(invitations, key(i.Id)) != nil {
+	if !isValidName(i.GetId()) || len(i.Secret) != sha256.Size || i.ExpiresNs <= a.ProposedAtNs || a.Get(table.Invitations, table.Key(i.Id)) != nil {
 		return refuse(Malformed)
 	}
 	open, err := a.pruneInvitations()
@@ -67,7 +67,7 @@ func (a *applier) createInvitation(p *command.Invite) error {
 		return refuse(TooManyMembers)
 	}
 	a.answer.Id = i.Id
-	return a.store(invitations, key(i.Id), i)
+	return a.Store(table.Invitations, table.Key(i.Id), i)
 }
 
 // pruneInvitations deletes the expired invitations and returns the number of open ones.
@@ -75,8 +75,8 @@ func (a *applier) pruneInvitations() (int, error) {
 	var ended [][]byte
 	var failed error
 	n := 0
-	a.scan(invitations, nil, nil, func(k, _ []byte) bool {
-		i, err := load[command.Invitation](a, invitations, k)
+	a.Scan(table.Invitations, nil, nil, func(k, _ []byte) bool {
+		i, err := db.Load[command.Invitation](a, table.Invitations, k)
 		switch {
 		case err != nil:
 			failed = err
@@ -88,15 +88,15 @@ func (a *applier) pruneInvitations() (int, error) {
 		return failed == nil
 	})
 	for _, k := range ended {
-		a.del(invitations, k)
+		a.Del(table.Invitations, k)
 	}
 	return n, failed
 }
 
 // currentMembers returns the members that have not been removed.
 func (a *applier) currentMembers() (all []*command.Member, err error) {
-	a.scan(members, nil, nil, func(k, _ []byte) bool {
-		m, e := load[command.Member](a, members, k)
+	a.Scan(table.Members, nil, nil, func(k, _ []byte) bool {
+		m, e := db.Load[command.Member](a, table.Members, k)
 		if err = e; e == nil && m.RemovedNs == 0 {
 			all = append(all, m)
 		}
@@ -134,7 +134,7 @@ func (a *applier) addMember(p *command.Join) error {
 	if !isValidName(m.GetId()) || len(m.Key) != sha256.Size || !isValidAddress(m.Address) || m.RemovedNs != 0 {
 		return refuse(Malformed)
 	}
-	if a.get(members, key(m.Id)) != nil { // includes removed members: ids are never reused
+	if a.Get(table.Members, table.Key(m.Id)) != nil { // includes removed members: ids are never reused
 		return refuse(Exists)
 	}
 	present, err := a.currentMembers()
@@ -150,7 +150,7 @@ func (a *applier) addMember(p *command.Join) error {
 			return refuse(NoInvitation)
 		}
 	} else {
-		i, err := load[command.Invitation](a, invitations, key(p.Invitation))
+		i, err := db.Load[command.Invitation](a, table.Invitations, table.Key(p.Invitation))
 		switch {
 		case errors.Is(err, ErrNotFound):
 			return refuse(NoInvitation)
@@ -160,13 +160,13 @@ func (a *applier) addMember(p *command.Join) error {
 			return refuse(NoInvitation)
 		}
 		m.Replaces, m.NoVote = i.Replaces, i.NoVote
-		a.del(invitations, key(p.Invitation))
+		a.Del(table.Invitations, table.Key(p.Invitation))
 	}
 	// There may be more invitations than free member slots.
 	if hasTooManyMembers(append(present, m)) {
 		return refuse(TooManyMembers)
 	}
-	if uint64(m.Commands) < metaUint64(a, metaVersion) {
+	if uint64(m.Commands) < db.MetaUint64(a, table.MetaVersion) {
 		return refuse(VersionUnsupported)
 	}
 	if m.Location, err = a.acceptLocation(m.Location); err != nil {
@@ -174,7 +174,7 @@ func (a *applier) addMember(p *command.Join) error {
 	}
 	m.JoinedNs = a.ProposedAtNs
 	a.answer.Id = m.Id
-	return a.store(members, key(m.Id), m)
+	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
 // isValidAddress reports whether s has the form host:port.
@@ -229,15 +229,15 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 		return err
 	case hasMemberConflict(present, m):
 		return refuse(Exists)
-	case uint64(m.Commands) < metaUint64(a, metaVersion):
+	case uint64(m.Commands) < db.MetaUint64(a, table.MetaVersion):
 		return refuse(VersionUnsupported)
 	}
 	a.answer.Id = m.Id
-	return a.store(members, key(m.Id), m)
+	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
 func (a *applier) loadMember(id string) (*command.Member, error) {
-	m, err := load[command.Member](a, members, key(id))
+	m, err := db.Load[command.Member](a, table.Members, table.Key(id))
 	if errors.Is(err, ErrNotFound) || err == nil && m.RemovedNs != 0 {
 		return nil, refuse(NoMember)
 	}
@@ -258,7 +258,7 @@ func (a *applier) removeMember(p *command.RemoveMember) error {
 	}
 	m.RemovedNs = a.ProposedAtNs
 	a.answer.Id = m.Id
-	return a.store(members, key(m.Id), m)
+	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
 // reassignJob moves a job to another node. It increments the attempt number, so that the previous node cannot
@@ -274,8 +274,8 @@ func (a *applier) reassignJob(p *command.Reassign) error {
 
 // Members returns all members, including removed ones, sorted by id.
 func (v *View) Members() (all []*command.Member, err error) {
-	v.scan(members, nil, nil, func(k, _ []byte) bool {
-		m, e := load[command.Member](v, members, k)
+	v.Scan(table.Members, nil, nil, func(k, _ []byte) bool {
+		m, e := db.Load[command.Member](v, table.Members, k)
 		if err = e; e == nil {
 			all = append(all, m)
 		}
@@ -286,13 +286,15 @@ func (v *View) Members() (all []*command.Member, err error) {
 
 // Member returns a member, which may have been removed.
 func (v *View) Member(id string) (*command.Member, error) {
-	return load[command.Member](v, members, key(id))
+	return db.Load[command.Member](v, table.Members, table.Key(id))
 }
 
 // Invitation returns an unused invitation.
 func (v *View) Invitation(id string) (*command.Invitation, error) {
-	return load[command.Invitation](v, invitations, key(id))
+	return db.Load[command.Invitation](v, table.Invitations, table.Key(id))
 }
 
 // KeyRing returns the active key-ring. ErrNotFound means that the node's own key-ring applies.
-func (v *View) KeyRing() (*command.Ring, error) { return load[command.Ring](v, meta, metaRing) }
+func (v *View) KeyRing() (*command.Ring, error) {
+	return db.Load[command.Ring](v, table.Meta, table.MetaRing)
+}

@@ -5,9 +5,9 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
-
-var metaAuthority = []byte("authority")
 
 // AuthorityID is the id in the response to a step of the CA rotation.
 const AuthorityID = "authority"
@@ -18,13 +18,13 @@ const maxCASize = 8 << 10
 
 // setCA stores the CA that certifies the members. It can be set only once.
 func (a *applier) setCA(p *command.SetAuthority) error {
-	if a.get(meta, metaAuthority) != nil {
+	if a.Get(table.Meta, table.MetaAuthority) != nil {
 		return refuse(Exists)
 	}
 	if len(p.Authority.GetCertificate()) == 0 || len(p.Authority.Key) == 0 {
 		return refuse(Malformed)
 	}
-	return a.store(meta, metaAuthority, p.Authority)
+	return a.Store(table.Meta, table.MetaAuthority, p.Authority)
 }
 
 // advanceCARotation advances the CA rotation by one step: the next CA is trusted, then issues certificates,
@@ -41,7 +41,7 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 	if steps != 1 || next && (len(p.NextCertificate) == 0 || len(p.NextKey) == 0) || max(len(p.NextCertificate), len(p.NextKey)) > maxCASize {
 		return refuse(Malformed)
 	}
-	row, err := load[command.Authority](a, meta, metaAuthority)
+	row, err := db.Load[command.Authority](a, table.Meta, table.MetaAuthority)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return refuse(AuthorityChanged)
@@ -65,11 +65,11 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 		row.Earlier = nil
 	}
 	a.answer.Id = AuthorityID
-	return a.store(meta, metaAuthority, row)
+	return a.Store(table.Meta, table.MetaAuthority, row)
 }
 
 // CA returns the CA that certifies the members, including the next or previous CA during a rotation. It
 // returns ErrNotFound if there has never been a second node.
 func (v *View) CA() (*command.Authority, error) {
-	return load[command.Authority](v, meta, metaAuthority)
+	return db.Load[command.Authority](v, table.Meta, table.MetaAuthority)
 }

@@ -5,14 +5,16 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // checkMembers checks the member rows and the size of the cluster.
 func (c *checker) checkMembers() error {
 	var present []*command.Member
-	err := c.eachRow(members, nil, func(k, v []byte) error {
+	err := c.eachRow(table.Members, nil, func(k, v []byte) error {
 		m := &command.Member{}
-		if ok, err := c.decode(members, k, v, m); !ok {
+		if ok, err := c.decode(table.Members, k, v, m); !ok {
 			return err
 		}
 		if m.RemovedNs == 0 {
@@ -27,9 +29,9 @@ func (c *checker) checkMembers() error {
 			{isValidAddress(m.Address), "the member's address is invalid"},
 			{isValidLocation(m.Location), "the member's location is invalid"},
 			{m.JoinedNs > 0, "the member has no join time"},
-			{m.RemovedNs != 0 || uint64(m.Commands) >= metaUint64(c, metaVersion), "the member does not support the active command version"},
+			{m.RemovedNs != 0 || uint64(m.Commands) >= db.MetaUint64(c, table.MetaVersion), "the member does not support the active command version"},
 		} {
-			if err := c.expect(e.ok, "member", describeRow(members, k), "%s", e.what); err != nil {
+			if err := c.expect(e.ok, "member", table.DescribeRow(table.Members, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
@@ -39,7 +41,7 @@ func (c *checker) checkMembers() error {
 		return err
 	}
 	for _, m := range present {
-		if err := c.expect(!hasMemberConflict(present, m), "member", describeRow(members, key(m.Id)),
+		if err := c.expect(!hasMemberConflict(present, m), "member", table.DescribeRow(table.Members, table.Key(m.Id)),
 			"another member has the same address or name"); err != nil {
 			return err
 		}
@@ -48,16 +50,16 @@ func (c *checker) checkMembers() error {
 		countMemberSlots(present, false), countMemberSlots(present, true), MaxMembers, MaxInferenceNodes); err != nil {
 		return err
 	}
-	some := c.uncheckedKey(members, nil)
+	some := c.UncheckedKey(table.Members, nil)
 	return c.expect(some == nil || len(present) > 0, "member", "", "all members were removed")
 }
 
 func (c *checker) checkInvitations() error {
 	n := 0
-	err := c.eachRow(invitations, nil, func(k, v []byte) error {
+	err := c.eachRow(table.Invitations, nil, func(k, v []byte) error {
 		n++
 		i := &command.Invitation{}
-		if ok, err := c.decode(invitations, k, v, i); !ok {
+		if ok, err := c.decode(table.Invitations, k, v, i); !ok {
 			return err
 		}
 		for _, e := range []struct {
@@ -67,9 +69,9 @@ func (c *checker) checkInvitations() error {
 			{i.Id == string(k), "the member's row key does not match its content"},
 			{len(i.Secret) == sha256.Size, "the invitation's secret is not a SHA-256 hash"},
 			{i.ExpiresNs > 0, "the invitation has no expiry time"},
-			{i.Replaces == "" || c.get(members, key(i.Replaces)) != nil, "the invitation replaces an unknown member"},
+			{i.Replaces == "" || c.Get(table.Members, table.Key(i.Replaces)) != nil, "the invitation replaces an unknown member"},
 		} {
-			if err := c.expect(e.ok, "invitation", describeRow(invitations, k), "%s", e.what); err != nil {
+			if err := c.expect(e.ok, "invitation", table.DescribeRow(table.Invitations, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
@@ -88,24 +90,24 @@ func (c *checker) checkClusterKeys() error {
 		case errors.Is(err, ErrNotFound):
 			return nil
 		case err != nil:
-			return c.addFinding("row", describeRow(meta, k), "the row cannot be read: %v", err)
+			return c.addFinding("row", table.DescribeRow(table.Meta, k), "the row cannot be read: %v", err)
 		}
-		return c.expect(ok, "row", describeRow(meta, k), "the row is incomplete")
+		return c.expect(ok, "row", table.DescribeRow(table.Meta, k), "the row is incomplete")
 	}
-	a, err := load[command.Authority](c, meta, metaAuthority)
+	a, err := db.Load[command.Authority](c, table.Meta, table.MetaAuthority)
 	begun := len(a.GetNextCertificate()) > 0
 	step := begun == (len(a.GetNextKey()) > 0) && !(begun && len(a.GetEarlier()) > 0) // the rotation is at a valid step
-	if err := whole(err, len(a.GetCertificate()) > 0 && len(a.GetKey()) > 0 && step, metaAuthority); err != nil {
+	if err := whole(err, len(a.GetCertificate()) > 0 && len(a.GetKey()) > 0 && step, table.MetaAuthority); err != nil {
 		return err
 	}
-	r, err := load[command.Ring](c, meta, metaRing)
-	if err := whole(err, len(r.GetSum()) == sha256.Size, metaRing); err != nil {
+	r, err := db.Load[command.Ring](c, table.Meta, table.MetaRing)
+	if err := whole(err, len(r.GetSum()) == sha256.Size, table.MetaRing); err != nil {
 		return err
 	}
-	b, err := load[command.Backup](c, meta, metaBackup)
-	if err := whole(err, isValidBackup(b), metaBackup); err != nil {
+	b, err := db.Load[command.Backup](c, table.Meta, table.MetaBackup)
+	if err := whole(err, isValidBackup(b), table.MetaBackup); err != nil {
 		return err
 	}
-	b, err = load[command.Backup](c, meta, metaSecondBackup)
-	return whole(err, isValidBackup(b), metaSecondBackup)
+	b, err = db.Load[command.Backup](c, table.Meta, table.MetaSecondBackup)
+	return whole(err, isValidBackup(b), table.MetaSecondBackup)
 }

@@ -5,11 +5,8 @@ import (
 	"crypto/sha256"
 
 	"gatehouse/store/command"
-)
-
-var (
-	metaAPIAuthority = []byte(APIAuthorityRow)
-	metaSealPolicy   = []byte("seal_policy")
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceClusterTrust is the version from which the API's CA, the seal policy and emergency credentials exist.
@@ -21,7 +18,7 @@ func (a *applier) setAPIAuthority(p *command.SetAPIAuthority) error {
 	if (p.Next == nil) == (len(p.Activate) == 0) || p.Next != nil && !isValidCA(p.Next) {
 		return refuse(Malformed)
 	}
-	row, err := loadOptional[command.Authority](a, meta, metaAPIAuthority)
+	row, err := db.LoadOptional[command.Authority](a, table.Meta, table.MetaAPIAuthority)
 	if err != nil {
 		return err
 	}
@@ -34,7 +31,7 @@ func (a *applier) setAPIAuthority(p *command.SetAPIAuthority) error {
 	default:
 		return refuse(AuthorityChanged)
 	}
-	return a.store(meta, metaAPIAuthority, row)
+	return a.Store(table.Meta, table.MetaAPIAuthority, row)
 }
 
 func isValidCA(a *command.Authority) bool {
@@ -43,21 +40,21 @@ func isValidCA(a *command.Authority) bool {
 
 // APIAuthority returns the CA of the API's certificates, or nil if the nodes sign their own.
 func (v *View) APIAuthority() (*command.Authority, error) {
-	return loadOptional[command.Authority](v, meta, metaAPIAuthority)
+	return db.LoadOptional[command.Authority](v, table.Meta, table.MetaAPIAuthority)
 }
 
 func (a *applier) setSealPolicy(p *command.SealPolicy) error {
-	a.answer.Id = string(metaSealPolicy)
+	a.answer.Id = string(table.MetaSealPolicy)
 	if !p.RequireHsm {
-		a.del(meta, metaSealPolicy)
+		a.Del(table.Meta, table.MetaSealPolicy)
 		return nil
 	}
-	return a.store(meta, metaSealPolicy, p)
+	return a.Store(table.Meta, table.MetaSealPolicy, p)
 }
 
 // RequiresHSM reports whether every node must have an HSM slot and no key file.
 func (v *View) RequiresHSM() (bool, error) {
-	p, err := loadOptional[command.SealPolicy](v, meta, metaSealPolicy)
+	p, err := db.LoadOptional[command.SealPolicy](v, table.Meta, table.MetaSealPolicy)
 	return p.GetRequireHsm(), err
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Steps of a model migration, after the import.
@@ -146,7 +148,7 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 		m.Proposal = &command.ModelProposal{Step: p.Step, Percent: p.Percent, BudgetNs: p.BudgetNs, By: a.Actor, AtNs: a.ProposedAtNs, Tenant: p.Tenant}
 		a.setModelEvent(audit.ModelPropose, m.Other)
 		addFact(a.Events[0], "step", p.Step)
-		return a.store(meta, metaModels, m)
+		return a.Store(table.Meta, table.MetaModels, m)
 	}
 	if err := a.requireFourEyesIn(modelStepKind(p.Step), p.Tenant, &command.Proposal{By: pending.By, AtNs: pending.AtNs}); err != nil {
 		return err
@@ -183,7 +185,7 @@ func (a *applier) withdrawStep(m *command.Models) error {
 	addFact(a.Events[0], "step", m.Proposal.Step)
 	addFact(a.Events[0], "proposed_by", m.Proposal.By.GetId())
 	m.Proposal = nil
-	return a.store(meta, metaModels, m)
+	return a.Store(table.Meta, table.MetaModels, m)
 }
 
 // dropLapsedProposal removes the pending step of a user who may no longer propose one, so that it does not count
@@ -192,7 +194,7 @@ func (a *applier) dropLapsedProposal(u *command.User) error {
 	if isPlatformAdmin(u) {
 		return nil
 	}
-	m, err := load[command.Models](a, meta, metaModels)
+	m, err := db.Load[command.Models](a, table.Meta, table.MetaModels)
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -200,7 +202,7 @@ func (a *applier) dropLapsedProposal(u *command.User) error {
 		return err
 	}
 	m.Proposal = nil
-	return a.store(meta, metaModels, m)
+	return a.Store(table.Meta, table.MetaModels, m)
 }
 
 // rollBackModels goes back one stage. A reason marks the rollback as automatic, which only ends a canary.
@@ -250,7 +252,7 @@ func (a *applier) retirePack(m *command.Models, name string, confirmed uint64) e
 // saveModels stores a change of the packs or the stage. A pending proposal was made for the earlier revision, and lapses.
 func (a *applier) saveModels(m *command.Models) error {
 	m.Revision, m.ChangedNs, m.Proposal = a.entry.Index, a.ProposedAtNs, nil
-	return a.store(meta, metaModels, m)
+	return a.Store(table.Meta, table.MetaModels, m)
 }
 
 // setModelEvent fills in the action and the pack of the command's event, which depend on the state.

@@ -4,16 +4,17 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // checkModels checks that the packs, the stage and the pending proposal fit together.
 func (c *checker) checkModels() error {
-	row := c.get(meta, metaModels)
+	row := c.Get(table.Meta, table.MetaModels)
 	if row == nil {
 		return nil
 	}
 	m := &command.Models{}
-	if ok, err := c.decode(meta, metaModels, row, m); !ok {
+	if ok, err := c.decode(table.Meta, table.MetaModels, row, m); !ok {
 		return err
 	}
 	migrating := slices.Contains([]string{StageImported, StageShadow, StageCanary, StagePromoted}, m.Stage)
@@ -26,7 +27,7 @@ func (c *checker) checkModels() error {
 		{(m.Stage == StageCanary) == (MinCanaryPercent <= m.CanaryPercent && m.CanaryPercent <= MaxCanaryPercent), "the share does not match the stage"},
 		{m.Proposal == nil || migrating && m.Stage != StagePromoted, "a step is proposed that the stage does not allow"},
 	} {
-		if err := c.expect(rule.holds, "models", describeRow(meta, metaModels), "%s", rule.problem); err != nil {
+		if err := c.expect(rule.holds, "models", table.DescribeRow(table.Meta, table.MetaModels), "%s", rule.problem); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // The file of an imported pack is stored as blobs. Their rows make the nodes replicate them, back them up and
@@ -29,10 +30,10 @@ func (a *applier) keepPack(p *command.ModelPack) error {
 		if !isValidName(name) {
 			return refuse(Malformed)
 		}
-		if a.get(blobs, key(name)) != nil { // a shared blob would be deleted with its first owner
+		if a.Get(table.Blobs, table.Key(name)) != nil { // a shared blob would be deleted with its first owner
 			return refuse(Exists)
 		}
-		a.put(blobs, key(name), key(packOwner))
+		a.Put(table.Blobs, table.Key(name), table.Key(packOwner))
 	}
 	a.answer.Named = append(a.answer.Named, p.GetBlobs()...)
 	return nil
@@ -41,20 +42,20 @@ func (a *applier) keepPack(p *command.ModelPack) error {
 // dropPack releases the blobs of a pack that leaves the Models row.
 func (a *applier) dropPack(p *command.ModelPack) {
 	for _, name := range p.GetBlobs() {
-		a.del(blobs, key(name))
+		a.Del(table.Blobs, table.Key(name))
 	}
 	a.answer.Blobs = append(a.answer.Blobs, p.GetBlobs()...)
 }
 
 // isPackBlob reports whether a blob belongs to one of the packs in use.
 func (c *checker) isPackBlob(name string) bool {
-	return slices.Contains(PackBlobs(loadOrNil[command.Models](c, meta, string(metaModels))), name)
+	return slices.Contains(PackBlobs(loadOrNil[command.Models](c, table.Meta, string(table.MetaModels))), name)
 }
 
 func (c *checker) checkPackFiles() error {
-	for _, name := range PackBlobs(loadOrNil[command.Models](c, meta, string(metaModels))) {
-		at := describeRow(blobs, key(name))
-		if err := c.expect(string(c.get(blobs, key(name))) == packOwner, "model pack", at, "the part is unknown or belongs to another owner"); err != nil {
+	for _, name := range PackBlobs(loadOrNil[command.Models](c, table.Meta, string(table.MetaModels))) {
+		at := table.DescribeRow(table.Blobs, table.Key(name))
+		if err := c.expect(string(c.Get(table.Blobs, table.Key(name))) == packOwner, "model pack", at, "the part is unknown or belongs to another owner"); err != nil {
 			return err
 		}
 		if c.blob == nil {

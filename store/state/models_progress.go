@@ -7,6 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // TemplateProgress describes the stored faces during a model migration. All counts are 0 without one, and if both
@@ -41,7 +43,7 @@ func (v *View) TemplateProgress() (total *TemplateProgress, byTenant []*Template
 	return templateProgress(v)
 }
 
-func templateProgress(r scanner) (total *TemplateProgress, byTenant []*TemplateProgress, err error) {
+func templateProgress(r db.Scanner) (total *TemplateProgress, byTenant []*TemplateProgress, err error) {
 	m, err1 := loadMigration(r)
 	models, err2 := loadModels(r)
 	if err := errors.Join(err1, err2); err != nil {
@@ -51,7 +53,7 @@ func templateProgress(r scanner) (total *TemplateProgress, byTenant []*TemplateP
 	if m.Next == "" {
 		return total, nil, nil
 	}
-	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
+	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		if isTenantDeleted(r, string(k)) {
 			return true
 		}
@@ -78,8 +80,8 @@ func (p *TemplateProgress) add(o *TemplateProgress) {
 	p.BlockedNeedOther += o.BlockedNeedOther
 }
 
-func tenantProgress(r scanner, m *command.Migration, tenant string, promoted bool) (*TemplateProgress, error) {
-	row, err1 := load[command.Tenant](r, tenants, key(tenant))
+func tenantProgress(r db.Scanner, m *command.Migration, tenant string, promoted bool) (*TemplateProgress, error) {
+	row, err1 := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 	c, err2 := loadRecomputation(r, tenant)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
@@ -102,24 +104,24 @@ func tenantProgress(r scanner, m *command.Migration, tenant string, promoted boo
 }
 
 // countHeldFaces counts a tenant's faces under a legal hold that a retirement would remove.
-func countHeldFaces(r scanner, tenant string, retirement *command.Migration) (n uint64, err error) {
+func countHeldFaces(r db.Scanner, tenant string, retirement *command.Migration) (n uint64, err error) {
 	held := map[string]bool{}
-	under := func(t table, first string) (all []string) {
-		prefix := append(key(tenant, first), 0)
-		r.scan(t, prefix, nil, func(k, _ []byte) bool { all = append(all, string(k[len(prefix):])); return true })
+	under := func(t table.Table, first string) (all []string) {
+		prefix := append(table.Key(tenant, first), 0)
+		r.Scan(t, prefix, nil, func(k, _ []byte) bool { all = append(all, string(k[len(prefix):])); return true })
 		return all
 	}
-	r.scan(holds, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
-		parts := splitKey(k, 3)
+	r.Scan(table.Holds, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		parts := table.SplitKey(k, 3)
 		person, ids := parts[1], parts[2:]
 		if ids[0] == person {
-			for _, subject := range append(under(links, person), person) {
-				ids = append(ids, under(sessionsBySubject, subject)...)
+			for _, subject := range append(under(table.Links, person), person) {
+				ids = append(ids, under(table.SessionsBySubject, subject)...)
 			}
 		}
 		for _, id := range ids {
 			var t *command.Template
-			if t, err = loadOptional[command.Template](r, templates, key(tenant, id)); err != nil {
+			if t, err = db.LoadOptional[command.Template](r, table.Templates, table.Key(tenant, id)); err != nil {
 				return false
 			}
 			if t.GetModel() != "" && IsRetired(retirement, newEnrolment("", "", t)) {
@@ -136,13 +138,13 @@ func (a *applier) storeTemplate(tenant, list string, t *command.Template) error 
 	if err := a.recount(tenant, list, t.Session, t); err != nil {
 		return err
 	}
-	return a.store(templates, key(tenant, t.Session), t)
+	return a.Store(table.Templates, table.Key(tenant, t.Session), t)
 }
 
 // recount updates a migration's counters before a template row is replaced by t, or deleted if t is nil. It skips rows
 // that sweepTemplates has yet to count.
 func (a *applier) recount(tenant, list, id string, t *command.Template) error {
-	k := key(tenant, id)
+	k := table.Key(tenant, id)
 	m, err := loadMigration(a)
 	if err != nil || !isCounted(m, k) {
 		return err
@@ -151,7 +153,7 @@ func (a *applier) recount(tenant, list, id string, t *command.Template) error {
 	if err != nil {
 		return err
 	}
-	switch was, err := load[command.Template](a, templates, k); {
+	switch was, err := db.Load[command.Template](a, table.Templates, k); {
 	case err == nil:
 		countFace(c, m, list == FaceListBlocklist, was, -1)
 	case !errors.Is(err, ErrNotFound):
@@ -160,7 +162,7 @@ func (a *applier) recount(tenant, list, id string, t *command.Template) error {
 	if t != nil {
 		countFace(c, m, list == FaceListBlocklist, t, 1)
 	}
-	return a.store(meta, recomputationKey(tenant), c)
+	return a.Store(table.Meta, table.RecomputationKey(tenant), c)
 }
 
 // isCounted reports whether the counters include the template row with key k.
@@ -175,14 +177,14 @@ func (a *applier) countTemplates(m *command.Migration, tenant string, ids []stri
 		return err
 	}
 	for _, id := range ids {
-		k := key(tenant, id)
-		t, err := load[command.Template](a, templates, k)
+		k := table.Key(tenant, id)
+		t, err := db.Load[command.Template](a, table.Templates, k)
 		if err != nil {
-			return corruptRowError(templates, k, err)
+			return db.CorruptRowError(table.Templates, k, err)
 		}
-		countFace(c, m, a.get(blocked, k) != nil, t, 1)
+		countFace(c, m, a.Get(table.Blocked, k) != nil, t, 1)
 	}
-	return a.store(meta, recomputationKey(tenant), c)
+	return a.Store(table.Meta, table.RecomputationKey(tenant), c)
 }
 
 func countFace(c *command.Recomputation, m *command.Migration, isBlocked bool, t *command.Template, by int64) {
@@ -209,7 +211,7 @@ func countFace(c *command.Recomputation, m *command.Migration, isBlocked bool, t
 // checkMigration checks a tenant's templates against the model migration: the counters match them, no waiting face is
 // behind a cursor, and nothing is left of a retired pack.
 func (c *checker) checkMigration(tenant string) error {
-	at := describeRow(meta, recomputationKey(tenant))
+	at := table.DescribeRow(table.Meta, table.RecomputationKey(tenant))
 	m, err1 := loadMigration(c)
 	stored, err2 := loadRecomputation(c, tenant)
 	if err := errors.Join(err1, err2); err != nil {
@@ -220,24 +222,24 @@ func (c *checker) checkMigration(tenant string) error {
 	}
 	want := &command.Recomputation{Enrolled: stored.Enrolled, Applicant: stored.Applicant, Sessions: &command.FaceCounts{}, Blocklist: &command.FaceCounts{}}
 	var err error
-	c.scan(templates, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
-		t, unreadable := load[command.Template](c, templates, k)
+	c.Scan(table.Templates, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		t, unreadable := db.Load[command.Template](c, table.Templates, k)
 		if unreadable != nil { // checkTemplates reports it
 			return true
 		}
 		if isCounted(m, k) {
-			countFace(want, m, c.get(blocked, k) != nil, t, 1)
+			countFace(want, m, c.Get(table.Blocked, k) != nil, t, 1)
 		}
 		if m.Retired != "" && (!m.Sweeping || bytes.Compare(k, m.Swept) <= 0) {
-			err = c.expect(t.Second == nil && t.Model != m.Retired, "enrolment", describeRow(templates, k), "the template of a retired model is still there")
+			err = c.expect(t.Second == nil && t.Model != m.Retired, "enrolment", table.DescribeRow(table.Templates, k), "the template of a retired model is still there")
 		}
 		cursor := stored.Enrolled
-		if enrolmentTable(t.Enrolled) == applicants {
+		if enrolmentTable(t.Enrolled) == table.Applicants {
 			cursor = stored.Applicant
 		}
-		if m.Next != "" && t.Enrolled <= cursor && c.get(enrolmentTable(t.Enrolled), key(tenant, uint64Key(t.Enrolled))) != nil {
+		if m.Next != "" && t.Enrolled <= cursor && c.Get(enrolmentTable(t.Enrolled), table.Key(tenant, table.Uint64Key(t.Enrolled))) != nil {
 			done := t.NoPicture == m.Id || SealedTemplate(t, m.Previous) != nil && SealedTemplate(t, m.Next) != nil
-			err = c.expect(done, "enrolment", describeRow(templates, k), "the recomputation has passed over the face")
+			err = c.expect(done, "enrolment", table.DescribeRow(table.Templates, k), "the recomputation has passed over the face")
 		}
 		return err == nil
 	})

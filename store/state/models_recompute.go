@@ -6,24 +6,21 @@ import (
 	"strconv"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxRecomputed limits the faces of one RECOMPUTE_TEMPLATES command. With two templates of 1,024 numbers each, it
 // then stays below command.MaxSize.
 const MaxRecomputed = 24
 
-// recomputationPrefix starts the keys of the meta rows that hold each tenant's cursors and counters.
-const recomputationPrefix = "recomputed"
-
-func recomputationKey(tenant string) []byte { return key(recomputationPrefix, tenant) }
-
 // Recomputation returns how far a tenant's faces are recomputed. It is empty outside a migration.
 func (v *View) Recomputation(tenant string) (*command.Recomputation, error) {
 	return loadRecomputation(v, tenant)
 }
 
-func loadRecomputation(r reader, tenant string) (*command.Recomputation, error) {
-	c, err := load[command.Recomputation](r, meta, recomputationKey(tenant))
+func loadRecomputation(r db.Reader, tenant string) (*command.Recomputation, error) {
+	c, err := db.Load[command.Recomputation](r, table.Meta, table.RecomputationKey(tenant))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Recomputation{Sessions: &command.FaceCounts{}, Blocklist: &command.FaceCounts{}}, nil
 	}
@@ -58,25 +55,25 @@ func (v *View) WaitingFaces(tenant string) ([]WaitingFace, *command.RecomputeTem
 
 // waitingFaces returns the waiting faces among a bounded number of enrolments, after one number and up to another.
 // It also returns the last number that it has looked at.
-func waitingFaces(r scanner, m *command.Migration, tenant string, after, until uint64) (faces []WaitingFace, last uint64, err error) {
-	of, prefix, looked := enrolmentTable(after), tenantPrefix(tenant), 0
+func waitingFaces(r db.Scanner, m *command.Migration, tenant string, after, until uint64) (faces []WaitingFace, last uint64, err error) {
+	of, prefix, looked := enrolmentTable(after), table.TenantPrefix(tenant), 0
 	last = after
-	r.scan(of, prefix, key(tenant, uint64Key(after+1)), func(k, _ []byte) bool {
-		n, ok := parseKeyNumber(k, len(prefix))
+	r.Scan(of, prefix, table.Key(tenant, table.Uint64Key(after+1)), func(k, _ []byte) bool {
+		n, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok {
-			err = corruptRowError(of, k, errNoEntryIndex)
+			err = db.CorruptRowError(of, k, errNoEntryIndex)
 		}
 		if !ok || n > until {
 			return false
 		}
 		var e *command.Enrolment
-		if e, err = load[command.Enrolment](r, of, k); err != nil {
+		if e, err = db.Load[command.Enrolment](r, of, k); err != nil {
 			return false
 		}
 		if !HasModel(e, m.Previous) || !HasModel(e, m.Next) {
 			var t *command.Template
-			if t, err = load[command.Template](r, templates, key(tenant, e.Id)); err != nil {
-				err = corruptRowError(templates, key(tenant, e.Id), err)
+			if t, err = db.Load[command.Template](r, table.Templates, table.Key(tenant, e.Id)); err != nil {
+				err = db.CorruptRowError(table.Templates, table.Key(tenant, e.Id), err)
 				return false
 			}
 			if t.NoPicture != m.Id {
@@ -102,7 +99,7 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 		return err
 	}
 	cursor, future := c.Enrolled, a.serial(a.Tenant)
-	if enrolmentTable(p.After) == applicants {
+	if enrolmentTable(p.After) == table.Applicants {
 		cursor, future = max(c.Applicant, firstApplicant), applicantNumber(a.serial(a.Tenant), 0)
 	}
 	switch {
@@ -133,7 +130,7 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 	if c, err = loadRecomputation(a, a.Tenant); err != nil { // the counters have changed
 		return err
 	}
-	if enrolmentTable(p.After) == applicants {
+	if enrolmentTable(p.After) == table.Applicants {
 		c.Applicant = last
 	} else {
 		c.Enrolled = last
@@ -143,15 +140,15 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 	addFact(e, "recomputed", strconv.Itoa(len(faces)-withoutPicture))
 	addFact(e, "without_picture", strconv.Itoa(withoutPicture))
 	a.answer.Id = a.Tenant
-	return a.store(meta, recomputationKey(a.Tenant), c)
+	return a.Store(table.Meta, table.RecomputationKey(a.Tenant), c)
 }
 
 // addTemplates completes a face's templates, which replace those of an unknown third model. If there are none, or
 // the person was erased and the face is about to be deleted, it marks the face as without a picture.
 func (a *applier) addTemplates(m *command.Migration, f WaitingFace, added []*command.Embedding) error {
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, f.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, f.Subject))
 	if err != nil {
-		return corruptRowError(subjects, key(a.Tenant, f.Subject), err)
+		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, f.Subject), err)
 	}
 	t := f.Template
 	if len(added) == 0 || a.isErased(u) {

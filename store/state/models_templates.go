@@ -8,10 +8,9 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
-
-// metaMigration is the key of the row that says what a model migration does to the stored templates.
-var metaMigration = []byte("migration")
 
 // SealedTemplate returns a face's encrypted template by a model, or nil. Either slot may hold either model.
 func SealedTemplate(t *command.Template, model string) []byte {
@@ -40,8 +39,8 @@ func IsRetired(m *command.Migration, e *command.Enrolment) bool {
 // there has been none.
 func (v *View) Migration() (*command.Migration, error) { return loadMigration(v) }
 
-func loadMigration(r reader) (*command.Migration, error) {
-	m, err := load[command.Migration](r, meta, metaMigration)
+func loadMigration(r db.Reader) (*command.Migration, error) {
+	m, err := db.Load[command.Migration](r, table.Meta, table.MetaMigration)
 	if errors.Is(err, ErrNotFound) {
 		return &command.Migration{}, nil
 	}
@@ -129,8 +128,8 @@ func (a *applier) retireTemplates(m *command.Models, confirmed uint64) (lost uin
 	default:
 		lost = p.NeedOther
 	}
-	a.scan(meta, recomputationKey(""), nil, func(k, _ []byte) bool {
-		a.del(meta, bytes.Clone(k))
+	a.Scan(table.Meta, table.RecomputationKey(""), nil, func(k, _ []byte) bool {
+		a.Del(table.Meta, bytes.Clone(k))
 		return true
 	})
 	return lost, a.beginSweep(&command.Migration{Kept: m.Active.Model, Retired: m.Other.Model, Promoted: m.Stage == StagePromoted})
@@ -139,7 +138,7 @@ func (a *applier) retireTemplates(m *command.Models, confirmed uint64) (lost uin
 // beginSweep starts a pass over all templates. The first step runs at once, which is all that a small cluster needs.
 func (a *applier) beginSweep(m *command.Migration) error {
 	m.Id, m.BegunNs, m.Sweeping = a.entry.Index, a.ProposedAtNs, true
-	if err := a.store(meta, metaMigration, m); err != nil {
+	if err := a.Store(table.Meta, table.MetaMigration, m); err != nil {
 		return err
 	}
 	return a.sweepTemplates()
@@ -170,11 +169,11 @@ func (a *applier) sweepTemplates() error {
 		}
 		ids = nil
 	}
-	a.scan(templates, nil, m.Swept, func(k, _ []byte) bool {
+	a.Scan(table.Templates, nil, m.Swept, func(k, _ []byte) bool {
 		if bytes.Equal(k, m.Swept) {
 			return true
 		}
-		parts := splitKey(k, 2)
+		parts := table.SplitKey(k, 2)
 		if parts[0] != tenant {
 			flush()
 		}
@@ -188,7 +187,7 @@ func (a *applier) sweepTemplates() error {
 	if looked < limit {
 		m.Swept, m.Sweeping = nil, false
 	}
-	return a.store(meta, metaMigration, m)
+	return a.Store(table.Meta, table.MetaMigration, m)
 }
 
 // deleteRetiredTemplates deletes the retired pack's templates of some faces of one tenant, and the faces that have
@@ -196,9 +195,9 @@ func (a *applier) sweepTemplates() error {
 func (a *applier) deleteRetiredTemplates(m *command.Migration, tenant string, ids []string) error {
 	deleted := 0
 	for _, id := range ids {
-		t, err := load[command.Template](a, templates, key(tenant, id))
+		t, err := db.Load[command.Template](a, table.Templates, table.Key(tenant, id))
 		if err != nil {
-			return corruptRowError(templates, key(tenant, id), err)
+			return db.CorruptRowError(table.Templates, table.Key(tenant, id), err)
 		}
 		e, err := a.loadEnrolment(tenant, t)
 		if err != nil {
@@ -248,5 +247,5 @@ func (a *applier) updateTemplate(tenant string, t *command.Template, e *command.
 	if err := a.storeTemplate(tenant, e.GetList(), t); err != nil || e == nil {
 		return err
 	}
-	return a.store(enrolmentTable(t.Enrolled), key(tenant, uint64Key(t.Enrolled)), newEnrolment(e.List, e.Subject, t))
+	return a.Store(enrolmentTable(t.Enrolled), table.Key(tenant, table.Uint64Key(t.Enrolled)), newEnrolment(e.List, e.Subject, t))
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -16,9 +18,6 @@ const (
 	// maxTrialCounts bounds the names in a trial's counts. This release uses about 30.
 	maxTrialCounts = 128
 )
-
-// trialKey returns the meta key of a tenant's trial, or of the cluster's if tenant is empty.
-func trialKey(tenant string) []byte { return []byte("trial/" + tenant) }
 
 // PackPair identifies the active and the next pack of a migration, in this order. It is empty without a next pack.
 func PackPair(m *command.Models) string {
@@ -57,19 +56,19 @@ func (a *applier) resetCanaryTrial(m *command.Models) error {
 		return err
 	}
 	all.Revision, all.Canary, all.Findings = a.entry.Index, nil, nil
-	return a.store(meta, trialKey(""), all)
+	return a.Store(table.Meta, table.TrialKey(""), all)
 }
 
 // dropTrials deletes the figures of a migration, so that another import of the same pack starts without them.
 func (a *applier) dropTrials() {
-	a.scan(meta, trialKey(""), nil, func(k, _ []byte) bool {
-		a.del(meta, bytes.Clone(k))
+	a.Scan(table.Meta, table.TrialKey(""), nil, func(k, _ []byte) bool {
+		a.Del(table.Meta, bytes.Clone(k))
 		return true
 	})
 }
 
-func loadTrial(r reader, tenant, pair string) (*command.Trial, error) {
-	t, err := load[command.Trial](r, meta, trialKey(tenant))
+func loadTrial(r db.Reader, tenant, pair string) (*command.Trial, error) {
+	t, err := db.Load[command.Trial](r, table.Meta, table.TrialKey(tenant))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Pair != pair {
 		return &command.Trial{Pair: pair}, nil
 	}
@@ -111,7 +110,7 @@ func (a *applier) recordTrial(p *command.RecordTrial) error {
 	if p.Canary != 0 {
 		all.Findings = lastOf(append(all.Findings, p.Findings...), MaxFindings)
 	}
-	return errors.Join(a.store(meta, trialKey(a.Tenant), own), a.store(meta, trialKey(""), all))
+	return errors.Join(a.Store(table.Meta, table.TrialKey(a.Tenant), own), a.Store(table.Meta, table.TrialKey(""), all))
 }
 
 // maxTrialBatches is far more than the other nodes commit in the second before a batch is sent again.

@@ -4,12 +4,12 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceModels is the version from which the state says which model packs the cluster uses.
 const sinceModels = 5
-
-var metaModels = []byte("models")
 
 // Stages of a model migration. In every stage, new faces get a template from both packs.
 const (
@@ -27,8 +27,8 @@ func (v *View) Models() (*command.Models, error) { return loadModels(v) }
 func (v *View) SupportsModels() bool { return v.Version() >= sinceModels }
 
 // loadModels returns the Models row, without a proposal that has lapsed.
-func loadModels(r reader) (*command.Models, error) {
-	m, err := load[command.Models](r, meta, metaModels)
+func loadModels(r db.Reader) (*command.Models, error) {
+	m, err := db.Load[command.Models](r, table.Meta, table.MetaModels)
 	if errors.Is(err, ErrNotFound) {
 		return &command.Models{}, nil
 	}

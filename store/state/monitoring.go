@@ -7,6 +7,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // KindMonitoring is the kind of a monitoring record: a session that holds the identity of a customer who was
@@ -50,17 +52,17 @@ func (v *View) MonitoringRecord(tenant, subject string) (*command.Session, error
 	return findMonitoringRecord(v, tenant, subject)
 }
 
-func findMonitoringRecord(r scanner, tenant, subject string) (*command.Session, error) {
+func findMonitoringRecord(r db.Scanner, tenant, subject string) (*command.Session, error) {
 	return findSessionOf(r, tenant, subject, func(s *command.Session) bool { return IsMonitoring(s) && !IsApplication(s) })
 }
 
 // findSessionOf returns the oldest of a subject's sessions that fits, or ErrNotFound. fits must accept nil.
-func findSessionOf(r scanner, tenant, subject string, fits func(*command.Session) bool) (found *command.Session, err error) {
-	prefix := append(key(tenant, subject), 0)
-	r.scan(sessionsBySubject, prefix, nil, func(k, _ []byte) bool {
-		row := key(tenant, string(k[len(prefix):]))
-		if found, err = load[command.Session](r, sessions, row); err != nil {
-			err = corruptRowError(sessions, row, err)
+func findSessionOf(r db.Scanner, tenant, subject string, fits func(*command.Session) bool) (found *command.Session, err error) {
+	prefix := append(table.Key(tenant, subject), 0)
+	r.Scan(table.SessionsBySubject, prefix, nil, func(k, _ []byte) bool {
+		row := table.Key(tenant, string(k[len(prefix):]))
+		if found, err = db.Load[command.Session](r, table.Sessions, row); err != nil {
+			err = db.CorruptRowError(table.Sessions, row, err)
 		}
 		return err == nil && !fits(found)
 	})
@@ -114,21 +116,21 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	action := audit.MonitoringStart
 	switch {
 	case errors.Is(err, ErrNotFound):
-		if a.get(sessions, key(a.Tenant, m.Session)) != nil || a.get(blocked, key(a.Tenant, m.Session)) != nil {
+		if a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil {
 			return refuse(Exists)
 		}
 		s = &command.Session{Id: m.Session, Tenant: a.Tenant, Subject: m.Subject.Id, Kind: KindMonitoring, State: Monitored,
 			CreatedBy: a.Actor.GetId(), CreatedNs: a.ProposedAtNs, ExpiresNs: a.ProposedAtNs}
-		a.put(sessionsBySubject, key(a.Tenant, s.Subject, s.Id), nil)
+		a.Put(table.SessionsBySubject, table.Key(a.Tenant, s.Subject, s.Id), nil)
 		a.scheduleLoadTestExpiry(t, s.Id)
 	case err != nil:
 		return err
 	case s.Id != m.Session:
 		return refuse(SearchAgain)
 	case s.MonitoringEndedNs == 0:
-		kept, err := load[command.Identity](a, identities, key(a.Tenant, s.Id))
+		kept, err := db.Load[command.Identity](a, table.Identities, table.Key(a.Tenant, s.Id))
 		if err != nil {
-			return corruptRowError(identities, key(a.Tenant, s.Id), err)
+			return db.CorruptRowError(table.Identities, table.Key(a.Tenant, s.Id), err)
 		}
 		if bytes.Equal(kept.Sealed, m.Identity) { // the command only brings alerts
 			return nil
@@ -144,7 +146,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	a.setMonitoringEnd(s, 0)
 	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(action), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), RequestId: a.Events[0].RequestId, Route: a.Events[0].Route})
-	if err := a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
+	if err := a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
 		return err
 	}
 	return cmp.Or(a.saveSession(s), a.recordFile(s, func(e *command.PersonEntry) { e.Numbers = m.Numbers }))
@@ -152,7 +154,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 
 // ensureMonitoredSubject stores a subject that comes with a key. One that comes without must be on file.
 func (a *applier) ensureMonitoredSubject(u *command.Subject) error {
-	row, err := load[command.Subject](a, subjects, key(a.Tenant, u.Id))
+	row, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Id))
 	switch {
 	case err == nil && (a.isErased(row) || !IsPerson(row)):
 		return refuse(SearchAgain)
@@ -162,15 +164,15 @@ func (a *applier) ensureMonitoredSubject(u *command.Subject) error {
 		return refuse(SearchAgain)
 	case len(u.Reference) == 0 || len(u.Reference) > maxName:
 		return refuse(Malformed)
-	case a.get(references, key(a.Tenant, string(u.Reference))) != nil:
+	case a.Get(table.References, table.Key(a.Tenant, string(u.Reference))) != nil:
 		return refuse(SearchAgain)
 	}
 	row = &command.Subject{Id: u.Id, Tenant: a.Tenant, Key: u.Key, Reference: u.Reference, Sealed: u.Sealed, CreatedNs: u.CreatedNs}
 	if !a.hasCurrentKeyEpoch(row) {
 		return refuse(KeyEnded)
 	}
-	a.put(references, key(a.Tenant, string(u.Reference)), []byte(u.Id))
-	return a.store(subjects, key(a.Tenant, u.Id), row)
+	a.Put(table.References, table.Key(a.Tenant, string(u.Reference)), []byte(u.Id))
+	return a.Store(table.Subjects, table.Key(a.Tenant, u.Id), row)
 }
 
 // endMonitoring stops the rescreening of a monitoring record, and so starts its retention periods. An open case
@@ -197,8 +199,8 @@ func (a *applier) endMonitoring(p *command.EndMonitoring) error {
 // setMonitoringEnd records a change of a monitoring record. ns is 0 if the monitoring goes on.
 func (a *applier) setMonitoringEnd(s *command.Session, ns int64) {
 	if awaitsPromotion(a, s) { // the deadline is found by the time that changes here
-		a.del(deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s))
-		a.put(deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
+		a.Del(table.Deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s))
+		a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
 	}
 	s.MonitoringEndedNs, s.FinishedNs = ns, a.ProposedAtNs
 }

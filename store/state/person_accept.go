@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file has the ways onto a person's record. The proposer has compared each change with the record, and the command's basis
@@ -95,9 +97,9 @@ func (a *applier) acceptByVotes(c *command.Case, p *command.DecideCase) (earlier
 		if id != c.Session && !follows {
 			return nil, refuse(SearchAgain)
 		}
-		s, err := load[command.Session](a, sessions, key(c.Tenant, id))
+		s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, id))
 		if err != nil {
-			return nil, corruptRowError(sessions, key(c.Tenant, id), err)
+			return nil, db.CorruptRowError(table.Sessions, table.Key(c.Tenant, id), err)
 		}
 		entry, err := a.newEntry(s, change, countVotes(Votes(c), Approved))
 		if err != nil {

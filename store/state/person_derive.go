@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file is the migration to records. What it derives is part of the state's hash from version 8 on, so it must never change.
@@ -16,19 +18,19 @@ import (
 const WeighedFace = "face/"
 
 // deriveRecord returns the record that the sessions of some linked subjects imply. Its entries have nothing sealed.
-func deriveRecord(r scanner, tenant string, subjects []string) (*Record, error) {
+func deriveRecord(r db.Scanner, tenant string, subjects []string) (*Record, error) {
 	var sources []*command.Session
 	casesOf := map[string]*command.Case{}
 	for _, subject := range subjects {
 		for _, id := range sessionsOfSubject(r, tenant, subject) {
-			s, err := load[command.Session](r, sessions, key(tenant, id))
+			s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 			if err != nil {
-				return nil, corruptRowError(sessions, key(tenant, id), err)
+				return nil, db.CorruptRowError(table.Sessions, table.Key(tenant, id), err)
 			}
 			is, err := wasAccepted(r, s)
 			if is {
 				sources = append(sources, s)
-				casesOf[id], err = loadOptional[command.Case](r, cases, key(tenant, id))
+				casesOf[id], err = db.LoadOptional[command.Case](r, table.Cases, table.Key(tenant, id))
 			}
 			if err != nil {
 				return nil, err
@@ -55,7 +57,7 @@ func deriveRecord(r scanner, tenant string, subjects []string) (*Record, error) 
 }
 
 // wasAccepted reports whether a session was imported or approved at any time.
-func wasAccepted(r scanner, s *command.Session) (bool, error) {
+func wasAccepted(r db.Scanner, s *command.Session) (bool, error) {
 	switch {
 	case s.State == Erased || IsReauthentication(s):
 		return false, nil
@@ -157,13 +159,9 @@ func mostApprovals(steps []*command.Step) (people uint32) {
 	return people
 }
 
-// recordingKey is the key in meta of the last subject that a tenant's migration to records has passed. Its value is empty once all
-// have their records.
-func recordingKey(tenant string) []byte { return key("recorded", tenant) }
-
 // Recording returns the progress of a tenant's migration to records.
 func (v *View) Recording(tenant string) (after string, finished bool) {
-	return string(v.get(meta, recordingKey(tenant))), isBackfillDone(v, recordingKey(tenant))
+	return string(v.Get(table.Meta, table.RecordingKey(tenant))), isBackfillDone(v, table.RecordingKey(tenant))
 }
 
 // MaxStoredRecords limits the people of one STORE_RECORDS.
@@ -189,11 +187,11 @@ func (a *applier) storeRecords(p *command.StoreRecords) error {
 		}
 	}
 
-	switch k := recordingKey(a.Tenant); {
+	switch k := table.RecordingKey(a.Tenant); {
 	case p.Finished:
-		a.put(meta, k, nil)
-	case !isBackfillDone(a, k) && p.After > string(a.get(meta, k)):
-		a.put(meta, k, []byte(p.After))
+		a.Put(table.Meta, k, nil)
+	case !isBackfillDone(a, k) && p.After > string(a.Get(table.Meta, k)):
+		a.Put(table.Meta, k, []byte(p.After))
 	}
 	return nil
 }

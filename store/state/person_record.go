@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceRecords is the version from which a record says who a customer is. appliance/kyc/person/DESIGN.md describes it.
@@ -39,25 +41,25 @@ type Record struct {
 // KeepsRecords reports whether the state stores a tenant's records. Until then, Record derives them from the sessions.
 func (v *View) KeepsRecords(tenant string) bool { return keepsRecords(v, tenant) }
 
-func keepsRecords(r reader, tenant string) bool {
-	return metaUint64(r, metaVersion) >= sinceRecords && isBackfillDone(r, filingKey(tenant))
+func keepsRecords(r db.Reader, tenant string) bool {
+	return db.MetaUint64(r, table.MetaVersion) >= sinceRecords && isBackfillDone(r, table.FilingKey(tenant))
 }
 
 // Record returns the record of the person to whom a subject belongs.
 func (v *View) Record(tenant, subject string) (*Record, error) { return loadRecord(v, tenant, subject) }
 
-func loadRecord(r scanner, tenant, subject string) (*Record, error) {
+func loadRecord(r db.Scanner, tenant, subject string) (*Record, error) {
 	record := &Record{tenant: tenant}
 	var unstored []string
 	for _, id := range linkedSubjects(r, tenant, subject) {
-		u, err := loadOptional[command.Subject](r, subjects, key(tenant, id))
+		u, err := db.LoadOptional[command.Subject](r, table.Subjects, table.Key(tenant, id))
 		if err != nil {
 			return nil, err
 		}
 		if u == nil || u.ErasedNs != 0 {
 			continue
 		}
-		row, err := loadOptional[command.Person](r, persons, key(tenant, id))
+		row, err := db.LoadOptional[command.Person](r, table.Persons, table.Key(tenant, id))
 		if err != nil {
 			return nil, err
 		}
@@ -101,8 +103,8 @@ func (a *applier) saveRecord(record *Record) error {
 
 // savePerson replaces a subject's row, and keeps its indexes in step. A nil row deletes it.
 func (a *applier) savePerson(tenant, subject string, row *command.Person) error {
-	k := key(tenant, subject)
-	had, err := loadOptional[command.Person](a, persons, k)
+	k := table.Key(tenant, subject)
+	had, err := db.LoadOptional[command.Person](a, table.Persons, k)
 	if err != nil {
 		return err
 	}
@@ -112,17 +114,17 @@ func (a *applier) savePerson(tenant, subject string, row *command.Person) error 
 	}
 
 	for _, index := range indexesOf(had) {
-		a.del(sharers, sharerKey(tenant, index, subject))
+		a.Del(table.Sharers, sharerKey(tenant, index, subject))
 	}
 	if row == nil {
-		a.del(persons, k)
+		a.Del(table.Persons, k)
 		return nil
 	}
 	for _, index := range indexesOf(row) {
-		a.put(sharers, sharerKey(tenant, index, subject), nil)
+		a.Put(table.Sharers, sharerKey(tenant, index, subject), nil)
 	}
 	a.revise(tenant, subject)
-	return a.store(persons, k, row)
+	return a.Store(table.Persons, k, row)
 }
 
 // indexesOf returns what a row is found by among the sharers: the numbers in its file, and its look-alikes.
@@ -144,7 +146,7 @@ func lookAlikeIndex(subject string) []byte {
 // forgetLookAlike takes an erased subject out of the records of those who were told apart from it.
 func (a *applier) forgetLookAlike(u *command.Subject) error {
 	for _, other := range loadSharers(a, u.Tenant, lookAlikeIndex(u.Id)) {
-		row, err := loadOptional[command.Person](a, persons, key(u.Tenant, other))
+		row, err := db.LoadOptional[command.Person](a, table.Persons, table.Key(u.Tenant, other))
 		if err != nil {
 			return err
 		}
@@ -285,18 +287,18 @@ func (r *Record) revoke(session string, people uint32) (resting []string) {
 
 // checkRecords checks that a record belongs to a subject who is not erased, and has only entries of that subject's sessions.
 func (c *checker) checkRecords(tenant string) error {
-	return c.eachRow(persons, tenantPrefix(tenant), func(k, v []byte) error {
+	return c.eachRow(table.Persons, table.TenantPrefix(tenant), func(k, v []byte) error {
 		row := &command.Person{}
-		if ok, err := c.decode(persons, k, v, row); !ok {
+		if ok, err := c.decode(table.Persons, k, v, row); !ok {
 			return err
 		}
 
-		u := loadOrNil[command.Subject](c, subjects, splitKey(k, 2)...)
+		u := loadOrNil[command.Subject](c, table.Subjects, table.SplitKey(k, 2)...)
 		isForeign := func(e *command.PersonEntry) bool {
-			s := loadOrNil[command.Session](c, sessions, tenant, e.Session)
+			s := loadOrNil[command.Session](c, table.Sessions, tenant, e.Session)
 			return s == nil || s.State == Erased || s.Subject != u.Id || e.Subject != u.Id
 		}
 		isSound := u != nil && u.ErasedNs == 0 && !slices.ContainsFunc(row.Entries, isForeign)
-		return c.expect(isSound, "subject", describeRow(persons, k), "the record's subject, or the session of an entry, is missing or erased")
+		return c.expect(isSound, "subject", table.DescribeRow(table.Persons, k), "the record's subject, or the session of an entry, is missing or erased")
 	})
 }

@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file has the ways off a person's record. None of them puts an older face or name back.
@@ -85,7 +87,7 @@ func (a *applier) question(ids []string) error {
 			approved = append(approved, s)
 		}
 
-		c, err := loadOptional[command.Case](a, cases, key(a.Tenant, id))
+		c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, id))
 		if err != nil {
 			return err
 		}
@@ -176,7 +178,7 @@ func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answ
 		return errors.Join(a.saveSession(s), a.revokeEntries(s, twoPeople))
 	}
 
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return err
 	}
@@ -274,7 +276,7 @@ func (r *Record) findFaceSources() {
 
 // forgetEntries deletes what a session has brought, together with the session's own data.
 func (a *applier) forgetEntries(s *command.Session) error {
-	row, err := loadOptional[command.Person](a, persons, key(s.Tenant, s.Subject))
+	row, err := db.LoadOptional[command.Person](a, table.Persons, table.Key(s.Tenant, s.Subject))
 	if row == nil {
 		return err
 	}

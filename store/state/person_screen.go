@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file says which of a person's identities are rescreened. A session that is approved, monitored or in review answers for its own.
@@ -72,8 +74,8 @@ func isRejectedApplication(s *command.Session) bool {
 }
 
 // isRejectedCustomer reports whether s is a rejected session of somebody whose relationship with the bank goes on.
-func isRejectedCustomer(r reader, s *command.Session) (bool, error) {
-	if !isRejectedApplication(s) || metaUint64(r, metaVersion) < sinceFindings {
+func isRejectedCustomer(r db.Reader, s *command.Session) (bool, error) {
+	if !isRejectedApplication(s) || db.MetaUint64(r, table.MetaVersion) < sinceFindings {
 		return false, nil
 	}
 	u, err := loadFirstSubject(r, s.Tenant, s.Subject)
@@ -81,6 +83,6 @@ func isRejectedCustomer(r reader, s *command.Session) (bool, error) {
 }
 
 // isEndedFile reports whether s holds what the bank's file has said about a customer, and is no longer monitored.
-func isEndedFile(r reader, s *command.Session) bool {
-	return IsMonitoring(s) && IsOnFile(s) && s.MonitoringEndedNs != 0 && metaUint64(r, metaVersion) >= sinceRecords
+func isEndedFile(r db.Reader, s *command.Session) bool {
+	return IsMonitoring(s) && IsOnFile(s) && s.MonitoringEndedNs != 0 && db.MetaUint64(r, table.MetaVersion) >= sinceRecords
 }

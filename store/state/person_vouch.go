@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file says which cases leave a customer's re-authentication alone. Every other case stops it.
@@ -18,12 +20,12 @@ const (
 // for a tenant from before the setting.
 func StopsForPEPAlertsByDefault(t *command.Tenant) bool { return t.CreatedVersion == 0 }
 
-func stopsForPEPAlerts(r reader, tenant string) (bool, error) {
-	status, err := loadOptional[command.Standing](r, policyStatuses, key(tenant, Settings))
+func stopsForPEPAlerts(r db.Reader, tenant string) (bool, error) {
+	status, err := db.LoadOptional[command.Standing](r, table.PolicyStatuses, table.Key(tenant, Settings))
 	if err != nil {
 		return true, err
 	}
-	settings, err := loadOptional[command.Policy](r, policies, policyKey(tenant, Settings, status.GetNumber()))
+	settings, err := db.LoadOptional[command.Policy](r, table.Policies, policyKey(tenant, Settings, status.GetNumber()))
 	if err != nil {
 		return true, err
 	}
@@ -31,7 +33,7 @@ func stopsForPEPAlerts(r reader, tenant string) (bool, error) {
 		return choice != PEPAlertsContinue, nil
 	}
 
-	t, err := load[command.Tenant](r, tenants, key(tenant))
+	t, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 	return err != nil || StopsForPEPAlertsByDefault(t), err
 }
 
@@ -41,7 +43,7 @@ func (v *View) SparesReauthentication(tenant, subject string, alert *Alert) (boo
 	return isSparingAlert(v, tenant, subject, alert)
 }
 
-func isSparingAlert(r scanner, tenant, subject string, alert *Alert) (bool, error) {
+func isSparingAlert(r db.Scanner, tenant, subject string, alert *Alert) (bool, error) {
 	if alert.Match.GetSame() {
 		return false, nil
 	}
@@ -65,25 +67,25 @@ func isSparingAlert(r scanner, tenant, subject string, alert *Alert) (bool, erro
 }
 
 // isPEPAlert reports whether the record of an alert is about a PEP. For one from rescreening, only the raised hit says so.
-func isPEPAlert(r reader, tenant string, h *command.ScreeningRecord) (bool, error) {
+func isPEPAlert(r db.Reader, tenant string, h *command.ScreeningRecord) (bool, error) {
 	if h.Kind != RecordMonitoringAlert {
 		return h.Category == CategoryPEP, nil
 	}
 
-	raised, err := loadOptional[command.Raised](r, raisedHits, key(tenant, h.Session, h.List, h.Entry))
+	raised, err := db.LoadOptional[command.Raised](r, table.RaisedHits, table.Key(tenant, h.Session, h.List, h.Entry))
 	return raised.GetReason() == hitReason(CategoryPEP), err
 }
 
 // vouchesForFace reports whether the approval of a session on the record stands, so that its face re-authenticates. It does while
 // the session is in review only for a correction or, if the tenant has chosen so, for PEP alerts that nobody has found true.
-func vouchesForFace(r scanner, s *command.Session) (bool, error) {
+func vouchesForFace(r db.Scanner, s *command.Session) (bool, error) {
 	if ImportedStatus(s) != "" { // only a customer re-authenticates
 		return false, nil
 	}
 	if s.State != InReview || s.MonitoringEndedNs != 0 {
 		return IsCleared(s), nil
 	}
-	c, err := loadOptional[command.Case](r, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](r, table.Cases, table.Key(s.Tenant, s.Id))
 	if c == nil {
 		return false, err
 	}
@@ -119,11 +121,11 @@ func vouchesForFace(r scanner, s *command.Session) (bool, error) {
 
 // isApprovalIntact reports whether nobody has questioned the approval of a session in review, whose case c was opened for one of
 // some reasons of a step.
-func isApprovalIntact(r reader, s *command.Session, c *command.Case, openedFor ...string) (bool, error) {
+func isApprovalIntact(r db.Reader, s *command.Session, c *command.Case, openedFor ...string) (bool, error) {
 	if s.State != InReview || !IsOnFile(s) || s.Past.GetRejected() || c.Disputed {
 		return false, nil
 	}
-	f, err := loadOptional[command.Finding](r, findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](r, table.Findings, findingKey(s))
 	if err != nil || Stands(f) {
 		return false, err
 	}
@@ -138,7 +140,7 @@ func isApprovalIntact(r reader, s *command.Session, c *command.Case, openedFor .
 		return true, nil
 	}
 
-	leader, err := loadOptional[command.Case](r, cases, key(c.Tenant, c.Follows))
+	leader, err := db.LoadOptional[command.Case](r, table.Cases, table.Key(c.Tenant, c.Follows))
 	return leader.GetState() == CaseOpen && !slices.ContainsFunc(Votes(leader), mayReject), err
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Kinds of policy that a tenant has.
@@ -35,7 +37,7 @@ func (a *applier) loadPolicyStatus(kind string) (*command.Standing, error) {
 	if kind != Rules && kind != Settings {
 		return nil, refuse(Malformed)
 	}
-	s, err := load[command.Standing](a, policyStatuses, key(a.Tenant, kind))
+	s, err := db.Load[command.Standing](a, table.PolicyStatuses, table.Key(a.Tenant, kind))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Standing{}, nil
 	}
@@ -70,7 +72,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		}
 		s.Newest++
 		p.Policy.Kind, p.Policy.Number, p.Policy.By, p.Policy.AtNs = p.Kind, s.Newest, a.Actor, a.ProposedAtNs
-		if err := a.store(policies, policyKey(a.Tenant, p.Kind, s.Newest), p.Policy); err != nil {
+		if err := a.Store(table.Policies, policyKey(a.Tenant, p.Kind, s.Newest), p.Policy); err != nil {
 			return err
 		}
 		next.Number = s.Newest
@@ -172,10 +174,10 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 // isActorNewerThan reports whether the actor is unknown or was created after time ns. It is the check that
 // rules and settings had before sinceFourEyes.
 func (a *applier) isActorNewerThan(ns int64) bool {
-	if c, err := load[command.Client](a, clients, key(a.Tenant, a.Actor.GetId())); err == nil {
+	if c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, a.Actor.GetId())); err == nil {
 		return c.CreatedNs > ns
 	}
-	u, err := load[command.User](a, users, key(a.Tenant, a.Actor.GetId()))
+	u, err := db.Load[command.User](a, table.Users, table.Key(a.Tenant, a.Actor.GetId()))
 	return err != nil || u.CreatedNs > ns
 }
 
@@ -214,7 +216,7 @@ func (a *applier) loadSettings(n uint64) (*command.Policy, error) {
 	if n == 0 {
 		return nil, nil
 	}
-	return load[command.Policy](a, policies, policyKey(a.Tenant, Settings, n))
+	return db.Load[command.Policy](a, table.Policies, policyKey(a.Tenant, Settings, n))
 }
 
 // applySettings updates the lists and webhooks for newly activated settings. alone is the actor who made the
@@ -250,7 +252,7 @@ func (a *applier) savePolicyStatus(kind string, s *command.Standing) error {
 		return err
 	}
 	s.Revision = a.serial(a.Tenant)
-	return a.store(policyStatuses, key(a.Tenant, kind), s)
+	return a.Store(table.PolicyStatuses, table.Key(a.Tenant, kind), s)
 }
 
 // policyActions holds the audit actions for changes to one kind of policy.
@@ -282,12 +284,14 @@ func setPolicyObject(e *command.Event, kind string, next *command.Proposal) {
 	e.ObjectType, e.ObjectId = kind, strconv.FormatUint(next.Number, 10)
 }
 
-func policyKey(tenant, kind string, n uint64) []byte { return key(tenant, kind, uint64Key(n)) }
+func policyKey(tenant, kind string, n uint64) []byte {
+	return table.Key(tenant, kind, table.Uint64Key(n))
+}
 
 // PolicyStatus returns which version of a tenant's rules or settings is active. Number 0 means the built-in
 // defaults.
 func (v *View) PolicyStatus(tenant, kind string) (*command.Standing, error) {
-	s, err := load[command.Standing](v, policyStatuses, key(tenant, kind))
+	s, err := db.Load[command.Standing](v, table.PolicyStatuses, table.Key(tenant, kind))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Standing{}, nil
 	}
@@ -296,26 +300,26 @@ func (v *View) PolicyStatus(tenant, kind string) (*command.Standing, error) {
 
 // Policy returns one version of a tenant's rules or settings.
 func (v *View) Policy(tenant, kind string, n uint64) (*command.Policy, error) {
-	return load[command.Policy](v, policies, policyKey(tenant, kind, n))
+	return db.Load[command.Policy](v, table.Policies, policyKey(tenant, kind, n))
 }
 
 // checkPolicies checks that no policy version is missing, including the active one.
 func (c *checker) checkPolicies(tenant string) error {
 	for _, kind := range []string{Rules, Settings} {
-		s := loadOrNil[command.Standing](c, policyStatuses, tenant, kind)
+		s := loadOrNil[command.Standing](c, table.PolicyStatuses, tenant, kind)
 		n := uint64(0)
-		err := c.eachRow(policies, append(key(tenant, kind), 0), func(k, v []byte) error {
+		err := c.eachRow(table.Policies, append(table.Key(tenant, kind), 0), func(k, v []byte) error {
 			n++
 			p := &command.Policy{}
-			if ok, err := c.decode(policies, k, v, p); !ok {
+			if ok, err := c.decode(table.Policies, k, v, p); !ok {
 				return err
 			}
 			return c.expect(string(policyKey(p.Tenant, p.Kind, p.Number)) == string(k) && p.Number == n,
-				"policy", describeRow(policies, k), "the policy's key does not match its content, or an earlier version is missing")
+				"policy", table.DescribeRow(table.Policies, k), "the policy's key does not match its content, or an earlier version is missing")
 		})
 		if err == nil {
 			err = c.expect(n == s.GetNewest() && s.GetNumber() <= n && s.GetWaiting().GetNumber() <= n,
-				"policy", describeRow(policyStatuses, key(tenant, kind)),
+				"policy", table.DescribeRow(table.PolicyStatuses, table.Key(tenant, kind)),
 				"the policy status (active version %d) does not match the %d stored versions", s.GetNumber(), n)
 		}
 		if err != nil {

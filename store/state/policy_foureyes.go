@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceFourEyes is the version from which issuers are recorded and the four-eyes check looks at
@@ -53,7 +55,7 @@ func (a *applier) requireSecondPerson(kind ProposalKind, proposals ...*command.P
 		return err
 	}
 	t.SameCreatorNs = a.monotonicTime()
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 // checkFourEyes is requireSecondPerson without the writes. It returns the credential that recently created both
@@ -126,7 +128,7 @@ func (v *View) CheckApproverOf(p Pending, id string, nowNs int64) (Refusal, erro
 	}
 
 	a := &applier{
-		tx:      tx{tableReader: v.tableReader, corrected: true},
+		Tx:      db.Tx{Tables: v.Tables, Corrected: true},
 		Command: &command.Command{Tenant: p.Home, ProposedAtNs: nowNs, Actor: &command.Actor{Id: id}},
 	}
 	_, err := a.checkFourEyesAt(p.Kind, proposals, nowNs)
@@ -163,7 +165,7 @@ func (a *applier) issuersSince(id string, ns int64) ([]string, error) {
 // loadCredentialHistory returns when a client or user of the tenant was created, and its issuers. Other
 // actors have neither: a node, or the platform administrator who created the tenant.
 func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*command.Issuer, err error) {
-	c, err := load[command.Client](a, clients, key(a.Tenant, id))
+	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, id))
 	if !errors.Is(err, ErrNotFound) {
 		if c.GetIssuer() != nil {
 			issuers = append(issuers, c.Issuer)
@@ -174,7 +176,7 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 		}
 		return c.GetCreatedNs(), append(issuers, c.GetRotatedBy()...), err
 	}
-	u, err := load[command.User](a, users, key(a.Tenant, id))
+	u, err := db.Load[command.User](a, table.Users, table.Key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return 0, nil, nil
 	}
@@ -199,7 +201,7 @@ func (a *applier) recordIssuers(old, u *command.User) error {
 		return nil
 	case old == nil && len(u.External) > 0:
 		// The administrator who configured the identity provider may control it, and so counts as the issuer.
-		p, err := load[command.Provider](a, providers, key(a.Tenant))
+		p, err := db.Load[command.Provider](a, table.Providers, table.Key(a.Tenant))
 		if errors.Is(err, ErrNotFound) {
 			return nil
 		}

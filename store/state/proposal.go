@@ -7,6 +7,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Everything that awaits a second person has one life cycle. It is approved (requireFourEyes), rejected or replaced,
@@ -29,7 +31,7 @@ const (
 )
 
 // lapseOf returns why a proposal by a credential of the tenant has lapsed at time ns, or "" if it has not.
-func lapseOf(r reader, kind ProposalKind, tenant string, p *command.Proposal, ns int64) (string, error) {
+func lapseOf(r db.Reader, kind ProposalKind, tenant string, p *command.Proposal, ns int64) (string, error) {
 	clock, err := loadClock(r)
 	if err != nil {
 		return "", err
@@ -41,20 +43,20 @@ func lapseOf(r reader, kind ProposalKind, tenant string, p *command.Proposal, ns
 		return lapsedProposerLeft, nil
 	case clock.ResetToNs != 0 && (p.AtNs <= clock.ResetToNs || p.AtNs > ns): // its age is unknown
 		return lapsedTimeReset, nil
-	case metaUint64(r, metaVersion) >= sinceProposalLife && ns-p.AtNs >= int64(kind.Spec().TTL):
+	case db.MetaUint64(r, table.MetaVersion) >= sinceProposalLife && ns-p.AtNs >= int64(kind.Spec().TTL):
 		return lapsedExpired, nil
 	}
 	return "", nil
 }
 
 // hasProposerLeft reports whether the proposer was revoked, was disabled or lost a role after proposing.
-func hasProposerLeft(r reader, tenant string, p *command.Proposal) (bool, error) {
-	if metaUint64(r, metaVersion) < sinceProposalLife {
+func hasProposerLeft(r db.Reader, tenant string, p *command.Proposal) (bool, error) {
+	if db.MetaUint64(r, table.MetaVersion) < sinceProposalLife {
 		return false, nil
 	}
-	k := key(tenant, p.By.GetId())
-	c, err1 := loadOptional[command.Client](r, clients, k)
-	u, err2 := loadOptional[command.User](r, users, k)
+	k := table.Key(tenant, p.By.GetId())
+	c, err1 := db.LoadOptional[command.Client](r, table.Clients, k)
+	u, err2 := db.LoadOptional[command.User](r, table.Users, k)
 	return c.GetRevokedNs() != 0 || u.GetDisabledNs() != 0 || u.GetLapsedNs() != 0 && u.LapsedNs >= p.AtNs, errors.Join(err1, err2)
 }
 
@@ -69,12 +71,12 @@ func (v *View) isPending(kind ProposalKind, tenant string, p *command.Proposal) 
 
 // hasAdministratorLeft reports whether a platform administrator was revoked or disabled, or has lost the role.
 // Model steps and requests on tenants check it on every read, at every version.
-func hasAdministratorLeft(r reader, tenant string, by *command.Actor) (bool, error) {
-	k := key(tenant, by.GetId())
-	if c, err := load[command.Client](r, clients, k); !errors.Is(err, ErrNotFound) {
+func hasAdministratorLeft(r db.Reader, tenant string, by *command.Actor) (bool, error) {
+	k := table.Key(tenant, by.GetId())
+	if c, err := db.Load[command.Client](r, table.Clients, k); !errors.Is(err, ErrNotFound) {
 		return c.GetRevokedNs() != 0, err
 	}
-	u, err := loadOptional[command.User](r, users, k)
+	u, err := db.LoadOptional[command.User](r, table.Users, k)
 	return u != nil && !isPlatformAdmin(u), err
 }
 
@@ -83,8 +85,8 @@ func isPlatformAdmin(u *command.User) bool {
 }
 
 // liveTenantIDs returns the tenants that are not deleted.
-func liveTenantIDs(r scanner) (ids []string) {
-	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
+func liveTenantIDs(r db.Scanner) (ids []string) {
+	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		ids = append(ids, string(k))
 		return true
 	})
@@ -92,7 +94,7 @@ func liveTenantIDs(r scanner) (ids []string) {
 }
 
 // proposalsToSweep returns the stored proposals of the kinds that have this rule, tenant by tenant.
-func proposalsToSweep(r scanner, rule sweepRule, tenantIDs ...string) (all []Pending, _ error) {
+func proposalsToSweep(r db.Scanner, rule sweepRule, tenantIDs ...string) (all []Pending, _ error) {
 	kinds := slices.DeleteFunc(ProposalKinds(), func(kind ProposalKind) bool { return kind.Spec().sweep != rule })
 	for _, tenant := range tenantIDs {
 		for _, kind := range kinds {

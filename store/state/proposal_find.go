@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/id"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Each kind of proposal is stored in the row that it would change. The functions here find them for ProposalKind.Spec.
@@ -20,16 +22,16 @@ func policyProposalKind(policy string) ProposalKind {
 	return ProposedSettings
 }
 
-func pendingRules(r scanner, tenant string) ([]Pending, error) {
+func pendingRules(r db.Scanner, tenant string) ([]Pending, error) {
 	return pendingPolicy(r, tenant, Rules)
 }
 
-func pendingSettings(r scanner, tenant string) ([]Pending, error) {
+func pendingSettings(r db.Scanner, tenant string) ([]Pending, error) {
 	return pendingPolicy(r, tenant, Settings)
 }
 
-func pendingPolicy(r scanner, tenant, policy string) ([]Pending, error) {
-	status, err := loadOptional[command.Standing](r, policyStatuses, key(tenant, policy))
+func pendingPolicy(r db.Scanner, tenant, policy string) ([]Pending, error) {
+	status, err := db.LoadOptional[command.Standing](r, table.PolicyStatuses, table.Key(tenant, policy))
 	waiting := status.GetWaiting()
 	if err != nil || waiting == nil {
 		return nil, err
@@ -53,7 +55,7 @@ func pendingPolicy(r scanner, tenant, policy string) ([]Pending, error) {
 	}}, nil
 }
 
-func pendingRetention(r scanner, tenant string) ([]Pending, error) {
+func pendingRetention(r db.Scanner, tenant string) ([]Pending, error) {
 	row, err := loadRetention(r, tenant)
 	if err != nil || row.Next == nil || row.ApprovedBy != nil {
 		return nil, err
@@ -69,13 +71,13 @@ func pendingRetention(r scanner, tenant string) ([]Pending, error) {
 		auditID:   tenant,
 		drop: func(a *applier) error {
 			clearProposal(row)
-			return a.store(retentions, key(tenant), row)
+			return a.Store(table.Retentions, table.Key(tenant), row)
 		},
 	}}, nil
 }
 
-func pendingTrust(r scanner, tenant string) ([]Pending, error) {
-	row, err := load[command.Tenant](r, tenants, key(tenant))
+func pendingTrust(r db.Scanner, tenant string) ([]Pending, error) {
+	row, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 	version := row.GetTrustWaiting()
 	if version == nil {
 		return nil, err
@@ -92,15 +94,15 @@ func pendingTrust(r scanner, tenant string) ([]Pending, error) {
 		drop: func(a *applier) error {
 			a.deleteTrustVersion(version)
 			row.TrustWaiting = nil
-			return a.store(tenants, key(tenant), row)
+			return a.Store(table.Tenants, table.Key(tenant), row)
 		},
 	}}, nil
 }
 
-func pendingLists(r scanner, tenant string) (all []Pending, err error) {
-	r.scan(lists, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+func pendingLists(r db.Scanner, tenant string) (all []Pending, err error) {
+	r.Scan(table.Lists, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var list *command.List
-		list, err = load[command.List](r, lists, k)
+		list, err = db.Load[command.List](r, table.Lists, k)
 		if err != nil {
 			return false
 		}
@@ -146,8 +148,8 @@ func deletionKind(object string) ProposalKind {
 	return ProposedDetachment
 }
 
-func pendingDeletions(r scanner, tenant string) (all []Pending, err error) {
-	row, err := load[command.Tenant](r, tenants, key(tenant))
+func pendingDeletions(r db.Scanner, tenant string) (all []Pending, err error) {
+	row, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 	for _, deletion := range row.GetDeletions() {
 		if deletionKind(deletion.Object) == ProposedDismissal {
 			continue
@@ -171,8 +173,8 @@ func pendingDeletions(r scanner, tenant string) (all []Pending, err error) {
 	return all, err
 }
 
-func pendingDismissals(r scanner, tenant string) (all []Pending, _ error) {
-	row, err := load[command.Tenant](r, tenants, key(tenant))
+func pendingDismissals(r db.Scanner, tenant string) (all []Pending, _ error) {
+	row, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +184,7 @@ func pendingDismissals(r scanner, tenant string) (all []Pending, _ error) {
 		if !isDismissal {
 			continue
 		}
-		s, err := loadOptional[command.Session](r, sessions, key(tenant, session))
+		s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(tenant, session))
 		if err != nil {
 			return nil, err
 		}
@@ -195,7 +197,7 @@ func pendingDismissals(r scanner, tenant string) (all []Pending, _ error) {
 			Session:  session,
 			Row:      s,
 			isOver: func(int64) (bool, error) { // an appeal, a detachment or an erasure may have come first
-				f, err := loadOptional[command.Finding](r, findings, key(tenant, s.GetSubject(), session))
+				f, err := db.LoadOptional[command.Finding](r, table.Findings, table.Key(tenant, s.GetSubject(), session))
 				return !hasFirstDismissal(f), err
 			},
 			auditType: "finding",
@@ -206,7 +208,7 @@ func pendingDismissals(r scanner, tenant string) (all []Pending, _ error) {
 	return all, nil
 }
 
-func pendingCustomerImports(r scanner, tenant string) (all []Pending, err error) {
+func pendingCustomerImports(r db.Scanner, tenant string) (all []Pending, err error) {
 	stored, err := loadCustomerImports(r, tenant)
 	for _, row := range stored {
 		proposal := AwaitedProposal(row)
@@ -239,8 +241,8 @@ func modelStepKind(step string) ProposalKind {
 	return ProposedModelPromotion
 }
 
-func pendingModelStep(r scanner, _ string) ([]Pending, error) {
-	row, err := loadOptional[command.Models](r, meta, metaModels)
+func pendingModelStep(r db.Scanner, _ string) ([]Pending, error) {
+	row, err := db.LoadOptional[command.Models](r, table.Meta, table.MetaModels)
 	step := row.GetProposal()
 	if step == nil {
 		return nil, err
@@ -262,13 +264,13 @@ func pendingModelStep(r scanner, _ string) ([]Pending, error) {
 		auditID:   step.Step,
 		drop: func(a *applier) error {
 			row.Proposal = nil
-			return a.store(meta, metaModels, row)
+			return a.Store(table.Meta, table.MetaModels, row)
 		},
 	}}, nil
 }
 
-func pendingBackup(r scanner, _ string) ([]Pending, error) {
-	row, err := loadOptional[command.BackupProposal](r, meta, metaBackupProposal)
+func pendingBackup(r db.Scanner, _ string) ([]Pending, error) {
+	row, err := db.LoadOptional[command.BackupProposal](r, table.Meta, table.MetaBackupProposal)
 	if row == nil {
 		return nil, err
 	}
@@ -283,7 +285,7 @@ func pendingBackup(r scanner, _ string) ([]Pending, error) {
 		auditType: "backup",
 		auditID:   row.Id,
 		drop: func(a *applier) error {
-			a.del(meta, metaBackupProposal)
+			a.Del(table.Meta, table.MetaBackupProposal)
 			return nil
 		},
 	}}, nil
@@ -296,9 +298,9 @@ func tenantRequestKind(action string) ProposalKind {
 	return ProposedTenantExport
 }
 
-func pendingTenantRequests(r scanner, _ string) (all []Pending, _ error) {
+func pendingTenantRequests(r db.Scanner, _ string) (all []Pending, _ error) {
 	for _, tenant := range liveTenantIDs(r) {
-		row, err := load[command.Tenant](r, tenants, key(tenant))
+		row, err := db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 		if err != nil {
 			return nil, err
 		}
@@ -323,7 +325,7 @@ func pendingTenantRequests(r scanner, _ string) (all []Pending, _ error) {
 
 // pendingTimeReset dates the proposal by the servers' clocks, because the cluster's time is wrong. The proposer's tenant
 // is not stored; like approvesReset, it takes the second person's.
-func pendingTimeReset(r scanner, tenant string) ([]Pending, error) {
+func pendingTimeReset(r db.Scanner, tenant string) ([]Pending, error) {
 	clock, err := loadClock(r)
 	if err != nil || clock.Proposal == nil {
 		return nil, err
@@ -356,7 +358,7 @@ func pendingInCase(kind ProposalKind, c *command.Case, proposal *command.Proposa
 	}
 }
 
-func pendingVote(_ scanner, c *command.Case) ([]Pending, error) {
+func pendingVote(_ db.Scanner, c *command.Case) ([]Pending, error) {
 	for _, vote := range slices.Backward(Votes(c)) {
 		if vote.Secret { // its time could give the voter away
 			p := pendingInCase(ProposedDecision, c, &command.Proposal{By: vote.By, AtNs: c.OpenedNs})
@@ -373,7 +375,7 @@ func pendingVote(_ scanner, c *command.Case) ([]Pending, error) {
 	return nil, nil
 }
 
-func pendingReversals(r scanner, c *command.Case) (all []Pending, err error) {
+func pendingReversals(r db.Scanner, c *command.Case) (all []Pending, err error) {
 	judged, err := loadJudgements(r, c.Tenant, linkedSubjects(r, c.Tenant, c.Subject))
 	for _, judgement := range judged {
 		if judgement.Reversal != nil {

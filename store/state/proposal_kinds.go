@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
 )
 
 // ProposalKind is an operation that needs a second person. The four-eyes check takes one, so no operation can use it without
@@ -56,8 +57,8 @@ type ProposalSpec struct {
 	ownApproval Refusal       // the answer if the proposer tries to approve
 
 	// One of these returns the stored proposals, lapsed or not. Kinds that share rows share the function.
-	find       func(r scanner, tenant string) ([]Pending, error)
-	findInCase func(r scanner, c *command.Case) ([]Pending, error)
+	find       func(r db.Scanner, tenant string) ([]Pending, error)
+	findInCase func(r db.Scanner, c *command.Case) ([]Pending, error)
 	sweep      sweepRule
 }
 

@@ -5,6 +5,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceRuleFixes is the version that corrects the rules of 0.3.0. Under earlier versions their defects must
@@ -12,13 +14,10 @@ import (
 // check.
 const sinceRuleFixes = 5
 
-// metaRepaired is the key of the cursor of repairSessions.
-var metaRepaired = []byte("repaired")
-
 // isRepairPending reports whether the repair can run and is not finished. It follows the migrations of
 // version 4, so that it finds every face and case in its final place.
-func isRepairPending(r reader) bool {
-	return metaUint64(r, metaVersion) >= sinceRuleFixes && isFaceMigrationDone(r) && isBackfillDone(r, metaCasesMigrated) && !isBackfillDone(r, metaRepaired)
+func isRepairPending(r db.Reader) bool {
+	return db.MetaUint64(r, table.MetaVersion) >= sinceRuleFixes && isFaceMigrationDone(r) && isBackfillDone(r, table.MetaCasesMigrated) && !isBackfillDone(r, table.MetaRepaired)
 }
 
 // repairSessions visits every session once, a bounded number with each TICK, and corrects what the defects of
@@ -27,12 +26,12 @@ func (a *applier) repairSessions() error {
 	if !isRepairPending(a) || a.enrolled { // an entry can enrol one face
 		return nil
 	}
-	return a.backfill(sessions, metaRepaired, func(k []byte) (bool, error) {
-		s, err := load[command.Session](a, sessions, k)
+	return a.backfill(table.Sessions, table.MetaRepaired, func(k []byte) (bool, error) {
+		s, err := db.Load[command.Session](a, table.Sessions, k)
 		if err != nil {
 			return false, err
 		}
-		before := a.writeCount()
+		before := a.WriteCount()
 		steps := []func(*command.Session) error{a.repairApproval, a.repairEnrolment, a.repairTriage, a.joinCases, a.repairHolds, a.restoreDeadlines}
 		for _, step := range steps {
 			if err := step(s); err != nil {
@@ -40,7 +39,7 @@ func (a *applier) repairSessions() error {
 			}
 		}
 		a.trackSimulatedReview(s)
-		return a.writeCount() > before, nil
+		return a.WriteCount() > before, nil
 	})
 }
 
@@ -48,7 +47,7 @@ func (a *applier) repairSessions() error {
 // another template's enrolment. It writes no removal record, because the old number belongs to the other face
 // or already has a removal record.
 func (a *applier) repairEnrolment(s *command.Session) error {
-	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
+	t, err := db.Load[command.Template](a, table.Templates, table.Key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -59,7 +58,7 @@ func (a *applier) repairEnrolment(s *command.Session) error {
 		return err
 	}
 	list := FaceListSubjects
-	if enrolmentTable(t.Enrolled) == applicants {
+	if enrolmentTable(t.Enrolled) == table.Applicants {
 		list, err = FaceListApplicants, a.enrolApplicant(s.Tenant, s.Subject, t, t.UntilNs, 0)
 	} else {
 		err = a.enrolFace(s.Tenant, FaceListSubjects, s.Subject, t)
@@ -87,12 +86,12 @@ func (a *applier) repairApproval(s *command.Session) error {
 		if h.AtNs != s.FinishedNs {
 			continue
 		}
-		c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+		c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 		if err != nil {
-			return corruptRowError(cases, key(s.Tenant, s.Id), err)
+			return db.CorruptRowError(table.Cases, table.Key(s.Tenant, s.Id), err)
 		}
 		h.Approved = true
-		if err := a.store(raisedHits, raisedHitKey(s.Tenant, h), h); err != nil {
+		if err := a.Store(table.RaisedHits, raisedHitKey(s.Tenant, h), h); err != nil {
 			return err
 		}
 		e, err := a.reopenForHit(s, s.Reasons, c.Triage, a.deriveEventID(0))
@@ -108,7 +107,7 @@ func (a *applier) repairApproval(s *command.Session) error {
 // repairTriage sets the priority of a migrated case from its reasons. Release 0.3.0 gave the lowest priority
 // to every case that it opened for a session of 0.2.0.
 func (a *applier) repairTriage(s *command.Session) error {
-	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -130,7 +129,7 @@ func (a *applier) repairTriage(s *command.Session) error {
 // repairHolds ends the holds on a person who is erased. Version 4 accepts a hold on a linked subject that an
 // incremental erasure has not reached yet, and then erases that subject too.
 func (a *applier) repairHolds(s *command.Session) error {
-	u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(s.Tenant, s.Subject))
 	if errors.Is(err, ErrNotFound) {
 		return nil // A session without its subject has no holds that could be found.
 	}
@@ -138,7 +137,7 @@ func (a *applier) repairHolds(s *command.Session) error {
 		return err
 	}
 	for _, object := range []string{s.Id, personID(u)} {
-		h, err := load[command.Hold](a, holds, key(s.Tenant, personID(u), object))
+		h, err := db.Load[command.Hold](a, table.Holds, table.Key(s.Tenant, personID(u), object))
 		if errors.Is(err, ErrNotFound) {
 			continue
 		}
@@ -146,7 +145,7 @@ func (a *applier) repairHolds(s *command.Session) error {
 			return err
 		}
 		a.cancelHoldDeadline(h)
-		a.del(holds, key(s.Tenant, personID(u), object))
+		a.Del(table.Holds, table.Key(s.Tenant, personID(u), object))
 		if err := a.logHoldEnd(u, object, a.deriveEventID(0), "subject_erased"); err != nil {
 			return err
 		}

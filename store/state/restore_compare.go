@@ -11,44 +11,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // This file compares the restored and the newest state for the restore report. Nothing in it changes a row.
 
-// eachRow decodes every row of a table and calls do, until that fails.
-func eachRow[T any, P interface {
-	*T
-	proto.Message
-}](r *tableReader, t table, do func(k []byte, row P) error) (err error) {
-	r.scan(t, nil, nil, func(k, v []byte) bool {
-		row := P(new(T))
-		if err = proto.Unmarshal(v, row); err != nil {
-			err = corruptRowError(t, k, err)
-		} else {
-			err = do(k, row)
-		}
-		return err == nil
-	})
-	return err
-}
-
-// loadOptional is like load, but returns nil if the row is missing.
-func loadOptional[T any, P interface {
-	*T
-	proto.Message
-}](r reader, t table, k []byte) (P, error) {
-	row, err := load[T, P](r, t, k)
-	if errors.Is(err, ErrNotFound) {
-		return nil, nil
-	}
-	return row, err
-}
-
 // tableDiffers reports whether a small table differs between the two states.
-func (m *restoreMerger) tableDiffers(t table) (differs bool) {
-	for _, pair := range [][2]*tableReader{{m.rows, m.newestRows}, {m.newestRows, m.rows}} {
-		pair[0].scan(t, nil, nil, func(k, v []byte) bool {
-			differs = differs || !bytes.Equal(v, pair[1].get(t, k))
+func (m *restoreMerger) tableDiffers(t table.Table) (differs bool) {
+	for _, pair := range [][2]*db.Tables{{m.rows, m.newestRows}, {m.newestRows, m.rows}} {
+		pair[0].Scan(t, nil, nil, func(k, v []byte) bool {
+			differs = differs || !bytes.Equal(v, pair[1].Get(t, k))
 			return !differs
 		})
 	}
@@ -61,26 +34,26 @@ func (m *restoreMerger) reportKeys() {
 
 // reportCluster reports the tables and meta rows that keep their newest content.
 func (m *restoreMerger) reportCluster() error {
-	if m.tableDiffers(heads) || m.tableDiffers(cosignatures) {
+	if m.tableDiffers(table.Heads) || m.tableDiffers(table.Cosignatures) {
 		m.report.add(auditKept, "", "", "The audit logs keep every event, also those of the changes that are undone.")
 	}
-	if m.tableDiffers(shards) || m.tableDiffers(renewals) || m.tableDiffers(erasures) {
+	if m.tableDiffers(table.Shards) || m.tableDiffers(table.Renewals) || m.tableDiffers(table.Erasures) {
 		m.reportKeys()
 	}
-	if m.tableDiffers(members) {
+	if m.tableDiffers(table.Members) {
 		m.report.add(clusterKept, "", "nodes", "The list of nodes is the newest one, so that erasure certificates name every former disk.")
 	}
 	var err error
-	for _, r := range []*tableReader{m.rows, m.newestRows} {
-		r.scan(meta, nil, nil, func(k, _ []byte) bool {
-			if !isRolledBack(k) && !isTenantDeleted(m.newestRows, metaKeyTenant(k)) && !bytes.Equal(m.rows.get(meta, k), m.newestRows.get(meta, k)) {
+	for _, r := range []*db.Tables{m.rows, m.newestRows} {
+		r.Scan(table.Meta, nil, nil, func(k, _ []byte) bool {
+			if !isRolledBack(k) && !isTenantDeleted(m.newestRows, table.MetaKeyTenant(k)) && !bytes.Equal(m.rows.Get(table.Meta, k), m.newestRows.Get(table.Meta, k)) {
 				err = errors.Join(err, m.reportMeta(k))
 			}
 			return true
 		})
 	}
-	return errors.Join(err, eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
+	return errors.Join(err, db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
+		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
 		switch {
 		case err != nil:
 		case then == nil:
@@ -123,34 +96,34 @@ func (m *restoreMerger) reportCluster() error {
 func (m *restoreMerger) reportMeta(k []byte) error {
 	name, _, _ := strings.Cut(string(k), "\x00")
 	switch name {
-	case string(metaTime), string(metaTicks), string(metaClock), string(metaErasureBackfill), "parked", "fault", "removals_gone",
-		metaProbed, metaOutage, metaDecided: // internal bookkeeping
-	case string(metaStatisticsSince): // reported with the version
-	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority), APIAuthorityRow:
+	case string(table.MetaTime), string(table.MetaTicks), string(table.MetaClock), string(table.MetaErasureBackfill), "parked", "fault", "removals_gone",
+		table.MetaProbed, table.MetaOutage, table.MetaDecided: // internal bookkeeping
+	case string(table.MetaStatisticsSince): // reported with the version
+	case string(table.MetaRing), string(table.MetaRotate), string(table.MetaRenewal), string(table.MetaFinal), string(table.MetaAuthority), table.APIAuthorityRow:
 		m.reportKeys()
-	case string(metaVersion):
+	case string(table.MetaVersion):
 		m.report.add(clusterKept, "", name,
-			fmt.Sprintf("The upgrade stays finalised: the active version is %d, and was %d.", metaUint64(m.newestRows, k), metaUint64(m.rows, k)))
-	case string(metaEpoch):
+			fmt.Sprintf("The upgrade stays finalised: the active version is %d, and was %d.", db.MetaUint64(m.newestRows, k), db.MetaUint64(m.rows, k)))
+	case string(table.MetaEpoch):
 		m.report.add(auditKept, "", name, "The audit logs keep the epochs that later restores and recoveries have started.")
-	case tierUsageRow, string(metaTierReport): // the leader's bookkeeping
-	case TierRow:
+	case table.TierUsageRow, string(table.MetaTierReport): // the leader's bookkeeping
+	case table.TierRow:
 		m.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
-	case string(metaSealPolicy):
+	case string(table.MetaSealPolicy):
 		m.report.add(clusterKept, "", name, "The seal policy is the newest one.")
-	case string(metaAcknowledged):
+	case string(table.MetaAcknowledged):
 		m.report.add(clusterKept, "", name, "Acknowledged alarms stay acknowledged.")
-	case string(metaHSMLogins):
+	case string(table.MetaHSMLogins):
 		m.report.add(clusterKept, "", name, "The count of failed HSM logins is the newest one.")
-	case string(metaSetup):
+	case string(table.MetaSetup):
 		m.report.add(clusterKept, "", name, "The setup code of that time no longer works.")
-	case string(metaRetiredBackups):
+	case string(table.MetaRetiredBackups):
 		m.report.add(backupKept, "", name, "The list of former backups is the newest one.")
-	case string(metaStandbys), string(metaFence):
+	case string(table.MetaStandbys), string(table.MetaFence):
 		m.report.add(backupKept, "", name, "The records of standbys and their promotions are the newest ones.")
-	case BackupRow, SecondBackupRow:
-		then, err1 := loadOptional[command.Backup](m.rows, meta, k)
-		now, err2 := loadOptional[command.Backup](m.newestRows, meta, k)
+	case table.BackupRow, table.SecondBackupRow:
+		then, err1 := db.LoadOptional[command.Backup](m.rows, table.Meta, k)
+		now, err2 := db.LoadOptional[command.Backup](m.newestRows, table.Meta, k)
 		text := fmt.Sprintf("The backup stays %s; it was %s.", describeBackup(now), describeBackup(then))
 		if describeBackup(now) == describeBackup(then) {
 			text = "The backup keeps its newest recovery secret, credentials and keys."
@@ -173,11 +146,11 @@ func describeBackup(b *command.Backup) string {
 // reportSubjects reports the subjects that stay erased. It must run before they are erased again, because one
 // erasure covers all subjects of a person.
 func (m *restoreMerger) reportSubjects() error {
-	return eachRow(m.rows, subjects, func(k []byte, then *command.Subject) error {
+	return db.EachRow(m.rows, table.Subjects, func(k []byte, then *command.Subject) error {
 		if then.ErasedNs != 0 || then.List != "" {
 			return nil
 		}
-		now, err := loadOptional[command.Subject](m.newestRows, subjects, k)
+		now, err := db.LoadOptional[command.Subject](m.newestRows, table.Subjects, k)
 		switch {
 		case err != nil || now != nil && now.ErasedNs == 0:
 		case then.Blocked != "":
@@ -194,8 +167,8 @@ func (m *restoreMerger) reportSubjects() error {
 
 // reportPictures reports the restored sessions whose pictures have since been deleted.
 func (m *restoreMerger) reportPictures() error {
-	return eachRow(m.rows, sessions, func(_ []byte, s *command.Session) error {
-		if slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return m.newestRows.get(blobs, key(e.Blob)) == nil }) {
+	return db.EachRow(m.rows, table.Sessions, func(_ []byte, s *command.Session) error {
+		if slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return m.newestRows.Get(table.Blobs, table.Key(e.Blob)) == nil }) {
 			m.report.add(picturesDeleted, s.Tenant, s.Id,
 				"Pictures of the session were deleted later. They come back only if the backup has not pruned them yet.")
 		}
@@ -206,11 +179,11 @@ func (m *restoreMerger) reportPictures() error {
 // reportLostRows reports the credentials and the configuration that were added later, and that the restored
 // state lacks.
 func (m *restoreMerger) reportLostRows() error {
-	gone := func(t table, k []byte) bool { return m.rows.get(t, k) == nil }
+	gone := func(t table.Table, k []byte) bool { return m.rows.Get(t, k) == nil }
 	return errors.Join(
 		m.reportModels(),
-		eachRow(m.newestRows, clients, func(k []byte, c *command.Client) error {
-			then, err := loadOptional[command.Client](m.rows, clients, k)
+		db.EachRow(m.newestRows, table.Clients, func(k []byte, c *command.Client) error {
+			then, err := db.LoadOptional[command.Client](m.rows, table.Clients, k)
 			switch {
 			case err != nil || c.RevokedNs != 0:
 			case then == nil && c.TokenSubject != "": // mergeTokenClients keeps it
@@ -222,54 +195,54 @@ func (m *restoreMerger) reportLostRows() error {
 			}
 			return err
 		}),
-		eachRow(m.newestRows, users, func(k []byte, u *command.User) error {
-			if gone(users, k) && u.DisabledNs == 0 {
+		db.EachRow(m.newestRows, table.Users, func(k []byte, u *command.User) error {
+			if gone(table.Users, k) && u.DisabledNs == 0 {
 				m.report.add(userGone, u.Tenant, u.Id, "The user was created later and is gone. Invite them again if they need access.")
 			}
 			return nil
 		}),
-		eachRow(m.newestRows, webhooks, func(k []byte, w *command.Webhook) error {
-			if gone(webhooks, k) {
+		db.EachRow(m.newestRows, table.Webhooks, func(k []byte, w *command.Webhook) error {
+			if gone(table.Webhooks, k) {
 				m.report.add(webhookGone, w.Tenant, w.Id, fmt.Sprintf("The webhook to %q was added later and is gone. Add it again if it is needed.", w.Url))
 			}
 			return nil
 		}),
-		eachRow(m.newestRows, providers, func(k []byte, p *command.Provider) error {
-			if gone(providers, k) {
+		db.EachRow(m.newestRows, table.Providers, func(k []byte, p *command.Provider) error {
+			if gone(table.Providers, k) {
 				m.report.add(providerGone, p.Tenant,
 					"", fmt.Sprintf("The identity provider %q was set later and is gone. Set it again if it is needed.", p.Issuer))
 			}
 			return nil
 		}),
-		eachRow(m.newestRows, blocked, func(k []byte, b *command.Blocked) error {
-			if gone(blocked, k) {
+		db.EachRow(m.newestRows, table.Blocked, func(k []byte, b *command.Blocked) error {
+			if gone(table.Blocked, k) {
 				m.report.add(blocklistGone, b.Tenant, b.Id, "The blocklist entry was added later and is gone. Block the face again if it is needed.")
 			}
 			return nil
 		}),
-		eachRow(m.newestRows, lists, func(k []byte, now *command.List) error {
-			then, err := loadOptional[command.List](m.rows, lists, k)
+		db.EachRow(m.newestRows, table.Lists, func(k []byte, now *command.List) error {
+			then, err := db.LoadOptional[command.List](m.rows, table.Lists, k)
 			if then.GetActive().GetId() != now.Active.GetId() || then.GetWaiting().GetId() != now.Waiting.GetId() {
 				m.report.add(listGone, now.Tenant, now.Name, "Later imports and activations of the screening list are undone. Import its current version.")
 			}
 			return err
 		}),
-		eachRow(m.newestRows, policyStatuses, func(k []byte, now *command.Standing) error {
-			then, err := loadOptional[command.Standing](m.rows, policyStatuses, k)
-			if at := splitKey(k, 2); then.GetNumber() != now.Number || then.GetNewest() != now.Newest {
+		db.EachRow(m.newestRows, table.PolicyStatuses, func(k []byte, now *command.Standing) error {
+			then, err := db.LoadOptional[command.Standing](m.rows, table.PolicyStatuses, k)
+			if at := table.SplitKey(k, 2); then.GetNumber() != now.Number || then.GetNewest() != now.Newest {
 				text := fmt.Sprintf("Later changes of the %s are undone: version %d is in force, and last it was version %d.",
 					at[1], then.GetNumber(), now.Number)
 				m.report.add(policyGone, at[0], at[1], text)
 			}
 			return err
 		}),
-		eachRow(m.newestRows, quotas, func(k []byte, q *command.Quota) error {
-			if !bytes.Equal(m.rows.get(quotas, k), m.newestRows.get(quotas, k)) {
+		db.EachRow(m.newestRows, table.Quotas, func(k []byte, q *command.Quota) error {
+			if !bytes.Equal(m.rows.Get(table.Quotas, k), m.newestRows.Get(table.Quotas, k)) {
 				m.report.add(quotaGone, q.Tenant, "", "A later change of the quota is undone.")
 			}
 			return nil
 		}),
-		eachRow(m.newestRows, retentions, func(k []byte, now *command.Retention) error {
+		db.EachRow(m.newestRows, table.Retentions, func(k []byte, now *command.Retention) error {
 			then, err := loadRetention(m.rows, string(k))
 			if err == nil && now.Periods != nil && !proto.Equal(then.Periods, now.Periods) {
 				m.report.add(retentionGone, string(k), "",

@@ -5,17 +5,19 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // mergeRetiredFaces keeps a restore from putting a face back on file that people have since found not to be the customer's. Its
 // approval gets a case, in which two people can undo that, as they could have before the restore.
 func (m *restoreMerger) mergeRetiredFaces() error {
-	return eachRow(m.newestRows, persons, func(k []byte, now *command.Person) error {
+	return db.EachRow(m.newestRows, table.Persons, func(k []byte, now *command.Person) error {
 		i := slices.IndexFunc(now.Entries, isDisowned)
 		if i < 0 {
 			return nil
 		}
-		return m.retireFaces(firstPart(k), now.Entries[i].Subject)
+		return m.retireFaces(table.FirstPart(k), now.Entries[i].Subject)
 	})
 }
 
@@ -48,5 +50,5 @@ func (m *restoreMerger) retireFaces(tenant, subject string) error {
 			return err
 		}
 	}
-	return errors.Join(a.question(disputed), m.flushWrites(&a.tx))
+	return errors.Join(a.question(disputed), m.flushWrites(&a.Tx))
 }

@@ -8,20 +8,22 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // mergeHolds keeps the legal holds of both states, because the incident that led to the restore may have
 // lifted a hold. If both states have a hold on the same object, the hold that ends later applies.
 func (m *restoreMerger) mergeHolds() error {
-	if err := m.eachRestoredRow(holds, m.mergeRestoredHold); err != nil {
+	if err := m.eachRestoredRow(table.Holds, m.mergeRestoredHold); err != nil {
 		return err
 	}
-	return eachRow(m.newestRows, holds, func(_ []byte, now *command.Hold) error {
+	return db.EachRow(m.newestRows, table.Holds, func(_ []byte, now *command.Hold) error {
 		placed := false
 		// Subjects that are linked today may have been separate at the restore time, so each subject gets the
 		// hold.
 		for _, id := range linkedSubjects(m.newestRows, now.Tenant, now.Object) {
-			u, err := loadOptional[command.Subject](m.newestRows, subjects, key(now.Tenant, id))
+			u, err := db.LoadOptional[command.Subject](m.newestRows, table.Subjects, table.Key(now.Tenant, id))
 			if err != nil {
 				return err
 			}
@@ -48,8 +50,8 @@ const keepHeldData = " Keep the former disks or the backup."
 // in whole or in part. They include those of subjects that were linked to the held person later.
 func (m *restoreMerger) reportHeldSessions(h *command.Hold) error {
 	for _, id := range append(sessionsOfPerson(m.newestRows, h.Tenant, h.Object), h.Object) {
-		now, err1 := loadOptional[command.Session](m.newestRows, sessions, key(h.Tenant, id))
-		then, err2 := loadOptional[command.Session](m.rows, sessions, key(h.Tenant, id))
+		now, err1 := db.LoadOptional[command.Session](m.newestRows, table.Sessions, table.Key(h.Tenant, id))
+		then, err2 := db.LoadOptional[command.Session](m.rows, table.Sessions, table.Key(h.Tenant, id))
 		switch err := errors.Join(err1, err2); {
 		case err != nil:
 			return err
@@ -69,14 +71,14 @@ func (m *restoreMerger) reportHeldSessions(h *command.Hold) error {
 func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 	then := &command.Hold{}
 	if err := proto.Unmarshal(v, then); err != nil {
-		return corruptRowError(holds, k, err)
+		return db.CorruptRowError(table.Holds, k, err)
 	}
 	a := m.newApplier(then.Tenant)
 	u, _, err := resolveHoldTarget(a, then.Tenant, then.Object)
 	if err != nil {
-		return corruptRowError(holds, k, err)
+		return db.CorruptRowError(table.Holds, k, err)
 	}
-	current, err := loadOptional[command.Subject](m.newestRows, subjects, key(u.Tenant, u.Id))
+	current, err := db.LoadOptional[command.Subject](m.newestRows, table.Subjects, table.Key(u.Tenant, u.Id))
 	if err != nil {
 		return err
 	}
@@ -88,21 +90,21 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 		m.report.add(heldErased, then.Tenant, then.Object,
 			fmt.Sprintf("The person %s was %s after this legal hold had ended, and cannot come back.", u.Id, how))
 		a.cancelHoldDeadline(then)
-		a.del(holds, k)
-		return m.flushWrites(&a.tx)
+		a.Del(table.Holds, k)
+		return m.flushWrites(&a.Tx)
 	}
 	object := then.Object
 	if object == personID(u) {
 		object = personID(current)
 	}
-	now, err := loadOptional[command.Hold](m.newestRows, holds, key(u.Tenant, personID(current), object))
+	now, err := db.LoadOptional[command.Hold](m.newestRows, table.Holds, table.Key(u.Tenant, personID(current), object))
 	switch {
 	case err != nil || now != nil && !holdEndsLater(then, now):
 		return err
 	case then.UntilNs != 0 && then.UntilNs <= lastTrustedTime(m.newestRows):
 		m.report.add(holdExpired, then.Tenant, then.Object, "The legal hold stays ended: it was set "+describeHoldEnd(then)+".")
 		a.cancelHoldDeadline(then)
-		return errors.Join(a.liftHold(u, then), m.flushWrites(&a.tx))
+		return errors.Join(a.liftHold(u, then), m.flushWrites(&a.Tx))
 	}
 	m.report.add(holdRestored, then.Tenant, then.Object, "The legal hold was lifted or shortened later, and is in force again "+describeHoldEnd(then)+".")
 	return m.reportHeldSessions(then)
@@ -116,7 +118,7 @@ func (m *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
 		return err
 	}
 	m.report.add(holdKept, now.Tenant, now.Object, "The legal hold was set or extended later, and stays in force "+describeHoldEnd(now)+".")
-	return m.flushWrites(&a.tx)
+	return m.flushWrites(&a.Tx)
 }
 
 // keepLongerHold is the rule of mergeNewestHold, which also applies after a rollback.
@@ -125,21 +127,21 @@ func (a *applier) keepLongerHold(now *command.Hold, id string) (placed bool, err
 	if err != nil || !isLivePerson(a, u) {
 		return false, err
 	}
-	k := key(now.Tenant, personID(u), object)
-	then, err := loadOptional[command.Hold](a, holds, k)
+	k := table.Key(now.Tenant, personID(u), object)
+	then, err := db.LoadOptional[command.Hold](a, table.Holds, k)
 	if err != nil || then != nil && !holdEndsLater(now, then) {
 		return false, err
 	}
 	if then != nil {
 		a.cancelHoldDeadline(then)
 	}
-	if a.get(subjects, key(now.Tenant, now.Subject)) == nil { // the reason was sealed under the missing subject's key
+	if a.Get(table.Subjects, table.Key(now.Tenant, now.Subject)) == nil { // the reason was sealed under the missing subject's key
 		now.Subject, now.Reason = u.Id, nil
 	}
 	if now.Object = object; now.UntilNs != 0 {
-		a.put(deadlines, holdDeadlineKey(now), nil)
+		a.Put(table.Deadlines, holdDeadlineKey(now), nil)
 	}
-	return true, a.store(holds, k, now)
+	return true, a.Store(table.Holds, k, now)
 }
 
 // holdEndsLater reports whether one hold ends after another.

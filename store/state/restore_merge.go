@@ -10,17 +10,19 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // rolledBackMetaKeys lists the meta rows that a restore rolls back along with the tables they describe.
 var rolledBackMetaKeys = [][]byte{
-	metaFormat, metaApplied, metaChecksums, metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired, metaModels, metaMigration,
-	metaRollback, // the restore's new epoch removes it
+	table.MetaFormat, table.MetaApplied, table.MetaChecksums, table.MetaFacesMigrated, table.MetaCasesMigrated, table.MetaUsage, table.MetaRepaired, table.MetaModels, table.MetaMigration,
+	table.MetaRollback, // the restore's new epoch removes it
 }
 
 func isRolledBack(metaKey []byte) bool {
-	return bytes.HasPrefix(metaKey, recomputationKey("")) || bytes.HasPrefix(metaKey, trialKey("")) || bytes.HasPrefix(metaKey, fullRescreeningKey("")) ||
-		bytes.HasPrefix(metaKey, filingKey("")) || bytes.HasPrefix(metaKey, recordingKey("")) ||
+	return bytes.HasPrefix(metaKey, table.RecomputationKey("")) || bytes.HasPrefix(metaKey, table.TrialKey("")) || bytes.HasPrefix(metaKey, table.FullRescreeningKey("")) ||
+		bytes.HasPrefix(metaKey, table.FilingKey("")) || bytes.HasPrefix(metaKey, table.RecordingKey("")) ||
 		slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
 }
 
@@ -32,9 +34,9 @@ const (
 // restoreMerger merges the newest state into one that was restored to an earlier time.
 type restoreMerger struct {
 	state      *State
-	file       Writer
-	rows       *tableReader // rows of the restored state, which each commit replaces
-	newestRows *tableReader // rows of the newest state
+	file       db.Writer
+	rows       *db.Tables // rows of the restored state, which each commit replaces
+	newestRows *db.Tables // rows of the newest state
 	report     restoreReport
 }
 
@@ -45,8 +47,8 @@ type restoreMerger struct {
 // unfinished imports from both states.
 func (s *State) MergeNewest(newest *State) ([]RestoreNote, error) {
 	r := restoreReport{}
-	err := newest.Update(func(now Writer) error {
-		return s.Update(func(then Writer) error {
+	err := newest.Update(func(now db.Writer) error {
+		return s.Update(func(then db.Writer) error {
 			if err := errors.Join(now.Begin(), then.Begin()); err != nil {
 				return err
 			}
@@ -59,7 +61,7 @@ func (s *State) MergeNewest(newest *State) ([]RestoreNote, error) {
 	return r.sortedItems(), nil
 }
 
-func newMerger(s *State, file, newest Writer, r restoreReport) *restoreMerger {
+func newMerger(s *State, file, newest db.Writer, r restoreReport) *restoreMerger {
 	return &restoreMerger{state: s, file: file, rows: file.Tables(), newestRows: newest.Tables(), report: r}
 }
 
@@ -67,8 +69,8 @@ func newMerger(s *State, file, newest Writer, r restoreReport) *restoreMerger {
 func (m *restoreMerger) merge(newest *restoreMerger) error {
 	index, _ := m.file.Position()
 	newestIndex, newestTerm := newest.file.Position()
-	then, err1 := load[command.Found](m.rows, meta, metaFound)
-	now, err2 := load[command.Found](m.newestRows, meta, metaFound)
+	then, err1 := db.Load[command.Found](m.rows, table.Meta, table.MetaFound)
+	now, err2 := db.Load[command.Found](m.newestRows, table.Meta, table.MetaFound)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
@@ -82,7 +84,7 @@ func (m *restoreMerger) merge(newest *restoreMerger) error {
 	if err := m.checkSameHistory(); err != nil {
 		return err
 	}
-	restoredTime := int64(metaUint64(m.rows, metaTime))
+	restoredTime := int64(db.MetaUint64(m.rows, table.MetaTime))
 	m.file.SkipTo(newestIndex, newestTerm)
 	for _, do := range []func() error{
 		m.dropDeletedTenants, m.reportCluster, m.reportSubjects, m.reportTokenIssuers, m.reportCustomerImports,
@@ -105,9 +107,9 @@ func (m *restoreMerger) merge(newest *restoreMerger) error {
 // about the people of that time, not even which of them were erased.
 func (m *restoreMerger) checkSameHistory() (err error) {
 	undone := fmt.Errorf("%w: an earlier restore has undone that time; choose a time up to that restore's target, or after that restore", ErrUnusable)
-	for _, t := range []table{users, subjects} {
-		m.rows.scan(t, nil, nil, func(k, _ []byte) bool {
-			if m.newestRows.get(t, k) == nil && (t == users || !m.isTransientSubject(k)) && !isTenantDeleted(m.newestRows, firstPart(k)) {
+	for _, t := range []table.Table{table.Users, table.Subjects} {
+		m.rows.Scan(t, nil, nil, func(k, _ []byte) bool {
+			if m.newestRows.Get(t, k) == nil && (t == table.Users || !m.isTransientSubject(k)) && !isTenantDeleted(m.newestRows, table.FirstPart(k)) {
 				err = undone
 			}
 			return err == nil
@@ -119,11 +121,11 @@ func (m *restoreMerger) checkSameHistory() (err error) {
 // isTransientSubject reports whether a subject is deleted without leaving a row, as those of lists and load
 // tests are.
 func (m *restoreMerger) isTransientSubject(subject []byte) bool {
-	u, err := load[command.Subject](m.rows, subjects, subject)
+	u, err := db.Load[command.Subject](m.rows, table.Subjects, subject)
 	if err != nil {
 		return false
 	}
-	t, err := load[command.Tenant](m.rows, tenants, key(u.Tenant))
+	t, err := db.Load[command.Tenant](m.rows, table.Tenants, table.Key(u.Tenant))
 	return err == nil && (u.List != "" || t.Test == LoadTestTenant)
 }
 
@@ -131,12 +133,12 @@ func (m *restoreMerger) isTransientSubject(subject []byte) bool {
 // follows the corrected rules regardless of the active version.
 func (m *restoreMerger) newApplier(tenant string) *applier {
 	index, term := m.file.Position()
-	return &applier{tx: tx{tableReader: m.rows, corrected: true}, entry: Entry{Index: index, Term: term}, answer: &command.Answer{},
+	return &applier{Tx: db.Tx{Tables: m.rows, Corrected: true}, entry: Entry{Index: index, Term: term}, answer: &command.Answer{},
 		segments: m.state.segments, entryCounters: entryCounters{rowBudget: math.MaxInt},
-		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(metaUint64(m.newestRows, metaTime))}}
+		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(db.MetaUint64(m.newestRows, table.MetaTime))}}
 }
 
-func (m *restoreMerger) flushWrites(t *tx) error {
+func (m *restoreMerger) flushWrites(t *db.Tx) error {
 	if err := m.file.Flush(t); err != nil {
 		return err
 	}
@@ -149,11 +151,11 @@ func (m *restoreMerger) flushWrites(t *tx) error {
 }
 
 // eachRestoredRow calls do for every row of a restored table. do may change the table.
-func (m *restoreMerger) eachRestoredRow(t table, do func(k, v []byte) error) error {
+func (m *restoreMerger) eachRestoredRow(t table.Table, do func(k, v []byte) error) error {
 	type row struct{ k, v []byte }
 	for after := []byte(nil); ; {
 		var some []row
-		m.rows.scan(t, nil, after, func(k, v []byte) bool {
+		m.rows.Scan(t, nil, after, func(k, v []byte) bool {
 			if !bytes.Equal(k, after) {
 				some = append(some, row{bytes.Clone(k), bytes.Clone(v)})
 			}
@@ -172,15 +174,15 @@ func (m *restoreMerger) eachRestoredRow(t table, do func(k, v []byte) error) err
 }
 
 // copyNewestRows copies the rows that wanted selects from the newest state.
-func (m *restoreMerger) copyNewestRows(t table, wanted func(k []byte) bool) (err error) {
+func (m *restoreMerger) copyNewestRows(t table.Table, wanted func(k []byte) bool) (err error) {
 	a := m.newApplier("")
-	m.newestRows.scan(t, nil, nil, func(k, v []byte) bool {
-		if old := m.rows.get(t, k); old != nil && bytes.Equal(old, v) || !wanted(k) {
+	m.newestRows.Scan(t, nil, nil, func(k, v []byte) bool {
+		if old := m.rows.Get(t, k); old != nil && bytes.Equal(old, v) || !wanted(k) {
 			return true
 		}
-		a.put(t, k, v)
-		if a.writeCount() == mergeBatchRows {
-			err = m.flushWrites(&a.tx)
+		a.Put(t, k, v)
+		if a.WriteCount() == mergeBatchRows {
+			err = m.flushWrites(&a.Tx)
 			a = m.newApplier("")
 		}
 		return err == nil
@@ -188,14 +190,14 @@ func (m *restoreMerger) copyNewestRows(t table, wanted func(k []byte) bool) (err
 	if err != nil {
 		return err
 	}
-	return m.flushWrites(&a.tx)
+	return m.flushWrites(&a.Tx)
 }
 
-func (m *restoreMerger) clearTable(t table) error {
+func (m *restoreMerger) clearTable(t table.Table) error {
 	return m.eachRestoredRow(t, func(k, _ []byte) error {
 		a := m.newApplier("")
-		a.del(t, k)
-		return m.flushWrites(&a.tx)
+		a.Del(t, k)
+		return m.flushWrites(&a.Tx)
 	})
 }
 
@@ -203,8 +205,8 @@ func matchAnyKey([]byte) bool { return true }
 
 // takeNewestTables replaces the tables that are declared to stay as they are today.
 func (m *restoreMerger) takeNewestTables() error {
-	for t := range tableCount {
-		if tableSpecs[t].onRestore != takenFromNewest {
+	for t := range table.Count {
+		if t.OnRestore() != table.TakenFromNewest {
 			continue
 		}
 		if err := m.replaceTable(t); err != nil {
@@ -216,22 +218,22 @@ func (m *restoreMerger) takeNewestTables() error {
 
 // dropInvitations keeps the join tokens of the earlier time from working again.
 func (m *restoreMerger) dropInvitations() error {
-	m.rows.scan(invitations, nil, nil, func(_, _ []byte) bool {
+	m.rows.Scan(table.Invitations, nil, nil, func(_, _ []byte) bool {
 		m.report.add(clusterKept, "", "invitations", "The join tokens of that time no longer work.")
 		return false
 	})
-	return m.clearTable(invitations)
+	return m.clearTable(table.Invitations)
 }
 
 // replaceTable replaces a table with its content in the newest state.
-func (m *restoreMerger) replaceTable(t table) error {
+func (m *restoreMerger) replaceTable(t table.Table) error {
 	err := m.eachRestoredRow(t, func(k, _ []byte) error {
-		if m.newestRows.get(t, k) != nil {
+		if m.newestRows.Get(t, k) != nil {
 			return nil
 		}
 		a := m.newApplier("")
-		a.del(t, k)
-		return m.flushWrites(&a.tx)
+		a.Del(t, k)
+		return m.flushWrites(&a.Tx)
 	})
 	return errors.Join(err, m.copyNewestRows(t, matchAnyKey))
 }
@@ -239,45 +241,45 @@ func (m *restoreMerger) replaceTable(t table) error {
 // mergeErasures copies the pending erasures from the newest state, including erasures of people who were
 // added later.
 func (m *restoreMerger) mergeErasures() error {
-	if err := m.replaceTable(erasures); err != nil {
+	if err := m.replaceTable(table.Erasures); err != nil {
 		return err
 	}
-	return m.eachRestoredRow(erasures, func(k, v []byte) error {
+	return m.eachRestoredRow(table.Erasures, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
 		if err != nil || isTenantDeleted(m.newestRows, e.tenant) {
 			return err
 		}
 		a := m.newApplier(e.tenant)
-		a.put(subjects, key(e.tenant, e.subject), m.newestRows.get(subjects, key(e.tenant, e.subject)))
-		return m.flushWrites(&a.tx)
+		a.Put(table.Subjects, table.Key(e.tenant, e.subject), m.newestRows.Get(table.Subjects, table.Key(e.tenant, e.subject)))
+		return m.flushWrites(&a.Tx)
 	})
 }
 
 func (m *restoreMerger) mergeMeta() error {
-	err := m.eachRestoredRow(meta, func(k, _ []byte) error {
-		if isRolledBack(k) || m.newestRows.get(meta, k) != nil {
+	err := m.eachRestoredRow(table.Meta, func(k, _ []byte) error {
+		if isRolledBack(k) || m.newestRows.Get(table.Meta, k) != nil {
 			return nil
 		}
 		a := m.newApplier("")
-		a.del(meta, k)
-		return m.flushWrites(&a.tx)
+		a.Del(table.Meta, k)
+		return m.flushWrites(&a.Tx)
 	})
-	return errors.Join(err, m.copyNewestRows(meta, func(k []byte) bool { return !isRolledBack(k) }))
+	return errors.Join(err, m.copyNewestRows(table.Meta, func(k []byte) bool { return !isRolledBack(k) }))
 }
 
 // mergeClients keeps the restored clients that have not been revoked since. It adds newer clients only for a
 // tenant created later, or if the cluster would have no administrator.
 func (m *restoreMerger) mergeClients() error {
 	led := false
-	err := m.eachRestoredRow(clients, func(k, v []byte) error {
+	err := m.eachRestoredRow(table.Clients, func(k, v []byte) error {
 		c := &command.Client{}
 		if err := proto.Unmarshal(v, c); err != nil {
-			return corruptRowError(clients, k, err)
+			return db.CorruptRowError(table.Clients, k, err)
 		}
 		if c.RevokedNs != 0 {
 			return nil
 		}
-		now, err := load[command.Client](m.newestRows, clients, k)
+		now, err := db.Load[command.Client](m.newestRows, table.Clients, k)
 		if err == nil && now.RevokedNs == 0 {
 			led = led || slices.Contains(c.Roles, PlatformAdmin)
 			return errors.Join(m.mergeClientLimits(c, now), m.mergeClientKeys(c, now))
@@ -285,23 +287,23 @@ func (m *restoreMerger) mergeClients() error {
 		m.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
 		a := m.newApplier(c.Tenant)
 		a.unindexKeys(c)
-		a.del(credentials, key(byCertificate, string(c.Certificate)))
+		a.Del(table.Credentials, table.Key(byCertificate, string(c.Certificate)))
 		c.RevokedNs = max(now.GetRevokedNs(), 1)
-		if err := a.store(clients, k, c); err != nil {
+		if err := a.Store(table.Clients, k, c); err != nil {
 			return err
 		}
-		return m.flushWrites(&a.tx)
+		return m.flushWrites(&a.Tx)
 	})
 	if err != nil {
 		return err
 	}
 	var more []*command.Client
-	m.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
+	m.newestRows.Scan(table.Clients, nil, nil, func(k, _ []byte) bool {
 		var c *command.Client
-		if c, err = load[command.Client](m.newestRows, clients, k); err != nil {
+		if c, err = db.Load[command.Client](m.newestRows, table.Clients, k); err != nil {
 			return false
 		}
-		if m.rows.get(clients, k) == nil && c.RevokedNs == 0 && (m.rows.get(tenants, key(c.Tenant)) == nil || !led && slices.Contains(c.Roles, PlatformAdmin)) {
+		if m.rows.Get(table.Clients, k) == nil && c.RevokedNs == 0 && (m.rows.Get(table.Tenants, table.Key(c.Tenant)) == nil || !led && slices.Contains(c.Roles, PlatformAdmin)) {
 			more = append(more, c)
 		}
 		return true
@@ -315,10 +317,10 @@ func (m *restoreMerger) mergeClients() error {
 // keepTenantAdmins adds the later administrators of each tenant that has no earlier one left.
 func (m *restoreMerger) keepTenantAdmins() (err error) {
 	var more []*command.Client
-	m.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
+	m.newestRows.Scan(table.Clients, nil, nil, func(k, _ []byte) bool {
 		var c *command.Client
-		c, err = load[command.Client](m.newestRows, clients, k)
-		if err != nil || m.rows.get(clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) || isTenantDeleted(m.rows, c.Tenant) {
+		c, err = db.Load[command.Client](m.newestRows, table.Clients, k)
+		if err != nil || m.rows.Get(table.Clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) || isTenantDeleted(m.rows, c.Tenant) {
 			return err == nil
 		}
 		var led bool
@@ -338,7 +340,7 @@ func (m *restoreMerger) keepLaterClients(more []*command.Client) error {
 		m.report.add(clientKept, c.Tenant, c.Id,
 			"The client was created later and still works: its tenant is new, or no earlier administrator is left. Check who has its key.")
 		a := m.newApplier(c.Tenant)
-		if err := errors.Join(a.createClient(c.Tenant, c), m.flushWrites(&a.tx)); err != nil {
+		if err := errors.Join(a.createClient(c.Tenant, c), m.flushWrites(&a.Tx)); err != nil {
 			return err
 		}
 	}
@@ -348,38 +350,38 @@ func (m *restoreMerger) keepLaterClients(more []*command.Client) error {
 // mergeUsers keeps the restored users, with their newest secrets and the roles that they have in both states.
 // All users are signed out.
 func (m *restoreMerger) mergeUsers() error {
-	if err := m.clearTable(userNames); err != nil {
+	if err := m.clearTable(table.UserNames); err != nil {
 		return err
 	}
-	err := m.eachRestoredRow(logins, func(k, v []byte) error {
+	err := m.eachRestoredRow(table.Logins, func(k, v []byte) error {
 		l := &command.Login{}
 		if err := proto.Unmarshal(v, l); err != nil {
-			return corruptRowError(logins, k, err)
+			return db.CorruptRowError(table.Logins, k, err)
 		}
 		a := m.newApplier("")
 		m.report.add(signedOut, "", "", "All users are signed out of the console.")
 		a.endLogin(loginRow{k, l})
-		return m.flushWrites(&a.tx)
+		return m.flushWrites(&a.Tx)
 	})
 	if err != nil {
 		return err
 	}
-	return m.eachRestoredRow(users, func(k, v []byte) error {
+	return m.eachRestoredRow(table.Users, func(k, v []byte) error {
 		then := &command.User{}
 		if err := proto.Unmarshal(v, then); err != nil {
-			return corruptRowError(users, k, err)
+			return db.CorruptRowError(table.Users, k, err)
 		}
-		u, err := load[command.User](m.newestRows, users, k)
+		u, err := db.Load[command.User](m.newestRows, table.Users, k)
 		if err != nil {
-			return corruptRowError(users, k, err)
+			return db.CorruptRowError(table.Users, k, err)
 		}
 		u.Roles = slices.DeleteFunc(u.Roles, func(role string) bool { return !slices.Contains(then.Roles, role) })
 		m.reportUser(then, u)
 		a := m.newApplier(u.Tenant)
-		if err := errors.Join(a.updateNameIndex(u.Id, nil, u.Login), a.updateNameIndex(u.Id, nil, u.External), a.store(users, k, u)); err != nil {
+		if err := errors.Join(a.updateNameIndex(u.Id, nil, u.Login), a.updateNameIndex(u.Id, nil, u.External), a.Store(table.Users, k, u)); err != nil {
 			return err
 		}
-		return m.flushWrites(&a.tx)
+		return m.flushWrites(&a.Tx)
 	})
 }
 
@@ -392,7 +394,7 @@ func (m *restoreMerger) mergeClientLimits(c, now *command.Client) error {
 	}
 	m.report.add(clientKept, c.Tenant, c.Id, "The client was limited later, to its branch or to newer API versions. The limit stays.")
 	a := m.newApplier(c.Tenant)
-	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), m.flushWrites(&a.tx))
+	return errors.Join(a.Store(table.Clients, table.Key(c.Tenant, c.Id), c), m.flushWrites(&a.Tx))
 }
 
 func narrowClient(c, now *command.Client) {
@@ -404,42 +406,42 @@ func narrowClient(c, now *command.Client) {
 
 // mergeWebhooks keeps the webhooks that still exist, with their newest configuration.
 func (m *restoreMerger) mergeWebhooks() error {
-	return m.eachRestoredRow(webhooks, func(k, _ []byte) error {
-		then, err1 := load[command.Webhook](m.rows, webhooks, k)
-		now, err2 := loadOptional[command.Webhook](m.newestRows, webhooks, k)
+	return m.eachRestoredRow(table.Webhooks, func(k, _ []byte) error {
+		then, err1 := db.Load[command.Webhook](m.rows, table.Webhooks, k)
+		now, err2 := db.LoadOptional[command.Webhook](m.newestRows, table.Webhooks, k)
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
 		m.reportWebhook(then, now)
 		a := m.newApplier(then.Tenant)
 		if now != nil {
-			a.put(webhooks, k, m.newestRows.get(webhooks, k))
+			a.Put(table.Webhooks, k, m.newestRows.Get(table.Webhooks, k))
 		} else if err := a.removeWebhook(&command.RemoveWebhook{Webhook: then.Id}); err != nil {
 			return err
 		}
-		return m.flushWrites(&a.tx)
+		return m.flushWrites(&a.Tx)
 	})
 }
 
 // mergeProviders keeps the identity providers whose issuer and client are unchanged.
 func (m *restoreMerger) mergeProviders() error {
-	return m.eachRestoredRow(providers, func(k, v []byte) error {
+	return m.eachRestoredRow(table.Providers, func(k, v []byte) error {
 		then := &command.Provider{}
 		if err := proto.Unmarshal(v, then); err != nil {
-			return corruptRowError(providers, k, err)
+			return db.CorruptRowError(table.Providers, k, err)
 		}
 		a := m.newApplier(then.Tenant)
-		if now, err := load[command.Provider](m.newestRows, providers, k); err == nil && now.Issuer == then.Issuer && now.Client == then.Client {
+		if now, err := db.Load[command.Provider](m.newestRows, table.Providers, k); err == nil && now.Issuer == then.Issuer && now.Client == then.Client {
 			if !proto.Equal(then, now) {
 				m.report.add(providerKept, then.Tenant,
 					"", fmt.Sprintf("The identity provider %q keeps its newest secret, CA and mapping of groups to roles.", now.Issuer))
 			}
-			a.put(providers, k, m.newestRows.get(providers, k))
+			a.Put(table.Providers, k, m.newestRows.Get(table.Providers, k))
 		} else {
 			m.report.add(providerGone, then.Tenant, "",
 				fmt.Sprintf("The identity provider %q was removed or replaced later, so the tenant has none. Set it again.", then.Issuer))
-			a.del(providers, k)
+			a.Del(table.Providers, k)
 		}
-		return m.flushWrites(&a.tx)
+		return m.flushWrites(&a.Tx)
 	})
 }

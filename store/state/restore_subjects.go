@@ -9,26 +9,28 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // mergeSubjects repeats the erasures that happened after the restore time, and gives the remaining subjects
 // what must stay as it is today.
 func (m *restoreMerger) mergeSubjects() error {
 	newest := subjectFields(command.OnRestore_NEWEST)
-	return m.eachRestoredRow(subjects, func(k, v []byte) error {
+	return m.eachRestoredRow(table.Subjects, func(k, v []byte) error {
 		u := &command.Subject{}
 		if err := proto.Unmarshal(v, u); err != nil {
-			return corruptRowError(subjects, k, err)
+			return db.CorruptRowError(table.Subjects, k, err)
 		}
 		a := m.newApplier(u.Tenant)
-		is, err := load[command.Subject](a, subjects, k)
+		is, err := db.Load[command.Subject](a, table.Subjects, k)
 		if err != nil {
 			return err
 		}
 		if is.ErasedNs != 0 { // possibly erased just now, along with a linked subject
-			return errors.Join(m.copyErasureTime(a, k), m.flushWrites(&a.tx))
+			return errors.Join(m.copyErasureTime(a, k), m.flushWrites(&a.Tx))
 		}
-		now, err := load[command.Subject](m.newestRows, subjects, k)
+		now, err := db.Load[command.Subject](m.newestRows, table.Subjects, k)
 		switch {
 		case err == nil && now.ErasedNs == 0:
 			err = errors.Join(m.takeNewestFields(a, u, now, newest), m.mergeRelationship(a, u, now))
@@ -43,7 +45,7 @@ func (m *restoreMerger) mergeSubjects() error {
 		if err == nil && now.GetErasedNs() != 0 {
 			err = m.copyErasureTime(a, k)
 		}
-		return errors.Join(err, m.flushWrites(&a.tx))
+		return errors.Join(err, m.flushWrites(&a.Tx))
 	})
 }
 
@@ -81,7 +83,7 @@ func (m *restoreMerger) takeNewestFields(a *applier, u, now *command.Subject, na
 	if !changed {
 		return nil
 	}
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 // mergeRelationship keeps the newest relationship, because the bank will not report it again.
@@ -97,19 +99,19 @@ func (m *restoreMerger) mergeRelationship(a *applier, u, now *command.Subject) e
 // copyErasureTime gives a subject that was erased again the time and the entry of its real erasure, on which
 // its certificate depends.
 func (m *restoreMerger) copyErasureTime(a *applier, k []byte) error {
-	u, err1 := load[command.Subject](a, subjects, k)
-	now, err2 := loadOptional[command.Subject](m.newestRows, subjects, k)
+	u, err1 := db.Load[command.Subject](a, table.Subjects, k)
+	now, err2 := db.LoadOptional[command.Subject](m.newestRows, table.Subjects, k)
 	if err := errors.Join(err1, err2); err != nil || now.GetErasedNs() == 0 || u.ErasedNs == now.ErasedNs && u.ErasedIndex == now.ErasedIndex {
 		return err
 	}
 	u.ErasedNs, u.ErasedIndex = now.ErasedNs, now.ErasedIndex
-	return a.store(subjects, k, u)
+	return a.Store(table.Subjects, k, u)
 }
 
 // mergeOpenings copies the openings of audit events for the subjects that exist and are not erased.
 func (m *restoreMerger) mergeOpenings() error {
-	return m.copyNewestRows(openings, func(k []byte) bool {
-		u, err := load[command.Subject](m.rows, subjects, key(splitKey(k, 3)[:2]...))
+	return m.copyNewestRows(table.Openings, func(k []byte) bool {
+		u, err := db.Load[command.Subject](m.rows, table.Subjects, table.Key(table.SplitKey(k, 3)[:2]...))
 		return err == nil && u.ErasedNs == 0
 	})
 }

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceRetention is the version from which expired data is deleted. Nothing is deleted until a tenant sets
@@ -41,8 +43,8 @@ func shortestPeriod(p *command.Periods) uint32 {
 }
 
 // loadRetention returns a tenant's retention settings. A tenant without periods keeps everything.
-func loadRetention(r reader, tenant string) (*command.Retention, error) {
-	is, err := load[command.Retention](r, retentions, key(tenant))
+func loadRetention(r db.Reader, tenant string) (*command.Retention, error) {
+	is, err := db.Load[command.Retention](r, table.Retentions, table.Key(tenant))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Retention{}, nil
 	}
@@ -61,7 +63,7 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 		if r.Next == nil {
 			return refuse(NoProposal)
 		}
-		a.del(deadlines, periodsDeadlineKey(a.Tenant, r))
+		a.Del(table.Deadlines, periodsDeadlineKey(a.Tenant, r))
 		clearProposal(r)
 	case !areValidPeriods(p.Periods):
 		return refuse(Malformed)
@@ -76,11 +78,11 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 			return err
 		}
 		r.ApprovedBy, r.FromNs = a.Actor, a.monotonicTime()+int64(ShorteningDelay)
-		a.put(deadlines, periodsDeadlineKey(a.Tenant, r), nil)
+		a.Put(table.Deadlines, periodsDeadlineKey(a.Tenant, r), nil)
 	default:
 		return a.proposePeriods(r, p.Periods, nil)
 	}
-	return a.store(retentions, key(a.Tenant), r)
+	return a.Store(table.Retentions, table.Key(a.Tenant), r)
 }
 
 // loadOwnRetention returns the retention settings of the command's tenant.
@@ -107,7 +109,7 @@ func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo 
 	if was != nil && !extendsAnyPeriod(was, p) {
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.deriveEventID(0), r))
 	}
-	return a.store(retentions, key(a.Tenant), r)
+	return a.Store(table.Retentions, table.Key(a.Tenant), r)
 }
 
 func periodsDeadlineKey(tenant string, r *command.Retention) []byte {
@@ -126,7 +128,7 @@ func (a *applier) activateShorterPeriods(tenant, event string) error {
 	}
 	e := a.activatePeriods(tenant, event, r)
 	r.Looked = ""
-	if err := a.store(retentions, key(tenant), r); err != nil {
+	if err := a.Store(table.Retentions, table.Key(tenant), r); err != nil {
 		return err
 	}
 	_, err = a.appendEvent(tenant, e)
@@ -168,16 +170,16 @@ func longerPeriods(p, q *command.Periods) *command.Periods {
 func (v *View) Retention(tenant string) (*command.Retention, error) { return loadRetention(v, tenant) }
 
 func (c *checker) checkRetention(tenant string) error {
-	return c.eachRow(retentions, key(tenant), func(k, b []byte) error {
+	return c.eachRow(table.Retentions, table.Key(tenant), func(k, b []byte) error {
 		r := &command.Retention{}
 		if string(k) != tenant { // another tenant whose id has this one as a prefix
 			return nil
 		}
-		if ok, err := c.decode(retentions, k, b, r); !ok {
+		if ok, err := c.decode(table.Retentions, k, b, r); !ok {
 			return err
 		}
 		ok := (r.Periods == nil || areValidPeriods(r.Periods)) && (r.Next == nil || areValidPeriods(r.Next)) &&
-			(r.FromNs != 0) == (c.get(deadlines, periodsDeadlineKey(tenant, r)) != nil)
-		return c.expect(ok, "retention", describeRow(retentions, k), "the retention periods are invalid, or their activation deadline does not match")
+			(r.FromNs != 0) == (c.Get(table.Deadlines, periodsDeadlineKey(tenant, r)) != nil)
+		return c.expect(ok, "retention", table.DescribeRow(table.Retentions, k), "the retention periods are invalid, or their activation deadline does not match")
 	})
 }

@@ -6,6 +6,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // deadlineDiscard is the kind of deadline that deletes the pictures which a tenant does not keep after a decision.
@@ -29,8 +31,8 @@ func awaitsDiscard(s *command.Session) bool {
 
 // scheduleDiscard leaves the deletion to a TICK, which checks for holds and writes the audit event.
 func (a *applier) scheduleDiscard(s *command.Session) {
-	if awaitsDiscard(s) && a.get(deadlines, discardDeadlineKey(s)) == nil {
-		a.put(deadlines, discardDeadlineKey(s), nil)
+	if awaitsDiscard(s) && a.Get(table.Deadlines, discardDeadlineKey(s)) == nil {
+		a.Put(table.Deadlines, discardDeadlineKey(s), nil)
 	}
 }
 
@@ -46,7 +48,7 @@ func (a *applier) discardEvidence(s *command.Session, e *command.Event) error {
 		return true
 	}
 	s.Evidence = slices.DeleteFunc(s.Evidence, discard)
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Relationship states, as reported by the bank.
@@ -33,15 +35,15 @@ func retentionDeadlineKey(ns int64, tenant, subject string) []byte {
 
 // reverseScanner is a scanner that can also scan backwards.
 type reverseScanner interface {
-	scanner
-	scanReverse(t table, prefix, to []byte, do func(k, v []byte) bool)
+	db.Scanner
+	ScanReverse(t table.Table, prefix, to []byte, do func(k, v []byte) bool)
 }
 
 // eachRecentID calls do for up to maxRecentIDs ids under a key, newest first. Ids sort by time. An id that do
 // skips does not count towards the limit.
-func eachRecentID(r reverseScanner, t table, under []byte, do func(id string) (skipped, more bool)) {
+func eachRecentID(r reverseScanner, t table.Table, under []byte, do func(id string) (skipped, more bool)) {
 	n, prefix := 0, append(under[:len(under):len(under)], 0)
-	r.scanReverse(t, prefix, append(under[:len(under):len(under)], 1), func(k, _ []byte) bool {
+	r.ScanReverse(t, prefix, append(under[:len(under):len(under)], 1), func(k, _ []byte) bool {
 		skipped, more := do(string(k[len(prefix):]))
 		if !skipped {
 			n++
@@ -66,7 +68,7 @@ type DeletionDates struct {
 // the last session if that is later or the bank has reported no relationship.
 func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now int64) (g DeletionDates, err error) {
 	if u.Person != "" {
-		if u, err = load[command.Subject](r, subjects, key(u.Tenant, u.Person)); err != nil {
+		if u, err = db.Load[command.Subject](r, table.Subjects, table.Key(u.Tenant, u.Person)); err != nil {
 			return g, err
 		}
 	}
@@ -78,9 +80,9 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 		g.EndedNs = u.RelationshipNs
 	}
 	sessionsOf := func(subject string) {
-		eachRecentID(r, sessionsBySubject, key(u.Tenant, subject), func(id string) (skipped, more bool) {
+		eachRecentID(r, table.SessionsBySubject, table.Key(u.Tenant, subject), func(id string) (skipped, more bool) {
 			var s *command.Session
-			if s, err = load[command.Session](r, sessions, key(u.Tenant, id)); err != nil || !extendsRetention(s, u) {
+			if s, err = db.Load[command.Session](r, table.Sessions, table.Key(u.Tenant, id)); err != nil || !extendsRetention(s, u) {
 				return true, err == nil
 			}
 			if ns := retainedFrom(s); ns != 0 {
@@ -98,7 +100,7 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 		})
 	}
 	sessionsOf(u.Id)
-	eachRecentID(r, links, key(u.Tenant, u.Id), func(subject string) (skipped, more bool) { sessionsOf(subject); return false, err == nil })
+	eachRecentID(r, table.Links, table.Key(u.Tenant, u.Id), func(subject string) (skipped, more bool) { sessionsOf(subject); return false, err == nil })
 	return DatesAfter(max(g.EndedNs, createdNs), p), err
 }
 
@@ -115,9 +117,9 @@ func DatesAfter(ns int64, p *command.Periods) DeletionDates {
 
 // applyRetention deletes a subject's expired data, and sets a new deadline for the rest.
 func (a *applier) applyRetention(row []byte, tenant, id string) error {
-	u, err := load[command.Subject](a, subjects, key(tenant, id))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(tenant, id))
 	if errors.Is(err, ErrNotFound) || err == nil && u.ErasedNs != 0 {
-		a.del(deadlines, row)
+		a.Del(table.Deadlines, row)
 		return nil
 	}
 	if err != nil {
@@ -125,7 +127,7 @@ func (a *applier) applyRetention(row []byte, tenant, id string) error {
 	}
 	r, err := loadRetention(a, tenant)
 	if err != nil || r.Periods == nil {
-		a.del(deadlines, row)
+		a.Del(table.Deadlines, row)
 		return err
 	}
 	now := a.ProposedAtNs
@@ -139,7 +141,7 @@ func (a *applier) applyRetention(row []byte, tenant, id string) error {
 		next = now + int64(steadyClockPeriod)
 	case g.EndedNs == 0 || isPersonHeld(a, u) || isHeldWithVictim(a, u):
 	case g.ResultsNs <= now && !a.hasAnyHold(u):
-		a.del(deadlines, row)
+		a.Del(table.Deadlines, row)
 		return a.eraseExpiredPerson(u, g)
 	default:
 		if min(g.PicturesNs, g.RecordingsNs, g.TemplatesNs) <= now {
@@ -153,8 +155,8 @@ func (a *applier) applyRetention(row []byte, tenant, id string) error {
 			}
 		}
 	}
-	a.del(deadlines, row)
-	a.put(deadlines, retentionDeadlineKey(next, tenant, id), nil)
+	a.Del(table.Deadlines, row)
+	a.Put(table.Deadlines, retentionDeadlineKey(next, tenant, id), nil)
 	return nil
 }
 
@@ -179,7 +181,7 @@ func (a *applier) expiryEvent(what audit.Action, kind, id string, u *command.Sub
 // pruneSessions deletes the expired pictures and templates of a subject's sessions. If the entry's row budget
 // runs out, it stores a cursor in the deadline row.
 func (a *applier) pruneSessions(row []byte, u *command.Subject, g DeletionDates) (more bool, err error) {
-	ids, more := a.keySuffixes(sessionsBySubject, append(key(u.Tenant, u.Id), 0), string(a.get(deadlines, row)), a.rowBudget/rowsPerSession)
+	ids, more := a.keySuffixes(table.SessionsBySubject, append(table.Key(u.Tenant, u.Id), 0), string(a.Get(table.Deadlines, row)), a.rowBudget/rowsPerSession)
 	for _, id := range ids {
 		a.rowBudget -= rowsPerSession
 		if isSessionHeld(a, u, id) {
@@ -190,15 +192,15 @@ func (a *applier) pruneSessions(row []byte, u *command.Subject, g DeletionDates)
 		}
 	}
 	if more && len(ids) > 0 {
-		a.put(deadlines, row, []byte(ids[len(ids)-1]))
+		a.Put(table.Deadlines, row, []byte(ids[len(ids)-1]))
 	}
 	return more, nil
 }
 
 func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) error {
-	s, err := load[command.Session](a, sessions, key(u.Tenant, id))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(u.Tenant, id))
 	if err != nil {
-		return corruptRowError(sessions, key(u.Tenant, id), err)
+		return db.CorruptRowError(table.Sessions, table.Key(u.Tenant, id), err)
 	}
 	var pictures, recordings, faces int
 	if g.RecordingsNs <= a.ProposedAtNs {
@@ -212,7 +214,7 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 			return err
 		}
 	}
-	if g.TemplatesNs <= a.ProposedAtNs && a.get(templates, key(u.Tenant, id)) != nil {
+	if g.TemplatesNs <= a.ProposedAtNs && a.Get(table.Templates, table.Key(u.Tenant, id)) != nil {
 		faces = 1
 		if err := errors.Join(a.unenrolFace(u.Tenant, id), a.forgetImpostor(u)); err != nil {
 			return err
@@ -237,7 +239,7 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 func (a *applier) deletePictures(s *command.Session) (n int, err error) {
 	all := slices.DeleteFunc(slices.Clone(s.Evidence), IsRecording)
 	s.Evidence = slices.DeleteFunc(s.Evidence, func(e *command.Evidence) bool { return !IsRecording(e) })
-	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err == nil && len(c.Earlier) > 0 {
 		all = append(all, c.Earlier...)
 		c.Earlier = nil
@@ -258,12 +260,12 @@ func (a *applier) deletePictures(s *command.Session) (n int, err error) {
 // expire. It handles a bounded number per entry, in order of creation.
 func (a *applier) scheduleRetention() error {
 	var all []string
-	a.scan(retentions, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
+	a.Scan(table.Retentions, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	for _, tenant := range all {
 		if isImporting(a, tenant) {
 			continue
 		}
-		if err := a.runTask(task{retentions, key(tenant)}, func() error { return a.scheduleTenantRetention(tenant) }); err != nil {
+		if err := a.runTask(task{table.Retentions, table.Key(tenant)}, func() error { return a.scheduleTenantRetention(tenant) }); err != nil {
 			return err
 		}
 	}
@@ -278,7 +280,7 @@ func (a *applier) scheduleTenantRetention(tenant string) error {
 	before, n := r.Looked, 0
 	err = eachRetentionCandidate(a, tenant, r, a.ProposedAtNs, func(u *command.Subject) bool {
 		if u.ErasedNs == 0 && IsPerson(u) {
-			a.put(deadlines, retentionDeadlineKey(a.ProposedAtNs, tenant, u.Id), nil)
+			a.Put(table.Deadlines, retentionDeadlineKey(a.ProposedAtNs, tenant, u.Id), nil)
 		}
 		r.Looked = u.Id
 		n++
@@ -287,35 +289,35 @@ func (a *applier) scheduleTenantRetention(tenant string) error {
 	if err != nil || r.Looked == before {
 		return err
 	}
-	return a.store(retentions, key(tenant), r)
+	return a.Store(table.Retentions, table.Key(tenant), r)
 }
 
 // eachRetentionCandidate calls do for the subjects of a tenant that have no deadline yet and are old enough
 // for data to expire at time ns. An import may have brought old data with a young subject.
-func eachRetentionCandidate(r scanner, tenant string, is *command.Retention, ns int64, do func(*command.Subject) bool) (err error) {
+func eachRetentionCandidate(r db.Scanner, tenant string, is *command.Retention, ns int64, do func(*command.Subject) bool) (err error) {
 	if is.Periods == nil {
 		return nil
 	}
-	t, err := loadOptional[command.Tenant](r, tenants, key(tenant))
+	t, err := db.LoadOptional[command.Tenant](r, table.Tenants, table.Key(tenant))
 	if err != nil {
 		return err
 	}
-	from := key(tenant, is.Looked)
+	from := table.Key(tenant, is.Looked)
 	if is.Looked != "" {
 		from = append(from, 0)
 	}
-	r.scan(subjects, tenantPrefix(tenant), from, func(k, _ []byte) bool {
+	r.Scan(table.Subjects, table.TenantPrefix(tenant), from, func(k, _ []byte) bool {
 		var u *command.Subject
-		u, err = load[command.Subject](r, subjects, k)
+		u, err = db.Load[command.Subject](r, table.Subjects, k)
 		return err == nil && (addMonths(u.CreatedNs, shortestPeriod(is.Periods)) <= ns || u.CreatedNs <= t.GetArchivedNs()) && do(u)
 	})
 	return err
 }
 
 // hasRetentionCandidate reports whether scheduleRetention has work to do at time ns.
-func hasRetentionCandidate(r scanner, ns int64) (is bool) {
-	r.scan(retentions, nil, nil, func(k, _ []byte) bool {
-		if t, err := load[command.Retention](r, retentions, k); err == nil && !(task{retentions, k}).isParked(r, ns) && !isImporting(r, string(k)) {
+func hasRetentionCandidate(r db.Scanner, ns int64) (is bool) {
+	r.Scan(table.Retentions, nil, nil, func(k, _ []byte) bool {
+		if t, err := db.Load[command.Retention](r, table.Retentions, k); err == nil && !(task{table.Retentions, k}).isParked(r, ns) && !isImporting(r, string(k)) {
 			err = eachRetentionCandidate(r, string(k), t, ns, func(*command.Subject) bool { is = true; return false })
 			is = is && err == nil
 		}

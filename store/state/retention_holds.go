@@ -6,6 +6,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxHolds limits the legal holds per person. Beyond that, a hold on the whole person is the better choice.
@@ -19,35 +21,35 @@ const sinceSteadyHolds = 5
 
 // hasAnyHold reports whether a person or any of their sessions is under a legal hold.
 func (a *applier) hasAnyHold(u *command.Subject) (held bool) {
-	a.scan(holds, append(key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
-		held = a.get(holds, k) != nil
+	a.Scan(table.Holds, append(table.Key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
+		held = a.Get(table.Holds, k) != nil
 		return !held
 	})
 	return held || isHeldWithVictim(a, u)
 }
 
 // isPersonHeld reports whether a hold covers the whole person, not just some sessions.
-func isPersonHeld(r reader, u *command.Subject) bool {
-	return r.get(holds, key(u.Tenant, personID(u), personID(u))) != nil
+func isPersonHeld(r db.Reader, u *command.Subject) bool {
+	return r.Get(table.Holds, table.Key(u.Tenant, personID(u), personID(u))) != nil
 }
 
 // isSessionHeld reports whether a hold covers a session, directly or through its person.
-func isSessionHeld(r reader, u *command.Subject, session string) bool {
-	return isPersonHeld(r, u) || r.get(holds, key(u.Tenant, personID(u), session)) != nil
+func isSessionHeld(r db.Reader, u *command.Subject, session string) bool {
+	return isPersonHeld(r, u) || r.Get(table.Holds, table.Key(u.Tenant, personID(u), session)) != nil
 }
 
 // resolveHoldTarget takes a subject or session id. It returns the subject, and the object that a hold on the
 // id applies to: the session, or the person's first subject.
-func resolveHoldTarget(r reader, tenant, id string) (u *command.Subject, object string, err error) {
+func resolveHoldTarget(r db.Reader, tenant, id string) (u *command.Subject, object string, err error) {
 	object, subject := id, id
-	s, err := load[command.Session](r, sessions, key(tenant, id))
+	s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 	switch {
 	case err == nil:
 		subject = s.Subject
 	case !errors.Is(err, ErrNotFound):
 		return nil, "", err
 	}
-	if u, err = load[command.Subject](r, subjects, key(tenant, subject)); err == nil && s == nil {
+	if u, err = db.Load[command.Subject](r, table.Subjects, table.Key(tenant, subject)); err == nil && s == nil {
 		object = personID(u)
 	}
 	return u, object, err
@@ -74,18 +76,18 @@ func (a *applier) setHold(p *command.SetHold) error {
 	case t.Test == LoadTestTenant || h.UntilNs != 0 && h.UntilNs <= now:
 		return refuse(Malformed)
 	}
-	k := key(a.Tenant, personID(u), object)
-	if was, err := load[command.Hold](a, holds, k); err == nil {
+	k := table.Key(a.Tenant, personID(u), object)
+	if was, err := db.Load[command.Hold](a, table.Holds, k); err == nil {
 		a.cancelHoldDeadline(was)
-	} else if _, more := a.keySuffixes(holds, append(key(a.Tenant, personID(u)), 0), "", MaxHolds-1); more {
+	} else if _, more := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, personID(u)), 0), "", MaxHolds-1); more {
 		return refuse(TooManyHolds)
 	}
 	h.Tenant, h.Object, h.Subject, h.By, h.CreatedNs = a.Tenant, object, u.Id, a.Actor, a.ProposedAtNs
 	if h.UntilNs != 0 {
-		a.put(deadlines, holdDeadlineKey(h), nil)
+		a.Put(table.Deadlines, holdDeadlineKey(h), nil)
 	}
 	a.answer.Id = object
-	return a.store(holds, k, h)
+	return a.Store(table.Holds, k, h)
 }
 
 func holdDeadlineKey(h *command.Hold) []byte {
@@ -94,7 +96,7 @@ func holdDeadlineKey(h *command.Hold) []byte {
 
 func (a *applier) cancelHoldDeadline(h *command.Hold) {
 	if h.UntilNs != 0 {
-		a.del(deadlines, holdDeadlineKey(h))
+		a.Del(table.Deadlines, holdDeadlineKey(h))
 	}
 }
 
@@ -106,7 +108,7 @@ func (a *applier) clearHold(p *command.ClearHold) error {
 	if err != nil {
 		return err
 	}
-	h, err := load[command.Hold](a, holds, key(a.Tenant, personID(u), object))
+	h, err := db.Load[command.Hold](a, table.Holds, table.Key(a.Tenant, personID(u), object))
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoHold)
 	}
@@ -122,11 +124,11 @@ func (a *applier) clearHold(p *command.ClearHold) error {
 func (a *applier) expireHold(tenant, object, event string) error {
 	u, object, err := resolveHoldTarget(a, tenant, object)
 	if err != nil {
-		return corruptRowError(holds, key(tenant, object), err)
+		return db.CorruptRowError(table.Holds, table.Key(tenant, object), err)
 	}
-	h, err := load[command.Hold](a, holds, key(tenant, personID(u), object))
+	h, err := db.Load[command.Hold](a, table.Holds, table.Key(tenant, personID(u), object))
 	if err != nil {
-		return corruptRowError(holds, key(tenant, object), err)
+		return db.CorruptRowError(table.Holds, table.Key(tenant, object), err)
 	}
 	if err := a.logHoldEnd(u, object, event, "time_over"); err != nil {
 		return err
@@ -147,25 +149,25 @@ func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) e
 
 // liftHold removes a hold and reschedules the deletions that it has blocked.
 func (a *applier) liftHold(u *command.Subject, h *command.Hold) error {
-	a.del(holds, key(u.Tenant, personID(u), h.Object))
-	if a.corrected {
+	a.Del(table.Holds, table.Key(u.Tenant, personID(u), h.Object))
+	if a.Corrected {
 		return errors.Join(a.rescheduleDeletions(u), a.rescheduleImpostors(u))
 	}
 	// Version 4 skips whatever exceeds the entry's row budget.
 	return a.eachLinkedSubject(u, func(subject string) error {
-		a.put(deadlines, retentionDeadlineKey(a.ProposedAtNs, u.Tenant, subject), nil)
-		ids, _ := a.keySuffixes(sessionsBySubject, append(key(u.Tenant, subject), 0), "", a.rowBudget/rowsPerSession)
+		a.Put(table.Deadlines, retentionDeadlineKey(a.ProposedAtNs, u.Tenant, subject), nil)
+		ids, _ := a.keySuffixes(table.SessionsBySubject, append(table.Key(u.Tenant, subject), 0), "", a.rowBudget/rowsPerSession)
 		for _, id := range ids {
 			a.rowBudget -= rowsPerSession
-			s, err := load[command.Session](a, sessions, key(u.Tenant, id))
+			s, err := db.Load[command.Session](a, table.Sessions, table.Key(u.Tenant, id))
 			if err != nil {
-				return corruptRowError(sessions, key(u.Tenant, id), err)
+				return db.CorruptRowError(table.Sessions, table.Key(u.Tenant, id), err)
 			}
 			if s.State == Expired && len(s.Evidence) > 0 {
-				a.put(deadlines, purgeDeadlineKey(s), nil)
+				a.Put(table.Deadlines, purgeDeadlineKey(s), nil)
 			}
-			if t, err := load[command.Template](a, templates, key(u.Tenant, id)); err == nil && enrolmentTable(t.Enrolled) == applicants {
-				a.put(deadlines, faceDeadlineKey(u.Tenant, t), nil)
+			if t, err := db.Load[command.Template](a, table.Templates, table.Key(u.Tenant, id)); err == nil && enrolmentTable(t.Enrolled) == table.Applicants {
+				a.Put(table.Deadlines, faceDeadlineKey(u.Tenant, t), nil)
 			}
 		}
 		return nil
@@ -174,7 +176,7 @@ func (a *applier) liftHold(u *command.Subject, h *command.Hold) error {
 
 // eachLinkedSubject calls do for each subject of a person, within the entry's row budget.
 func (a *applier) eachLinkedSubject(u *command.Subject, do func(subject string) error) error {
-	others, _ := a.keySuffixes(links, append(key(u.Tenant, personID(u)), 0), "", a.rowBudget/rowsPerSession)
+	others, _ := a.keySuffixes(table.Links, append(table.Key(u.Tenant, personID(u)), 0), "", a.rowBudget/rowsPerSession)
 	for _, subject := range append([]string{personID(u)}, others...) {
 		if err := do(subject); err != nil {
 			return err
@@ -185,20 +187,20 @@ func (a *applier) eachLinkedSubject(u *command.Subject, do func(subject string) 
 
 // moveHolds transfers the holds of a subject to the person it has been linked to.
 func (a *applier) moveHolds(subject, person string) error {
-	ids, _ := a.keySuffixes(holds, append(key(a.Tenant, subject), 0), "", MaxHolds)
+	ids, _ := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, subject), 0), "", MaxHolds)
 	for _, id := range ids {
-		from := key(a.Tenant, subject, id)
-		h, err := load[command.Hold](a, holds, from)
+		from := table.Key(a.Tenant, subject, id)
+		h, err := db.Load[command.Hold](a, table.Holds, from)
 		if err != nil {
 			return err
 		}
-		a.del(holds, from)
+		a.Del(table.Holds, from)
 		a.cancelHoldDeadline(h)
 		if id == subject {
 			h.Object = person
 		}
-		to := key(a.Tenant, person, h.Object)
-		switch was, err := load[command.Hold](a, holds, to); {
+		to := table.Key(a.Tenant, person, h.Object)
+		switch was, err := db.Load[command.Hold](a, table.Holds, to); {
 		case errors.Is(err, ErrNotFound):
 		case err != nil:
 			return err
@@ -208,9 +210,9 @@ func (a *applier) moveHolds(subject, person string) error {
 			a.cancelHoldDeadline(was)
 		}
 		if h.UntilNs != 0 {
-			a.put(deadlines, holdDeadlineKey(h), nil)
+			a.Put(table.Deadlines, holdDeadlineKey(h), nil)
 		}
-		if err := a.store(holds, to, h); err != nil {
+		if err := a.Store(table.Holds, to, h); err != nil {
 			return err
 		}
 	}
@@ -219,9 +221,9 @@ func (a *applier) moveHolds(subject, person string) error {
 
 // splitHolds gives a subject that has left a person the holds on its sessions, and a copy of the hold on the person.
 func (a *applier) splitHolds(person, subject string) error {
-	ids, _ := a.keySuffixes(holds, append(key(a.Tenant, person), 0), "", math.MaxInt)
+	ids, _ := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, person), 0), "", math.MaxInt)
 	for _, id := range ids {
-		h, err := load[command.Hold](a, holds, key(a.Tenant, person, id))
+		h, err := db.Load[command.Hold](a, table.Holds, table.Key(a.Tenant, person, id))
 		switch {
 		case err != nil:
 			return err
@@ -233,18 +235,18 @@ func (a *applier) splitHolds(person, subject string) error {
 				h, other = other, h
 				other.Object = subject
 			}
-			if err := a.store(holds, key(a.Tenant, person, person), h); err != nil {
+			if err := a.Store(table.Holds, table.Key(a.Tenant, person, person), h); err != nil {
 				return err
 			}
 			if h = other; h.UntilNs != 0 {
-				a.put(deadlines, holdDeadlineKey(h), nil)
+				a.Put(table.Deadlines, holdDeadlineKey(h), nil)
 			}
 		case h.Subject == subject:
-			a.del(holds, key(a.Tenant, person, id))
+			a.Del(table.Holds, table.Key(a.Tenant, person, id))
 		default:
 			continue
 		}
-		if err := a.store(holds, key(a.Tenant, subject, h.Object), h); err != nil {
+		if err := a.Store(table.Holds, table.Key(a.Tenant, subject, h.Object), h); err != nil {
 			return err
 		}
 	}
@@ -254,17 +256,17 @@ func (a *applier) splitHolds(person, subject string) error {
 // Holds returns up to limit holds of a tenant, starting after the hold on the person or session after. It
 // returns ErrNotFound if that id is unknown.
 func (v *View) Holds(tenant, after string, limit int) (all []*command.Hold, err error) {
-	from := tenantPrefix(tenant)
+	from := table.TenantPrefix(tenant)
 	if after != "" {
 		u, object, err := resolveHoldTarget(v, tenant, after)
 		if err != nil {
 			return nil, err
 		}
-		from = append(key(tenant, personID(u), object), 0)
+		from = append(table.Key(tenant, personID(u), object), 0)
 	}
-	v.scan(holds, tenantPrefix(tenant), from, func(k, _ []byte) bool {
+	v.Scan(table.Holds, table.TenantPrefix(tenant), from, func(k, _ []byte) bool {
 		var h *command.Hold
-		if h, err = load[command.Hold](v, holds, k); err == nil {
+		if h, err = db.Load[command.Hold](v, table.Holds, k); err == nil {
 			all = append(all, h)
 		}
 		return err == nil && len(all) < limit
@@ -279,22 +281,22 @@ func (v *View) Hold(tenant, id string) (*command.Hold, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := load[command.Hold](v, holds, key(tenant, personID(u), object))
+	h, err := db.Load[command.Hold](v, table.Holds, table.Key(tenant, personID(u), object))
 	if errors.Is(err, ErrNotFound) {
-		h, err = load[command.Hold](v, holds, key(tenant, personID(u), personID(u)))
+		h, err = db.Load[command.Hold](v, table.Holds, table.Key(tenant, personID(u), personID(u)))
 	}
 	return h, err
 }
 
 func (c *checker) checkHolds(tenant string) error {
-	return c.eachRow(holds, tenantPrefix(tenant), func(k, b []byte) error {
+	return c.eachRow(table.Holds, table.TenantPrefix(tenant), func(k, b []byte) error {
 		h := &command.Hold{}
-		if ok, err := c.decode(holds, k, b, h); !ok {
+		if ok, err := c.decode(table.Holds, k, b, h); !ok {
 			return err
 		}
 		u, object, err := resolveHoldTarget(c, tenant, h.Object)
-		ok := err == nil && u.ErasedNs == 0 && string(key(h.Tenant, personID(u), object)) == string(k) &&
-			(h.UntilNs == 0 || c.get(deadlines, holdDeadlineKey(h)) != nil)
-		return c.expect(ok, "hold", describeRow(holds, k), "the hold's subject is missing or erased, or the hold has no expiry deadline")
+		ok := err == nil && u.ErasedNs == 0 && string(table.Key(h.Tenant, personID(u), object)) == string(k) &&
+			(h.UntilNs == 0 || c.Get(table.Deadlines, holdDeadlineKey(h)) != nil)
+		return c.expect(ok, "hold", table.DescribeRow(table.Holds, k), "the hold's subject is missing or erased, or the hold has no expiry deadline")
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // deadlineReschedule is the kind of deadline that restores the deadlines of a person's data after a hold or
@@ -27,19 +29,19 @@ func (a *applier) rescheduleDeletions(u *command.Subject) error {
 func (a *applier) resumeRescheduling(tenant, person string, cursor []byte) error {
 	row, subject, after := rescheduleDeadlineKey(tenant, person), person, ""
 	if len(cursor) > 0 {
-		parts := splitKey(cursor, 2)
+		parts := table.SplitKey(cursor, 2)
 		subject, after = parts[0], parts[1]
 	}
 	for a.rowBudget >= rowsPerSession {
-		if a.get(subjects, key(tenant, subject)) != nil { // a load test's subject may be deleted already
-			a.put(deadlines, retentionDeadlineKey(a.ProposedAtNs, tenant, subject), nil)
+		if a.Get(table.Subjects, table.Key(tenant, subject)) != nil { // a load test's subject may be deleted already
+			a.Put(table.Deadlines, retentionDeadlineKey(a.ProposedAtNs, tenant, subject), nil)
 		}
-		ids, more := a.keySuffixes(sessionsBySubject, append(key(tenant, subject), 0), after, a.rowBudget/rowsPerSession)
+		ids, more := a.keySuffixes(table.SessionsBySubject, append(table.Key(tenant, subject), 0), after, a.rowBudget/rowsPerSession)
 		a.rowBudget -= rowsPerSession * max(1, len(ids))
 		for _, id := range ids {
-			s, err := load[command.Session](a, sessions, key(tenant, id))
+			s, err := db.Load[command.Session](a, table.Sessions, table.Key(tenant, id))
 			if err != nil {
-				return corruptRowError(sessions, key(tenant, id), err)
+				return db.CorruptRowError(table.Sessions, table.Key(tenant, id), err)
 			}
 			if err := a.restoreDeadlines(s); err != nil {
 				return err
@@ -52,16 +54,16 @@ func (a *applier) resumeRescheduling(tenant, person string, cursor []byte) error
 		if subject == person {
 			subject = ""
 		}
-		next, _ := a.keySuffixes(links, append(key(tenant, person), 0), subject, 1)
+		next, _ := a.keySuffixes(table.Links, append(table.Key(tenant, person), 0), subject, 1)
 		if len(next) == 0 {
-			if a.get(deadlines, row) != nil {
-				a.del(deadlines, row)
+			if a.Get(table.Deadlines, row) != nil {
+				a.Del(table.Deadlines, row)
 			}
 			return nil
 		}
 		subject, after = next[0], ""
 	}
-	a.put(deadlines, row, key(subject, after))
+	a.Put(table.Deadlines, row, table.Key(subject, after))
 	return nil
 }
 
@@ -69,19 +71,19 @@ func (a *applier) resumeRescheduling(tenant, person string, cursor []byte) error
 // drops them if they fall due while the data must be kept.
 func (a *applier) restoreDeadlines(s *command.Session) error {
 	renew := func(row []byte) {
-		if a.get(deadlines, row) == nil {
-			a.put(deadlines, row, nil)
+		if a.Get(table.Deadlines, row) == nil {
+			a.Put(table.Deadlines, row, nil)
 		}
 	}
 	if s.State == Expired && len(s.Evidence) > 0 {
 		renew(purgeDeadlineKey(s))
 	}
 	a.scheduleDiscard(s)
-	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
+	t, err := db.Load[command.Template](a, table.Templates, table.Key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
-	if err == nil && enrolmentTable(t.Enrolled) == applicants {
+	if err == nil && enrolmentTable(t.Enrolled) == table.Applicants {
 		renew(faceDeadlineKey(s.Tenant, t))
 	}
 	return err
@@ -89,7 +91,7 @@ func (a *applier) restoreDeadlines(s *command.Session) error {
 
 // mayLackDeadline reports whether a session's data may have no deadline, because it is on hold or a hold has
 // just ended.
-func mayLackDeadline(r reader, u *command.Subject, session string) bool {
+func mayLackDeadline(r db.Reader, u *command.Subject, session string) bool {
 	return u != nil && (isSessionHeld(r, u, session) ||
-		r.get(deadlines, rescheduleDeadlineKey(u.Tenant, personID(u))) != nil || r.get(deadlines, rescheduleDeadlineKey(u.Tenant, u.Id)) != nil)
+		r.Get(table.Deadlines, rescheduleDeadlineKey(u.Tenant, personID(u))) != nil || r.Get(table.Deadlines, rescheduleDeadlineKey(u.Tenant, u.Id)) != nil)
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // ExpiringSubject describes a subject that has data due for deletion, and how much data it has.
@@ -28,7 +30,7 @@ func (v *View) PrimarySubject(u *command.Subject) (first *command.Subject, held 
 	if u.Person != "" {
 		first, err = v.Subject(u.Tenant, u.Person)
 	}
-	v.scan(holds, append(key(u.Tenant, personID(u)), 0), nil, func(_, _ []byte) bool { held = true; return false })
+	v.Scan(table.Holds, append(table.Key(u.Tenant, personID(u)), 0), nil, func(_, _ []byte) bool { held = true; return false })
 	return first, held || isHeldWithVictim(v, u), err
 }
 
@@ -77,7 +79,7 @@ func (v *View) expiringSubject(u *command.Subject, p *command.Periods, until int
 				one.Recordings++
 			}
 		}
-		if v.get(templates, key(u.Tenant, id)) != nil {
+		if v.Get(table.Templates, table.Key(u.Tenant, id)) != nil {
 			one.Templates++
 		}
 	}
@@ -90,9 +92,9 @@ func (v *View) expiringSubject(u *command.Subject, p *command.Periods, until int
 
 // PersonHolds returns the holds on the person whom a subject belongs to, and on that person's sessions.
 func (v *View) PersonHolds(u *command.Subject) (all []*command.Hold, err error) {
-	v.scan(holds, append(key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
+	v.Scan(table.Holds, append(table.Key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
 		var h *command.Hold
-		h, err = load[command.Hold](v, holds, k)
+		h, err = db.Load[command.Hold](v, table.Holds, k)
 		all = append(all, h)
 		return err == nil
 	})

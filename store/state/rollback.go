@@ -6,9 +6,9 @@ import (
 	"math"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
-
-var metaRollback = []byte("rollback")
 
 const (
 	// RollbackReason is the reason of the events and of the epoch with which a cluster continues after a rollback.
@@ -21,18 +21,18 @@ const (
 // the cluster has continued is ignored.
 func (a *applier) noteRollback(p *command.Rollback) error {
 	a.answer.Id = BackupID
-	if p.Epoch != metaUint64(a, metaEpoch) || a.get(meta, metaRollback) != nil {
+	if p.Epoch != db.MetaUint64(a, table.MetaEpoch) || a.Get(table.Meta, table.MetaRollback) != nil {
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
 	p.FoundNs = a.ProposedAtNs
-	return a.store(meta, metaRollback, p)
+	return a.Store(table.Meta, table.MetaRollback, p)
 }
 
 // endRollback starts the given epoch, which lifts the stop. It passes over the epochs that the lost history has used.
 func (a *applier) endRollback(p *command.StartEpoch) error {
-	epoch := metaUint64(a, metaEpoch)
-	if a.get(meta, metaRollback) == nil || p.Epoch <= epoch || p.Epoch > epoch+maxLostEpochs {
+	epoch := db.MetaUint64(a, table.MetaEpoch)
+	if a.Get(table.Meta, table.MetaRollback) == nil || p.Epoch <= epoch || p.Epoch > epoch+maxLostEpochs {
 		return refuse(Malformed)
 	}
 	beyond := p.Beyond
@@ -48,7 +48,7 @@ func (a *applier) endRollback(p *command.StartEpoch) error {
 // reapply repeats a change that a rollback has undone. The cluster has accepted it once, so it needs no second
 // person, and may remove a tenant's last administrator.
 func (a *applier) reapply(p *command.Reapply) error {
-	if a.get(meta, metaRollback) == nil {
+	if a.Get(table.Meta, table.MetaRollback) == nil {
 		return refuse(Malformed)
 	}
 	switch {
@@ -99,10 +99,10 @@ func (a *applier) reapplyRecoverySecret(lost *command.Backup) error {
 	if err != nil {
 		return err
 	}
-	for slot, row := range [][]byte{metaBackup, metaSecondBackup} {
+	for slot, row := range [][]byte{table.MetaBackup, table.MetaSecondBackup} {
 		if b := both[slot]; b != nil && b.Target == lost.Target && len(lost.Receiver) > 0 {
 			b.Receiver, b.SecretChangedNs, b.SecretNs = lost.Receiver, lost.SecretChangedNs, lost.SecretNs
-			return a.store(meta, row, b)
+			return a.Store(table.Meta, row, b)
 		}
 	}
 	return refuse(Malformed)
@@ -114,14 +114,14 @@ func (a *applier) reapplyTenant(t, lost *command.Tenant) error {
 		return a.buryTenant(t, &command.TenantDeletion{RequestedBy: d.RequestedBy, ApprovedBy: d.ApprovedBy})
 	}
 	t.TokenIssuer, t.TokenIssuerSetBy = lost.TokenIssuer, lost.TokenIssuerSetBy
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 func (a *applier) replaceClient(c *command.Client) error {
 	if c.Tenant != a.Tenant || !isValidName(c.Id) {
 		return refuse(Malformed)
 	}
-	old, err := loadOptional[command.Client](a, clients, key(c.Tenant, c.Id))
+	old, err := db.LoadOptional[command.Client](a, table.Clients, table.Key(c.Tenant, c.Id))
 	if err != nil {
 		return err
 	}
@@ -129,9 +129,9 @@ func (a *applier) replaceClient(c *command.Client) error {
 	if c.RevokedNs == 0 {
 		a.indexKeys(c)
 	} else if len(c.Certificate) > 0 {
-		a.del(credentials, key(byCertificate, string(c.Certificate)))
+		a.Del(table.Credentials, table.Key(byCertificate, string(c.Certificate)))
 	}
-	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), a.dropLapsedProposals())
+	return errors.Join(a.Store(table.Clients, table.Key(c.Tenant, c.Id), c), a.dropLapsedProposals())
 }
 
 // replaceUser also signs the user out.
@@ -139,7 +139,7 @@ func (a *applier) replaceUser(u *command.User) error {
 	if u.Tenant != a.Tenant || !isValidName(u.Id) {
 		return refuse(Malformed)
 	}
-	old, err := loadOptional[command.User](a, users, key(u.Tenant, u.Id))
+	old, err := db.LoadOptional[command.User](a, table.Users, table.Key(u.Tenant, u.Id))
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (a *applier) replaceUser(u *command.User) error {
 		a.updateNameIndex(u.Id, old.GetLogin(), u.Login),
 		a.updateNameIndex(u.Id, old.GetExternal(), u.External),
 		a.endUserLogins(u.Id, nil),
-		a.store(users, key(u.Tenant, u.Id), u),
+		a.Store(table.Users, table.Key(u.Tenant, u.Id), u),
 		a.dropLapsedProposals())
 }
 
@@ -158,15 +158,15 @@ func (a *applier) reapplyErasure(subject string, outlived bool) error {
 	if err != nil {
 		return err
 	}
-	objects, _ := a.keySuffixes(holds, append(key(a.Tenant, personID(u)), 0), "", math.MaxInt)
+	objects, _ := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, personID(u)), 0), "", math.MaxInt)
 	for _, object := range objects {
-		k := key(a.Tenant, personID(u), object)
-		h, err := load[command.Hold](a, holds, k)
+		k := table.Key(a.Tenant, personID(u), object)
+		h, err := db.Load[command.Hold](a, table.Holds, k)
 		if err != nil {
 			return err
 		}
 		a.cancelHoldDeadline(h)
-		a.del(holds, k)
+		a.Del(table.Holds, k)
 		if err := a.logHoldEnd(u, object, a.deriveEventID(0), RollbackReason); err != nil {
 			return err
 		}
@@ -204,7 +204,7 @@ func (a *applier) reapplyHold(h *command.Hold) error {
 
 // Rollback returns the proof of a rollback that awaits an administrator's choice, or nil.
 func (v *View) Rollback() (*command.Rollback, error) {
-	return loadOptional[command.Rollback](v, meta, metaRollback)
+	return db.LoadOptional[command.Rollback](v, table.Meta, table.MetaRollback)
 }
 
 // HasForked reports whether the cluster has ever continued after a rollback, so that its backup may hold another

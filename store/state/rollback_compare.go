@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // A LostChange is a change that a rollback has undone, and that must be repeated before the cluster serves again.
@@ -62,7 +64,7 @@ func (f *lossFinder) add(tenant string, action audit.Action, kind, id string, p 
 	if kind == "subject" {
 		e.Subject = id
 	}
-	if tenant == "" || f.own.get(tenants, key(tenant)) != nil && !isTenantDeleted(f.own, tenant) {
+	if tenant == "" || f.own.Get(table.Tenants, table.Key(tenant)) != nil && !isTenantDeleted(f.own, tenant) {
 		f.changes = append(f.changes, LostChange{tenant, p, e})
 	}
 	return e
@@ -72,9 +74,9 @@ func (f *lossFinder) add(tenant string, action audit.Action, kind, id string, p 
 func eachPair[T any, P interface {
 	*T
 	proto.Message
-}](one, other *View, t table, do func(row, counterpart P) error) error {
-	return eachRow(one.tableReader, t, func(k []byte, row P) error {
-		counterpart, err := loadOptional[T, P](other, t, k)
+}](one, other *View, t table.Table, do func(row, counterpart P) error) error {
+	return db.EachRow(one.Tables, t, func(k []byte, row P) error {
+		counterpart, err := db.LoadOptional[T, P](other, t, k)
 		if err != nil {
 			return err
 		}
@@ -98,7 +100,7 @@ func (f *lossFinder) findKeys() error {
 }
 
 func (f *lossFinder) findTenants() error {
-	return eachPair(f.own, f.lost, tenants, func(own, lost *command.Tenant) error {
+	return eachPair(f.own, f.lost, table.Tenants, func(own, lost *command.Tenant) error {
 		p := &command.Reapply{Tenant: &command.Tenant{
 			SuspendedNs:      lost.GetSuspendedNs(),
 			Deletion:         lost.GetDeletion(),
@@ -118,7 +120,7 @@ func (f *lossFinder) findTenants() error {
 }
 
 func (f *lossFinder) findWebhooks() error {
-	return eachPair(f.own, f.lost, webhooks, func(own, lost *command.Webhook) error {
+	return eachPair(f.own, f.lost, table.Webhooks, func(own, lost *command.Webhook) error {
 		if lost.GetUrl() != own.Url {
 			f.add(own.Tenant, audit.WebhookChange, "webhook", own.Id, &command.Reapply{RemoveWebhook: own.Id})
 		}
@@ -127,7 +129,7 @@ func (f *lossFinder) findWebhooks() error {
 }
 
 func (f *lossFinder) findPeriods() error {
-	return eachRow(f.own.tableReader, retentions, func(tenant []byte, own *command.Retention) error {
+	return db.EachRow(f.own.Tables, table.Retentions, func(tenant []byte, own *command.Retention) error {
 		lost, err := loadRetention(f.lost, string(tenant))
 		approved := own.FromNs != 0 && (proto.Equal(own.Next, lost.GetNext()) || proto.Equal(own.Next, lost.GetPeriods())) // in both histories
 		if err == nil && !approved && (own.Next != nil || extendsAnyPeriod(lost.Periods, own.Periods)) {
@@ -139,11 +141,11 @@ func (f *lossFinder) findPeriods() error {
 
 // findUnlinks also separates a customer who has returned since the rollback from their erased record.
 func (f *lossFinder) findUnlinks() error {
-	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
+	return eachPair(f.own, f.lost, table.Subjects, func(own, lost *command.Subject) error {
 		if own.Person == "" || own.Person == lost.GetPerson() || !isLivePerson(f.own, own) {
 			return nil
 		}
-		first, err := loadOptional[command.Subject](f.lost, subjects, key(own.Tenant, own.Person))
+		first, err := db.LoadOptional[command.Subject](f.lost, table.Subjects, table.Key(own.Tenant, own.Person))
 		if lost != nil || first.GetErasedNs() != 0 {
 			f.add(own.Tenant, audit.SubjectUnlink, "subject", own.Id, &command.Reapply{Unlink: own.Id})
 		}
@@ -152,7 +154,7 @@ func (f *lossFinder) findUnlinks() error {
 }
 
 func (f *lossFinder) findErasures() error {
-	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
+	return eachPair(f.own, f.lost, table.Subjects, func(own, lost *command.Subject) error {
 		switch {
 		case lost == nil || own.ErasedNs != 0 || own.Person != "": // a linked subject is erased with the first
 		case own.Blocked != "" && lost.ErasedNs != 0:
@@ -183,7 +185,7 @@ func (f *lossFinder) findRevokedApprovals() error {
 
 // eachLiveSession calls do for the sessions that both states have, unless they are being erased.
 func (f *lossFinder) eachLiveSession(do func(own, lost *command.Session)) error {
-	return eachPair(f.own, f.lost, sessions, func(own, lost *command.Session) error {
+	return eachPair(f.own, f.lost, table.Sessions, func(own, lost *command.Session) error {
 		if lost == nil || own.State == Erased {
 			return nil
 		}
@@ -197,7 +199,7 @@ func (f *lossFinder) eachLiveSession(do func(own, lost *command.Session)) error 
 
 // findHolds puts a person's hold on each of their subjects, because the rollback may have undone the links.
 func (f *lossFinder) findHolds() error {
-	return eachRow(f.lost.tableReader, holds, func(_ []byte, lost *command.Hold) error {
+	return db.EachRow(f.lost.Tables, table.Holds, func(_ []byte, lost *command.Hold) error {
 		for _, id := range linkedSubjects(f.lost, lost.Tenant, lost.Object) {
 			u, object, err := resolveHoldTarget(f.own, lost.Tenant, id)
 			if errors.Is(err, ErrNotFound) {
@@ -206,7 +208,7 @@ func (f *lossFinder) findHolds() error {
 			if err != nil {
 				return err
 			}
-			own, err := loadOptional[command.Hold](f.own, holds, key(u.Tenant, personID(u), object))
+			own, err := db.LoadOptional[command.Hold](f.own, table.Holds, table.Key(u.Tenant, personID(u), object))
 			if err != nil {
 				return err
 			}
@@ -229,7 +231,7 @@ func (f *lossFinder) findHolds() error {
 func (f *lossFinder) lacksWithdrawal(own, lost *command.Subject) bool {
 	lacks := lost.GetConsentWithdrawnNs() > own.ConsentWithdrawnNs
 	if through := lost.GetConsentWithdrawnThrough(); !lacks && through > own.ConsentWithdrawnThrough {
-		eachRecentID(f.own, sessionsBySubject, key(own.Tenant, own.Id), func(session string) (skipped, more bool) {
+		eachRecentID(f.own, table.SessionsBySubject, table.Key(own.Tenant, own.Id), func(session string) (skipped, more bool) {
 			lacks = session > own.ConsentWithdrawnThrough && session <= through
 			return false, !lacks
 		})
@@ -239,7 +241,7 @@ func (f *lossFinder) lacksWithdrawal(own, lost *command.Subject) bool {
 
 // findDeclarations finds withdrawals of consent and changes of the relationship, which nobody will report again.
 func (f *lossFinder) findDeclarations() error {
-	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
+	return eachPair(f.own, f.lost, table.Subjects, func(own, lost *command.Subject) error {
 		if !isLivePerson(f.own, own) {
 			return nil
 		}
@@ -255,9 +257,9 @@ func (f *lossFinder) findDeclarations() error {
 }
 
 // isLivePerson reports whether a subject is a person whose erasure has not begun.
-func isLivePerson(r reader, u *command.Subject) bool {
+func isLivePerson(r db.Reader, u *command.Subject) bool {
 	if u.ErasedNs == 0 && u.Person != "" {
-		first, _ := load[command.Subject](r, subjects, key(u.Tenant, u.Person)) // the next use of the row reports the error
+		first, _ := db.Load[command.Subject](r, table.Subjects, table.Key(u.Tenant, u.Person)) // the next use of the row reports the error
 		return first.GetErasedNs() == 0
 	}
 	return IsPerson(u) && u.ErasedNs == 0

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // After a rollback, a credential works only if it is valid in both histories. One that was created since the rollback
@@ -40,7 +41,7 @@ func ClientAfterRollback(own, lost *command.Client, r *command.Rollback) *comman
 }
 
 func (f *lossFinder) findClients() error {
-	changed := eachPair(f.own, f.lost, clients, func(own, lost *command.Client) error {
+	changed := eachPair(f.own, f.lost, table.Clients, func(own, lost *command.Client) error {
 		c, action := ClientAfterRollback(own, lost, f.rollback), audit.ClientBranch
 		switch {
 		case proto.Equal(c, own):
@@ -54,7 +55,7 @@ func (f *lossFinder) findClients() error {
 		return nil
 	})
 	// Without its row, a revoked token client would be enrolled again by its next token.
-	return errors.Join(changed, eachPair(f.lost, f.own, clients, func(lost, own *command.Client) error {
+	return errors.Join(changed, eachPair(f.lost, f.own, table.Clients, func(lost, own *command.Client) error {
 		if own == nil && lost.TokenSubject != "" && lost.RevokedNs != 0 {
 			f.add(lost.Tenant, audit.ClientRevoke, "client", lost.Id, &command.Reapply{Client: lost})
 		}
@@ -64,9 +65,9 @@ func (f *lossFinder) findClients() error {
 
 // findUsers also signs everybody out, because the lost history may have ended any login.
 func (f *lossFinder) findUsers() error {
-	changed := eachPair(f.own, f.lost, users, func(own, lost *command.User) error {
+	changed := eachPair(f.own, f.lost, table.Users, func(own, lost *command.User) error {
 		signedIn := false
-		f.own.scan(logins, append(key(own.Tenant, own.Id), 0), nil, func(_, _ []byte) bool { signedIn = true; return false })
+		f.own.Scan(table.Logins, append(table.Key(own.Tenant, own.Id), 0), nil, func(_, _ []byte) bool { signedIn = true; return false })
 		u, action := f.userAfterRollback(own, lost), audit.AuthSignout
 		switch {
 		case u.DeletedNs != own.DeletedNs:
@@ -82,8 +83,8 @@ func (f *lossFinder) findUsers() error {
 		return nil
 	})
 	// Without their row, a disabled user would be created again by the identity provider.
-	return errors.Join(changed, eachPair(f.lost, f.own, users, func(lost, own *command.User) error {
-		unknown := own == nil && len(lost.External) > 0 && f.own.get(userNames, key(lost.Tenant, string(lost.External))) == nil
+	return errors.Join(changed, eachPair(f.lost, f.own, table.Users, func(lost, own *command.User) error {
+		unknown := own == nil && len(lost.External) > 0 && f.own.Get(table.UserNames, table.Key(lost.Tenant, string(lost.External))) == nil
 		if unknown && lost.DisabledNs != 0 && f.sharesKey(lost.Tenant) {
 			lost.Login = nil // another user may have the name
 			f.add(lost.Tenant, audit.UserDisable, "user", lost.Id, &command.Reapply{User: lost})
@@ -120,7 +121,7 @@ func (f *lossFinder) userAfterRollback(own, lost *command.User) *command.User {
 
 // findProviders removes an identity provider that was replaced, or whose newest secret the cluster cannot decrypt.
 func (f *lossFinder) findProviders() error {
-	return eachPair(f.own, f.lost, providers, func(own, lost *command.Provider) error {
+	return eachPair(f.own, f.lost, table.Providers, func(own, lost *command.Provider) error {
 		if lost.GetIssuer() != own.Issuer || lost.Client != own.Client || !f.sharesKey(own.Tenant) {
 			lost = nil
 		}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Clearance is what screening holds against the approval of a person, in any of their sessions.
@@ -36,7 +38,7 @@ func (v *View) Clearance(tenant, subject, sameAs string, delisted []*command.Ent
 	return loadClearance(v, tenant, subject, sameAs, delisted)
 }
 
-func loadClearance(r scanner, tenant, subject, sameAs string, delisted []*command.EntryRef) (*Clearance, error) {
+func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*command.EntryRef) (*Clearance, error) {
 	person := linkedSubjects(r, tenant, subject)
 	if sameAs != "" && !slices.Contains(person, sameAs) {
 		person = append(person, linkedSubjects(r, tenant, sameAs)...)
@@ -176,14 +178,14 @@ func (a *applier) settleAcceptance(c *command.Case, accepting acceptance, vote *
 	}
 	for _, j := range accepting.doubted {
 		j.AcceptedIn = c.Session
-		if err := a.store(judgements, j.key(a.Tenant), j.Judgement); err != nil {
+		if err := a.Store(table.Judgements, j.key(a.Tenant), j.Judgement); err != nil {
 			return err
 		}
 	}
 	for _, j := range accepting.matches {
 		addFact(e, "accepted_matches", strconv.Itoa(len(accepting.matches)))
 		j.AcceptedIn = c.Session
-		if err := a.store(judgements, j.key(a.Tenant), j.Judgement); err != nil {
+		if err := a.Store(table.Judgements, j.key(a.Tenant), j.Judgement); err != nil {
 			return err
 		}
 		if err := a.recordStep(c, j, RecordDiligence, accepting.first); err != nil {
@@ -210,7 +212,7 @@ func (a *applier) revokeAcceptance(c *command.Case) error {
 			continue
 		}
 		j.AcceptedIn = ""
-		if err := a.store(judgements, j.key(a.Tenant), j.Judgement); err != nil {
+		if err := a.Store(table.Judgements, j.key(a.Tenant), j.Judgement); err != nil {
 			return err
 		}
 		if !j.Same {

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceFullRescreening is the command version from which a list records its matcher.
@@ -36,8 +38,6 @@ const (
 	fullRescreeningPriority = 2
 )
 
-func fullRescreeningKey(tenant string) []byte { return key("rescreening", tenant) }
-
 // isWholeListPending reports whether the rescreening for a list is about to compare the first customer with
 // all of its entries.
 func isWholeListPending(l *command.List) bool {
@@ -56,8 +56,8 @@ func (v *View) FullRescreening(tenant string, matcher uint32) (*command.FullResc
 	return loadFullRescreening(v, tenant, matcher, all)
 }
 
-func loadFullRescreening(r reader, tenant string, matcher uint32, all []*command.List) (*command.FullRescreening, error) {
-	stored, err := loadOptional[command.FullRescreening](r, meta, fullRescreeningKey(tenant))
+func loadFullRescreening(r db.Reader, tenant string, matcher uint32, all []*command.List) (*command.FullRescreening, error) {
+	stored, err := db.LoadOptional[command.FullRescreening](r, table.Meta, table.FullRescreeningKey(tenant))
 	if err != nil || stored != nil && (stored.Matcher > matcher || stored.Matcher == matcher && stored.FinishedNs == 0) {
 		return stored, err
 	}
@@ -75,9 +75,9 @@ func (v *View) OpenRescreeningCases(tenant string, f *command.FullRescreening) (
 	return sessionsInReview(v, tenant, f.Open)
 }
 
-func sessionsInReview(r reader, tenant string, ids []string) (open []string, err error) {
+func sessionsInReview(r db.Reader, tenant string, ids []string) (open []string, err error) {
 	for _, id := range ids {
-		s, err := loadOptional[command.Session](r, sessions, key(tenant, id))
+		s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(tenant, id))
 		if err != nil {
 			return nil, err
 		}
@@ -93,9 +93,9 @@ func (a *applier) dueRescreening(matcher uint32) (f *command.FullRescreening, al
 	if matcher == 0 {
 		return nil, nil, refuse(Malformed)
 	}
-	a.scan(lists, tenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
+	a.Scan(table.Lists, table.TenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
 		var l *command.List
-		l, err = load[command.List](a, lists, k)
+		l, err = db.Load[command.List](a, table.Lists, k)
 		all = append(all, l)
 		return err == nil
 	})
@@ -125,7 +125,7 @@ func (a *applier) controlRescreening(p *command.ControlRescreening) error {
 		f.PausedNs = cmp.Or(f.PausedNs, a.ProposedAtNs)
 	}
 	f.MaxOpen, f.DeadlineDays = cmp.Or(p.MaxOpen, f.MaxOpen), cmp.Or(p.DeadlineDays, f.DeadlineDays)
-	return a.store(meta, fullRescreeningKey(a.Tenant), f)
+	return a.Store(table.Meta, table.FullRescreeningKey(a.Tenant), f)
 }
 
 // advanceRescreening records a step of the full rescreening. It refuses a step that a person's pause or start
@@ -160,7 +160,7 @@ func (a *applier) advanceRescreening(p *command.AdvanceRescreening) error {
 		return err
 	}
 	f.Waiting = p.Waiting
-	return a.store(meta, fullRescreeningKey(a.Tenant), f)
+	return a.Store(table.Meta, table.FullRescreeningKey(a.Tenant), f)
 }
 
 // raisePacedHits raises the hits of one customer, with the deadline of the full rescreening.
@@ -211,7 +211,7 @@ func (a *applier) raisePacedHits(f *command.FullRescreening, p *command.AdvanceR
 // resetDecidedUrgency gives a session's decided case the priority and deadline of t. A case that is opened
 // again keeps a higher priority, with a deadline of minutes that belonged to the earlier review.
 func (a *applier) resetDecidedUrgency(session string, t *command.Triage) error {
-	c, err := loadOptional[command.Case](a, cases, key(a.Tenant, session))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, session))
 	if err != nil || c.GetState() != CaseDecided || c.Triage.Priority >= t.Priority || t.Priority > lowestPriority {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Categories of a true match that can be accepted. Every other value counts as sanctions.
@@ -28,7 +30,7 @@ func (j Judged) IsSanctioned() bool {
 	return j.Same && j.Category != CategoryPEP && j.Category != CategoryAdverseMedia && j.Category != CategoryOwn
 }
 
-func (j Judged) key(tenant string) []byte { return key(tenant, j.Subject, j.List, j.Entry) }
+func (j Judged) key(tenant string) []byte { return table.Key(tenant, j.Subject, j.List, j.Entry) }
 
 // record returns the history record of j.
 func (j Judged) record() *command.ScreeningRecord {
@@ -41,13 +43,13 @@ func (j Judged) record() *command.ScreeningRecord {
 }
 
 // loadJudgements returns all judgements of the given subjects.
-func loadJudgements(r scanner, tenant string, of []string) (all []Judged, err error) {
+func loadJudgements(r db.Scanner, tenant string, of []string) (all []Judged, err error) {
 	for _, subject := range of {
-		r.scan(judgements, append(key(tenant, subject), 0), nil, func(k, v []byte) bool {
-			parts := splitKey(k, 4)
+		r.Scan(table.Judgements, append(table.Key(tenant, subject), 0), nil, func(k, v []byte) bool {
+			parts := table.SplitKey(k, 4)
 			j := Judged{&command.Judgement{}, subject, parts[2], parts[3]}
 			if err = proto.Unmarshal(v, j.Judgement); err != nil {
-				err = corruptRowError(judgements, k, err)
+				err = db.CorruptRowError(table.Judgements, k, err)
 			}
 			all = append(all, j)
 			return err == nil
@@ -166,7 +168,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 		}
 	case old.Reversal == nil:
 		r.Kind, old.Reversal = RecordReversalProposed, &command.Proposal{By: a.Actor, AtNs: a.ProposedAtNs}
-		return a.store(judgements, old.key(a.Tenant), old.Judgement)
+		return a.Store(table.Judgements, old.key(a.Tenant), old.Judgement)
 	default:
 		if err := a.requireFourEyes(ProposedReversal, old.Reversal); err != nil {
 			return err
@@ -194,7 +196,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 // recordHitVerdict stores a judgement as version 4 does: without a case, a category or a record. From version
 // 5 on, it cannot replace a true match.
 func (a *applier) recordHitVerdict(p *command.JudgeHit) error {
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, p.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
 		return refuse(NoSubject)

@@ -10,6 +10,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -43,7 +45,7 @@ func (a *applier) importList(p *command.ImportList) error {
 	if !isValidName(u.GetId()) || u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "" {
 		return refuse(Malformed)
 	}
-	if a.get(subjects, key(a.Tenant, u.Id)) != nil {
+	if a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil {
 		return refuse(Exists)
 	}
 	if !a.hasCurrentKeyEpoch(u) {
@@ -53,7 +55,7 @@ func (a *applier) importList(p *command.ImportList) error {
 		if !isValidName(f.Blob) {
 			return refuse(Malformed)
 		}
-		if a.get(blobs, key(f.Blob)) != nil {
+		if a.Get(table.Blobs, table.Key(f.Blob)) != nil {
 			return refuse(Exists)
 		}
 	}
@@ -86,11 +88,11 @@ func (a *applier) importList(p *command.ImportList) error {
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v
 	for _, f := range v.Files {
-		a.put(blobs, key(f.Blob), key(a.Tenant, l.Name))
+		a.Put(table.Blobs, table.Key(f.Blob), table.Key(a.Tenant, l.Name))
 		a.answer.Named = append(a.answer.Named, f.Blob)
 	}
 	a.answer.Id = v.Id
-	if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil {
+	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
 	return a.saveList(l)
@@ -98,12 +100,12 @@ func (a *applier) importList(p *command.ImportList) error {
 
 // loadOrCreateList returns the list with this name, or a new one.
 func (a *applier) loadOrCreateList(name string) (*command.List, error) {
-	l, err := load[command.List](a, lists, key(a.Tenant, name))
+	l, err := db.Load[command.List](a, table.Lists, table.Key(a.Tenant, name))
 	if !errors.Is(err, ErrNotFound) {
 		return l, err
 	}
 	n := 0
-	a.scan(lists, tenantPrefix(a.Tenant), nil, func(_, _ []byte) bool { n++; return true })
+	a.Scan(table.Lists, table.TenantPrefix(a.Tenant), nil, func(_, _ []byte) bool { n++; return true })
 	if n >= MaxLists {
 		return nil, refuse(TooManyLists)
 	}
@@ -142,7 +144,7 @@ func isExcessiveLoss(loss *command.ListLoss) bool { return loss.Entries > loss.O
 
 // loadList returns a list of the command's tenant.
 func (a *applier) loadList(name string) (*command.List, error) {
-	l, err := load[command.List](a, lists, key(a.Tenant, name))
+	l, err := db.Load[command.List](a, table.Lists, table.Key(a.Tenant, name))
 	if errors.Is(err, ErrNotFound) {
 		return nil, refuse(NoList)
 	}
@@ -150,16 +152,16 @@ func (a *applier) loadList(name string) (*command.List, error) {
 }
 
 func (a *applier) saveList(l *command.List) error {
-	return a.store(lists, key(a.Tenant, l.Name), l)
+	return a.Store(table.Lists, table.Key(a.Tenant, l.Name), l)
 }
 
 // deleteListVersion deletes the files and the key of a version. v may be nil.
 func (a *applier) deleteListVersion(v *command.ListVersion) {
 	if v != nil {
-		a.del(subjects, key(a.Tenant, v.Subject))
+		a.Del(table.Subjects, table.Key(a.Tenant, v.Subject))
 	}
 	for _, f := range v.GetFiles() {
-		a.del(blobs, key(f.Blob))
+		a.Del(table.Blobs, table.Key(f.Blob))
 		a.answer.Blobs = append(a.answer.Blobs, f.Blob)
 	}
 }
@@ -230,7 +232,7 @@ func isOwnVersion(v *command.ListVersion) bool { return v.Format == "own" }
 // disablesList reports whether excluding these lists would stop one from applying.
 func (a *applier) disablesList(without []string) (bool, error) {
 	for _, name := range without {
-		l, err := load[command.List](a, lists, key(a.Tenant, name))
+		l, err := db.Load[command.List](a, table.Lists, table.Key(a.Tenant, name))
 		switch {
 		case errors.Is(err, ErrNotFound):
 		case err != nil:
@@ -246,10 +248,10 @@ func (a *applier) disablesList(without []string) (bool, error) {
 // new. Before sinceFourEyes, only the person who activated a list is stopped from excluding it.
 func (a *applier) applyListExclusions(without []string, alone *command.Actor) (err error) {
 	var changed []*command.List
-	a.scan(lists, tenantPrefix(a.Tenant), nil, func(k, v []byte) bool {
+	a.Scan(table.Lists, table.TenantPrefix(a.Tenant), nil, func(k, v []byte) bool {
 		l := &command.List{}
 		if err = proto.Unmarshal(v, l); err != nil {
-			err = corruptRowError(lists, k, err)
+			err = db.CorruptRowError(table.Lists, k, err)
 			return false
 		}
 		if is := slices.Contains(without, l.Name); is != l.Without {
@@ -333,7 +335,7 @@ func (a *applier) removeList(p *command.RemoveList) error {
 	}
 	a.deleteListVersion(l.Waiting)
 	a.deleteListVersion(l.Before)
-	a.del(lists, key(a.Tenant, l.Name))
+	a.Del(table.Lists, table.Key(a.Tenant, l.Name))
 	a.answer.Id = l.Name
 	return nil
 }

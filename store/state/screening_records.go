@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceScreeningHistory is the version from which alerts and judgements are kept on the person's history, and
@@ -49,8 +51,8 @@ func (a *applier) appendRecord(r *command.ScreeningRecord) error {
 	}
 	a.revise(a.Tenant, r.Subject)
 	for n := uint64(0); ; n++ {
-		if k := key(a.Tenant, r.Subject, uint64Key(r.Index)+uint64Key(n)); a.get(screeningRecords, k) == nil {
-			return a.store(screeningRecords, k, r)
+		if k := table.Key(a.Tenant, r.Subject, table.Uint64Key(r.Index)+table.Uint64Key(n)); a.Get(table.ScreeningRecords, k) == nil {
+			return a.Store(table.ScreeningRecords, k, r)
 		}
 	}
 }
@@ -103,9 +105,9 @@ func (a *applier) recordWithdrawal(h *command.Raised) error {
 	if !a.isVersionActive(sinceScreeningHistory) {
 		return nil
 	}
-	s, err := load[command.Session](a, sessions, key(a.Tenant, h.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, h.Session))
 	if err != nil {
-		return corruptRowError(sessions, key(a.Tenant, h.Session), err)
+		return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, h.Session), err)
 	}
 	return a.recordRaisedHit(s, RecordWithdrawn, h)
 }
@@ -114,7 +116,7 @@ type alertKey struct{ session, list, entry string }
 
 // currentAlerts returns the latest alert for each session and entry, unless it was withdrawn. A verification's alert
 // outlasts the withdrawal of a later one, because its case still shows it.
-func currentAlerts(from reader, history []*command.ScreeningRecord) map[alertKey]*command.ScreeningRecord {
+func currentAlerts(from db.Reader, history []*command.ScreeningRecord) map[alertKey]*command.ScreeningRecord {
 	all, verified := map[alertKey]*command.ScreeningRecord{}, map[alertKey]*command.ScreeningRecord{}
 	for _, r := range history {
 		switch k := (alertKey{r.Session, r.List, r.Entry}); r.Kind {
@@ -124,7 +126,7 @@ func currentAlerts(from reader, history []*command.ScreeningRecord) map[alertKey
 			all[k] = r
 		case RecordWithdrawn:
 			delete(all, k)
-			if verified[k] != nil && metaUint64(from, metaVersion) >= sinceKeptAlerts {
+			if verified[k] != nil && db.MetaUint64(from, table.MetaVersion) >= sinceKeptAlerts {
 				all[k] = verified[k]
 			}
 		}
@@ -133,12 +135,12 @@ func currentAlerts(from reader, history []*command.ScreeningRecord) map[alertKey
 }
 
 // loadScreeningHistory returns the records of the given subjects in the order of the log.
-func loadScreeningHistory(r scanner, tenant string, of []string) (all []*command.ScreeningRecord, err error) {
+func loadScreeningHistory(r db.Scanner, tenant string, of []string) (all []*command.ScreeningRecord, err error) {
 	for _, subject := range of {
-		r.scan(screeningRecords, append(key(tenant, subject), 0), nil, func(k, v []byte) bool {
+		r.Scan(table.ScreeningRecords, append(table.Key(tenant, subject), 0), nil, func(k, v []byte) bool {
 			one := &command.ScreeningRecord{}
 			if err = proto.Unmarshal(v, one); err != nil {
-				err = corruptRowError(screeningRecords, k, err)
+				err = db.CorruptRowError(table.ScreeningRecords, k, err)
 			}
 			all = append(all, one)
 			return err == nil
@@ -174,32 +176,32 @@ func (v *View) SupportsScreeningHistory() bool { return v.Version() >= sinceScre
 
 // deleteJudgements deletes a subject's judgements, screening history and revisions.
 func (a *applier) deleteJudgements(tenant, subject string) {
-	for _, t := range []table{judgements, screeningRecords} {
+	for _, t := range []table.Table{table.Judgements, table.ScreeningRecords} {
 		var all [][]byte
-		a.scan(t, append(key(tenant, subject), 0), nil, func(k, _ []byte) bool {
+		a.Scan(t, append(table.Key(tenant, subject), 0), nil, func(k, _ []byte) bool {
 			all = append(all, bytes.Clone(k))
 			return true
 		})
 		for _, k := range all {
-			if t == judgements {
+			if t == table.Judgements {
 				a.deleteJudgement(k)
 			} else {
-				a.del(t, k)
+				a.Del(t, k)
 			}
 		}
 	}
-	a.delIfStored(revisions, key(tenant, subject))
-	a.delIfStored(followUps, key(tenant, subject))
+	a.delIfStored(table.Revisions, table.Key(tenant, subject))
+	a.delIfStored(table.FollowUps, table.Key(tenant, subject))
 }
 
 func (c *checker) checkScreeningHistory(tenant string) error {
-	return c.eachRow(screeningRecords, tenantPrefix(tenant), func(k, v []byte) error {
+	return c.eachRow(table.ScreeningRecords, table.TenantPrefix(tenant), func(k, v []byte) error {
 		r := &command.ScreeningRecord{}
-		if ok, err := c.decode(screeningRecords, k, v, r); !ok {
+		if ok, err := c.decode(table.ScreeningRecords, k, v, r); !ok {
 			return err
 		}
-		u := loadOrNil[command.Subject](c, subjects, tenant, splitKey(k, 3)[1])
-		return c.expect(u != nil && u.ErasedNs == 0 && u.Id == r.Subject, "subject", describeRow(screeningRecords, k),
+		u := loadOrNil[command.Subject](c, table.Subjects, tenant, table.SplitKey(k, 3)[1])
+		return c.expect(u != nil && u.ErasedNs == 0 && u.Id == r.Subject, "subject", table.DescribeRow(table.ScreeningRecords, k),
 			"the screening record's subject is missing, erased or another")
 	})
 }

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // recordRescreening records the progress and the results of rescreening everybody on file against a changed
@@ -60,10 +62,10 @@ func (a *applier) checkScreenedVersions(with *command.Screened) (err error) {
 	if with == nil {
 		return nil
 	}
-	a.scan(lists, tenantPrefix(a.Tenant), nil, func(k, v []byte) bool {
+	a.Scan(table.Lists, table.TenantPrefix(a.Tenant), nil, func(k, v []byte) bool {
 		l := &command.List{}
 		if err = proto.Unmarshal(v, l); err != nil {
-			err = corruptRowError(lists, k, err)
+			err = db.CorruptRowError(table.Lists, k, err)
 		} else if ListApplies(l) && !slices.Contains(with.Versions, l.Active.Id) {
 			err = refuse(ScreenAgain)
 		}
@@ -73,15 +75,15 @@ func (a *applier) checkScreenedVersions(with *command.Screened) (err error) {
 }
 
 func raisedHitKey(tenant string, h *command.Raised) []byte {
-	return key(tenant, h.Session, h.List, h.Entry)
+	return table.Key(tenant, h.Session, h.List, h.Entry)
 }
 
 // loadRaisedHits returns the hits that rescreening has raised for a session.
-func loadRaisedHits(r scanner, tenant, session string) (all []*command.Raised, err error) {
-	r.scan(raisedHits, append(key(tenant, session), 0), nil, func(k, v []byte) bool {
+func loadRaisedHits(r db.Scanner, tenant, session string) (all []*command.Raised, err error) {
+	r.Scan(table.RaisedHits, append(table.Key(tenant, session), 0), nil, func(k, v []byte) bool {
 		h := &command.Raised{}
 		if err = proto.Unmarshal(v, h); err != nil {
-			err = corruptRowError(raisedHits, k, err)
+			err = db.CorruptRowError(table.RaisedHits, k, err)
 			return false
 		}
 		all = append(all, h)
@@ -96,7 +98,7 @@ const listChanged = string(ListChanged)
 // raiseHit records a hit, unless it is already dealt with or its session is not rescreened. A
 // decided session returns to review.
 func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event string) (bool, error) {
-	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, h.Session))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, h.Session))
 	if s == nil {
 		return false, err
 	}
@@ -104,7 +106,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if !rejected && !IsRescreened(s) {
 		return false, err
 	}
-	known, err := load[command.Raised](a, raisedHits, raisedHitKey(a.Tenant, h))
+	known, err := db.Load[command.Raised](a, table.RaisedHits, raisedHitKey(a.Tenant, h))
 	if err == nil && string(known.Sum) == string(h.Sum) {
 		if again, err := a.isRaisedAgain(s, h); err != nil || !again {
 			return false, err
@@ -121,7 +123,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 		h.Reason = reason
 	}
 	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved() && !rejected
-	if err := a.store(raisedHits, raisedHitKey(a.Tenant, h), h); err != nil {
+	if err := a.Store(table.RaisedHits, raisedHitKey(a.Tenant, h), h); err != nil {
 		return false, err
 	}
 	if err := a.recordRaisedHit(s, RecordMonitoringAlert, h); err != nil {
@@ -237,14 +239,14 @@ func (a *applier) raiseUrgency(c *command.Case, t *command.Triage) error {
 // withdrawHit removes a hit whose list entry was deleted or changed. Withdrawing the last hit restores an
 // approval that the hits had revoked, unless a review has started.
 func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
-	h, err := load[command.Raised](a, raisedHits, raisedHitKey(a.Tenant, h))
+	h, err := db.Load[command.Raised](a, table.RaisedHits, raisedHitKey(a.Tenant, h))
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	a.del(raisedHits, raisedHitKey(a.Tenant, h))
+	a.Del(table.RaisedHits, raisedHitKey(a.Tenant, h))
 	if err := a.recordWithdrawal(h); err != nil {
 		return false, err
 	}
@@ -257,25 +259,25 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 	}
 	if len(rest) > 0 {
 		rest[0].Approved = true
-		return true, a.store(raisedHits, raisedHitKey(a.Tenant, rest[0]), rest[0])
+		return true, a.Store(table.RaisedHits, raisedHitKey(a.Tenant, rest[0]), rest[0])
 	}
 	c, err := a.loadCase(h.Session)
 	if err != nil || c.State != CaseOpen && c.State != CaseJoined || hasReviewStarted(c) ||
 		slices.Contains(c.Reasons, ReasonSameFace) || slices.Contains(c.Reasons, ReasonSharedFinding) || a.caseStandsAlone(c) {
 		return true, err
 	}
-	if f, err := loadOptional[command.Finding](a, findings, key(c.Tenant, c.Subject, c.Session)); err != nil || Stands(f) { // only people end it
+	if f, err := db.LoadOptional[command.Finding](a, table.Findings, table.Key(c.Tenant, c.Subject, c.Session)); err != nil || Stands(f) { // only people end it
 		return true, err
 	}
 	if held, err := a.hasUnacceptedMatch(c.Subject); err != nil || held {
 		return true, err
 	}
 	if c.State == CaseJoined {
-		if leader, err := loadOptional[command.Case](a, cases, key(a.Tenant, c.Follows)); err != nil || leader == nil || hasReviewStarted(leader) {
+		if leader, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, c.Follows)); err != nil || leader == nil || hasReviewStarted(leader) {
 			return true, err
 		}
 	}
-	if a.corrected && a.enrolled { // an entry can enrol one customer: the proposer must split it
+	if a.Corrected && a.enrolled { // an entry can enrol one customer: the proposer must split it
 		return false, refuse(Malformed)
 	}
 	return true, a.concludeCase(c, Approved)
@@ -284,7 +286,7 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 // remainingHits returns the raised hits of a session, without those that this entry has deleted.
 func (a *applier) remainingHits(session string) ([]*command.Raised, error) {
 	all, err := loadRaisedHits(a, a.Tenant, session)
-	return slices.DeleteFunc(all, func(h *command.Raised) bool { return a.get(raisedHits, raisedHitKey(a.Tenant, h)) == nil }), err
+	return slices.DeleteFunc(all, func(h *command.Raised) bool { return a.Get(table.RaisedHits, raisedHitKey(a.Tenant, h)) == nil }), err
 }
 
 // dropReason takes the reason of a withdrawn hit from a session's undecided case and from its leader, unless
@@ -293,11 +295,11 @@ func (a *applier) dropReason(session string, gone *command.Raised) error {
 	if gone.Reason == "" { // raised before version 5
 		return nil
 	}
-	c, err := loadOptional[command.Case](a, cases, key(a.Tenant, session))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, session))
 	if err != nil || c == nil || c.State == CaseDecided || len(c.Reasons) < 2 {
 		return err
 	}
-	s, err1 := load[command.Session](a, sessions, key(a.Tenant, session))
+	s, err1 := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
 	rest, err2 := a.remainingHits(session)
 	followers, err3 := loadFollowers(a, c)
 	held, err4 := a.hasUnacceptedMatch(c.Subject)

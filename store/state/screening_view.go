@@ -1,25 +1,29 @@
 package state
 
-import "gatehouse/store/command"
+import (
+	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
+)
 
 // List returns a tenant's screening list by name.
 func (v *View) List(tenant, name string) (*command.List, error) {
-	return load[command.List](v, lists, key(tenant, name))
+	return db.Load[command.List](v, table.Lists, table.Key(tenant, name))
 }
 
 // Lists returns a tenant's screening lists, sorted by name.
 func (v *View) Lists(tenant string) ([]*command.List, error) {
-	return loadPage[command.List](v, lists, tenant, "", MaxLists)
+	return loadPage[command.List](v, table.Lists, tenant, "", MaxLists)
 }
 
 // Judgement returns a reviewer's verdict on a match between a subject and a list entry, or ErrNotFound.
 func (v *View) Judgement(tenant, subject, list, entry string) (*command.Judgement, error) {
-	return load[command.Judgement](v, judgements, key(tenant, subject, list, entry))
+	return db.Load[command.Judgement](v, table.Judgements, table.Key(tenant, subject, list, entry))
 }
 
 // Identity returns the sealed identity of a session's person, or ErrNotFound if none was stored.
 func (v *View) Identity(tenant, session string) (*command.Identity, error) {
-	return load[command.Identity](v, identities, key(tenant, session))
+	return db.Load[command.Identity](v, table.Identities, table.Key(tenant, session))
 }
 
 // RaisedHits returns the screening hits that were found after a session was decided.
@@ -30,13 +34,13 @@ func (v *View) RaisedHits(tenant, session string) ([]*command.Raised, error) {
 // AllRaisedHits returns up to limit hits of a tenant that follow after. If after is nil, it starts at the
 // first.
 func (v *View) AllRaisedHits(tenant string, after *command.Raised, limit int) (all []*command.Raised, err error) {
-	from := tenantPrefix(tenant)
+	from := table.TenantPrefix(tenant)
 	if after != nil {
 		from = append(raisedHitKey(tenant, after), 0)
 	}
-	v.scan(raisedHits, tenantPrefix(tenant), from, func(k, _ []byte) bool {
+	v.Scan(table.RaisedHits, table.TenantPrefix(tenant), from, func(k, _ []byte) bool {
 		var h *command.Raised
-		if h, err = load[command.Raised](v, raisedHits, k); err != nil {
+		if h, err = db.Load[command.Raised](v, table.RaisedHits, k); err != nil {
 			return false
 		}
 		all = append(all, h)
@@ -48,9 +52,9 @@ func (v *View) AllRaisedHits(tenant string, after *command.Raised, limit int) (a
 // MayHaveJudgements reports whether a subject has a judgement, or is linked to others who may. It decodes nothing, because a walk
 // over all customers asks it.
 func (v *View) MayHaveJudgements(u *command.Subject) (may bool) {
-	prefix := append(key(u.Tenant, u.Id), 0)
-	for _, t := range []table{judgements, links} {
-		v.scan(t, prefix, nil, func(_, _ []byte) bool {
+	prefix := append(table.Key(u.Tenant, u.Id), 0)
+	for _, t := range []table.Table{table.Judgements, table.Links} {
+		v.Scan(t, prefix, nil, func(_, _ []byte) bool {
 			may = true
 			return false
 		})

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // States of a session. The API shows a submitted session that a worker has started as processing, but the
@@ -38,18 +40,18 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	if !hasValidMetadata(s) {
 		return refuse(Malformed)
 	}
-	if a.get(sessions, key(a.Tenant, s.Id)) != nil || a.get(blocked, key(a.Tenant, s.Id)) != nil { // sessions and blocklist entries share the templates table
+	if a.Get(table.Sessions, table.Key(a.Tenant, s.Id)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, s.Id)) != nil { // sessions and blocklist entries share the templates table
 		return refuse(Exists)
 	}
 	if len(u.Reference) > 0 {
-		if known := a.get(references, key(a.Tenant, string(u.Reference))); known != nil {
+		if known := a.Get(table.References, table.Key(a.Tenant, string(u.Reference))); known != nil {
 			if string(known) != u.Id && len(s.Metadata)+len(s.Expected)+len(p.Session.GetTicket().GetJourney()) > 0 { // sealed under another subject's key
 				return refuse(SearchAgain)
 			}
 			u = &command.Subject{Id: string(known)}
 		}
 	}
-	row, err := load[command.Subject](a, subjects, key(a.Tenant, u.Id))
+	row, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Id))
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if len(u.Key) == 0 || !isValidName(u.Id) {
@@ -58,11 +60,11 @@ func (a *applier) createSession(p *command.CreateSession) error {
 		if !a.hasCurrentKeyEpoch(u) {
 			return refuse(KeyEnded)
 		}
-		if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil {
+		if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 			return err
 		}
 		if len(u.Reference) > 0 {
-			a.put(references, key(a.Tenant, string(u.Reference)), []byte(u.Id))
+			a.Put(table.References, table.Key(a.Tenant, string(u.Reference)), []byte(u.Id))
 		}
 	case err != nil:
 		return err
@@ -91,10 +93,10 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	if err := a.shortenLoadTestHistory(t, s.Subject); err != nil {
 		return err
 	}
-	a.put(sessionsBySubject, key(a.Tenant, s.Subject, s.Id), nil)
-	a.put(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	a.Put(table.SessionsBySubject, table.Key(a.Tenant, s.Subject, s.Id), nil)
+	a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	for _, m := range s.Pairs {
-		a.put(metadata, metadataKey(s, m), nil)
+		a.Put(table.Metadata, metadataKey(s, m), nil)
 	}
 	a.scheduleLoadTestExpiry(t, s.Id)
 	if err := a.countStart(s); err != nil {
@@ -115,7 +117,7 @@ func initialSession(s *command.Session) *command.Session {
 // loadSession returns a session of the command's tenant. It refuses one that has expired, or is still
 // collecting after its deadline, unless a node submits it.
 func (a *applier) loadSession(id string) (*command.Session, error) {
-	s, err := load[command.Session](a, sessions, key(a.Tenant, id))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return nil, refuse(NoSession)
 	}
@@ -140,14 +142,14 @@ func (a *applier) saveSession(s *command.Session) error {
 	if !isCollecting(s) {
 		dropRunningChallenge(s)
 	}
-	if a.corrected {
+	if a.Corrected {
 		a.trackSimulatedReview(s)
 	}
 	a.scheduleDiscard(s)
 	if s.Outcome != "" || IsMonitoring(s) {
 		a.revise(s.Tenant, s.Subject)
 	}
-	return a.store(sessions, key(s.Tenant, s.Id), s)
+	return a.Store(table.Sessions, table.Key(s.Tenant, s.Id), s)
 }
 
 func (a *applier) addEvidence(p *command.AddEvidence) error {
@@ -190,7 +192,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if (t.Test == SpecimenTenant) != (e.Specimen != "") { // never mix real pictures and specimens
 		return refuse(Malformed)
 	}
-	if a.get(blobs, key(e.Blob)) != nil { // a shared blob would be deleted with its first owner
+	if a.Get(table.Blobs, table.Key(e.Blob)) != nil { // a shared blob would be deleted with its first owner
 		return refuse(Exists)
 	}
 	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
@@ -220,7 +222,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	} else {
 		s.Evidence = append(s.Evidence, e)
 	}
-	a.put(blobs, key(e.Blob), key(a.Tenant, s.Id))
+	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
 	a.answer.Named = append(a.answer.Named, e.Blob)
 	if err := a.countStoredBytes(a.Tenant, s.Id, e.Stored); err != nil {
 		return err
@@ -243,7 +245,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 
 // deleteEvidence releases the blob of a piece of evidence. The proposer removes the file.
 func (a *applier) deleteEvidence(e *command.Evidence) error {
-	of := splitKey(a.get(blobs, key(e.Blob)), 2)
+	of := table.SplitKey(a.Get(table.Blobs, table.Key(e.Blob)), 2)
 	return errors.Join(a.releaseBlob(e.Blob), a.countStoredBytes(of[0], of[1], -e.Stored))
 }
 
@@ -280,8 +282,8 @@ func (a *applier) submitSession(p *command.Submit) error {
 	}
 	s.State, s.SubmittedNs, s.Node, s.Attempt = Submitted, a.ProposedAtNs, p.Node, s.Attempt+1
 	s.Failure = ""
-	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
-	a.put(jobs, key(a.Tenant, s.Id), nil)
+	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Put(table.Jobs, table.Key(a.Tenant, s.Id), nil)
 	return a.saveSession(s)
 }
 
@@ -299,7 +301,7 @@ func (a *applier) loadRunningJob(session string, n uint32) (*command.Session, er
 
 // finishSession ends a session's job and sets its final state.
 func (a *applier) finishSession(s *command.Session, state string) error {
-	a.del(jobs, key(a.Tenant, s.Id))
+	a.Del(table.Jobs, table.Key(a.Tenant, s.Id))
 	if state == Failed && AwaitsRetake(s) { // the reviewer decides on the existing pictures
 		e, err := a.requeueCase(s, a.deriveEventID(0), "failed")
 		if err != nil {
@@ -316,7 +318,7 @@ func (a *applier) finishSession(s *command.Session, state string) error {
 		return err
 	}
 	if SimulatedOutcome(s) != "" {
-		a.put(simulatedReviews, key(a.Tenant, s.Id), nil)
+		a.Put(table.SimulatedReviews, table.Key(a.Tenant, s.Id), nil)
 	}
 	return a.saveAndNotify(s)
 }
@@ -387,11 +389,11 @@ func (a *applier) completeJob(p *command.Complete) error {
 	s.DiscardFrames, s.DiscardSelfie = p.DiscardFrames, p.DiscardSelfie
 	s.Assurance, s.Presence, s.CloningExcluded = p.Assurance, p.Presence, p.CloningExcluded
 	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
-	if err := a.store(results, key(a.Tenant, s.Id), p.Result); err != nil {
+	if err := a.Store(table.Results, table.Key(a.Tenant, s.Id), p.Result); err != nil {
 		return err
 	}
 	if len(p.Identity) > 0 {
-		if err := a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: p.Identity}); err != nil {
+		if err := a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: p.Identity}); err != nil {
 			return err
 		}
 	}
@@ -465,8 +467,8 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	// The session's deadline may have passed during processing.
 	s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+s.TtlNs)
-	a.del(jobs, key(a.Tenant, s.Id))
-	a.put(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	a.Del(table.Jobs, table.Key(a.Tenant, s.Id))
+	a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	return a.saveAndNotify(s)
 }
 

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Attachments are evidence in slots that no upload can name, so that retention, erasure, backups, the storage tier and
@@ -32,7 +34,7 @@ func AcceptsAttachments(s *command.Session) bool {
 
 // attach adds an attachment to a session, or removes one.
 func (a *applier) attach(p *command.Attach) error {
-	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, p.Session))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	if err != nil {
 		return err
 	}
@@ -66,7 +68,7 @@ func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts [
 		return err
 	case !isValidName(e.GetId()) || !isValidName(e.Blob) || len(e.About) == 0 || t.Test != "": // a test tenant holds no real files
 		return refuse(Malformed)
-	case a.get(blobs, key(e.Blob)) != nil || EvidenceIn(s, AttachmentSlot(e.Id)) != nil:
+	case a.Get(table.Blobs, table.Key(e.Blob)) != nil || EvidenceIn(s, AttachmentSlot(e.Id)) != nil:
 		return refuse(Exists)
 	case len(Attachments(s)) >= MaxAttachments:
 		return refuse(TooManyAttachments)
@@ -91,11 +93,11 @@ func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts [
 
 // appendEvidence adds evidence to a session that collects none, and counts its bytes. The caller saves the session.
 func (a *applier) appendEvidence(s *command.Session, e *command.Evidence) error {
-	if a.get(blobs, key(e.Blob)) != nil {
+	if a.Get(table.Blobs, table.Key(e.Blob)) != nil {
 		return refuse(Exists)
 	}
 	s.Evidence = append(s.Evidence, e)
-	a.put(blobs, key(e.Blob), key(a.Tenant, s.Id))
+	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
 	a.answer.Named = append(a.answer.Named, e.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Cancelled is how an expired session is shown if it was cancelled. It is never stored as a state, so that all
@@ -24,7 +26,7 @@ func IsCancellable(s *command.Session) bool { return isCollecting(s) && !AwaitsR
 
 // cancelSession lets a session expire now. It does nothing if the session has expired or was cancelled already.
 func (a *applier) cancelSession(p *command.CancelSession) error {
-	s, err := load[command.Session](a, sessions, key(a.Tenant, p.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoSession)
 	}
@@ -42,9 +44,9 @@ func (a *applier) cancelSession(p *command.CancelSession) error {
 	case a.isVersionActive(sinceRecords) && p.Examined != 0 && p.Examined != s.Revision:
 		return refuse(SearchAgain)
 	}
-	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
 	s.State, s.FinishedNs, s.CancelledNs = Expired, a.ProposedAtNs, a.ProposedAtNs
-	a.put(deadlines, purgeDeadlineKey(s), nil)
+	a.Put(table.Deadlines, purgeDeadlineKey(s), nil)
 	a.count(s, Tally{CountExpired, "", 1}, Tally{CountCancelled, "", 1})
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	return a.saveAndNotify(s)

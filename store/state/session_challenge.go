@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // sincePresence is the version from which a session can have a challenge or be attended.
@@ -81,7 +82,7 @@ func (a *applier) keepChallengeFrame(s *command.Session, frame *command.Evidence
 	if (t.Test == SpecimenTenant) != (frame.Specimen != "") {
 		return refuse(Malformed)
 	}
-	if a.get(blobs, key(frame.Blob)) != nil {
+	if a.Get(table.Blobs, table.Key(frame.Blob)) != nil {
 		return refuse(Exists)
 	}
 	isDisplaced := func(e *command.Evidence) bool {
@@ -97,7 +98,7 @@ func (a *applier) keepChallengeFrame(s *command.Session, frame *command.Evidence
 	}
 	frame.Challenged, frame.Tries, frame.Refused, frame.OnArrival = true, slot.Tries, "", false
 	s.Evidence = append(slices.DeleteFunc(s.Evidence, isDisplaced), frame)
-	a.put(blobs, key(frame.Blob), key(a.Tenant, s.Id))
+	a.Put(table.Blobs, table.Key(frame.Blob), table.Key(a.Tenant, s.Id))
 	a.answer.Named = append(a.answer.Named, frame.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, frame.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, frame.Stored)

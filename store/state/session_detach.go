@@ -10,6 +10,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // detachSession takes a session that was made under the wrong reference from its customer, and deletes its data. The
@@ -18,7 +20,7 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 	if p.Step == StepWithdraw {
 		return a.stepDeletion(p.Session, p.Step)
 	}
-	s, err1 := loadOptional[command.Session](a, sessions, key(a.Tenant, p.Session))
+	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	t, err2 := a.loadTenant()
 	switch err := errors.Join(err1, err2); {
 	case err != nil:
@@ -42,13 +44,13 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 		return err
 	}
 	a.noteCorrection(u, NoteDetached, s.Id)
-	if err := cmp.Or(a.store(subjects, key(u.Tenant, u.Id), u), a.passOnAlerts(s, p)); err != nil {
+	if err := cmp.Or(a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u), a.passOnAlerts(s, p)); err != nil {
 		return err
 	}
 	for _, id := range recentSessionsOfPerson(a, a.Tenant, s.Subject) { // whoever has passed as that face is the same stranger
-		r, err := load[command.Session](a, sessions, key(a.Tenant, id))
+		r, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 		if err != nil {
-			return corruptRowError(sessions, key(a.Tenant, id), err)
+			return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, id), err)
 		}
 		if r.FaceSession != s.Id || r.State != Approved {
 			continue
@@ -65,7 +67,7 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 
 // detach deletes a session's data. Other sessions that wait for its case, or got its decision, are reviewed on their own.
 func (a *applier) detach(s *command.Session) error {
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return err
 	}
@@ -79,7 +81,7 @@ func (a *applier) detach(s *command.Session) error {
 			return err
 		}
 	}
-	a.del(sessionsBySubject, key(s.Tenant, s.Subject, s.Id))
+	a.Del(table.SessionsBySubject, table.Key(s.Tenant, s.Subject, s.Id))
 	s.DetachedNs = max(a.ProposedAtNs, 1)
 	if err := errors.Join(a.emptySession(s), a.indexDocuments(s.Tenant, s.Subject)); err != nil {
 		return err
@@ -124,9 +126,9 @@ const sinceJudgementsFollowAlerts = 8
 
 // recordsOf returns the test for the records of a subject's history that are about s. Any case of the person may judge an alert, so
 // the case counts only if the entry has come up in both s and another session, or in none.
-func recordsOf(r reader, s *command.Session, history []*command.ScreeningRecord) func(*command.ScreeningRecord) bool {
+func recordsOf(r db.Reader, s *command.Session, history []*command.ScreeningRecord) func(*command.ScreeningRecord) bool {
 	isRaisedHere, isRaisedElsewhere := map[entryKey]bool{}, map[entryKey]bool{}
-	if metaUint64(r, metaVersion) >= sinceJudgementsFollowAlerts {
+	if db.MetaUint64(r, table.MetaVersion) >= sinceJudgementsFollowAlerts {
 		for _, h := range history {
 			switch k := (entryKey{h.List, h.Entry}); {
 			case !isAlertRecord(h):
@@ -176,7 +178,7 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 	if err != nil {
 		return err
 	}
-	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
 		return err
 	}
@@ -212,7 +214,7 @@ func (a *applier) raiseAll(session string, alerts []*command.Raised) error {
 
 // passOnFinding gives the successor of a detached session its finding, and the face and documents that findings are attached to.
 func (a *applier) passOnFinding(s, successor *command.Session, p *command.DetachSession) error {
-	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	if err != nil || s.Marks == nil {
 		return err
 	}
@@ -247,16 +249,16 @@ func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecor
 	}
 	isOwn := recordsOf(a, s, history)
 
-	prefix := append(key(s.Tenant, s.Subject), 0)
-	numbers, _ := a.keySuffixes(screeningRecords, prefix, "", math.MaxInt)
+	prefix := append(table.Key(s.Tenant, s.Subject), 0)
+	numbers, _ := a.keySuffixes(table.ScreeningRecords, prefix, "", math.MaxInt)
 	for _, n := range numbers {
 		k := slices.Concat(prefix, []byte(n))
-		r, err := load[command.ScreeningRecord](a, screeningRecords, k)
+		r, err := db.Load[command.ScreeningRecord](a, table.ScreeningRecords, k)
 		if err != nil {
 			return nil, err
 		}
 		if isOwn(r) {
-			a.del(screeningRecords, k)
+			a.Del(table.ScreeningRecords, k)
 			all = append(all, r)
 		}
 	}
@@ -274,14 +276,14 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 	switch {
 	case !isValidName(m.Session) || !isValidName(u.Id) || len(u.Key) == 0 || len(m.Identity) == 0:
 		return nil, refuse(Malformed)
-	case a.get(subjects, key(a.Tenant, u.Id)) != nil || a.get(sessions, key(a.Tenant, m.Session)) != nil || a.get(blocked, key(a.Tenant, m.Session)) != nil:
+	case a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil || a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil:
 		return nil, refuse(Exists)
 	case !a.hasCurrentKeyEpoch(u):
 		return nil, refuse(KeyEnded)
 	}
 	s := &command.Session{Id: m.Session, Tenant: a.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: of.Id,
 		CreatedBy: a.Actor.GetId(), CreatedNs: a.ProposedAtNs, ExpiresNs: a.ProposedAtNs}
-	a.put(sessionsBySubject, key(a.Tenant, u.Id, s.Id), nil)
+	a.Put(table.SessionsBySubject, table.Key(a.Tenant, u.Id, s.Id), nil)
 	a.Events = append(a.Events, &command.Event{
 		Id:         a.deriveEventID(0),
 		Action:     string(audit.MonitoringStart),
@@ -292,7 +294,7 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 		Reason:     reason,
 		Facts:      map[string]string{"session": of.Id},
 	})
-	return s, errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(identities, key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
+	return s, errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
 		a.saveSession(s))
 }
 

@@ -7,13 +7,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxMetadata is the API's limit on the metadata pairs of a session.
 const MaxMetadata = 16
 
 // metadataKey returns the index key that maps a metadata pair to its session.
-func metadataKey(s *command.Session, pair []byte) []byte { return key(s.Tenant, string(pair)+s.Id) }
+func metadataKey(s *command.Session, pair []byte) []byte {
+	return table.Key(s.Tenant, string(pair)+s.Id)
+}
 
 // hasValidMetadata reports whether a session's metadata, if any, has well-formed blind indexes.
 func hasValidMetadata(s *command.Session) bool {
@@ -45,10 +49,10 @@ func (r *SessionRange) Contains(id string) bool { return id >= r.From && (r.To =
 
 // SessionsInRange returns up to limit sessions in a range.
 func (v *View) SessionsInRange(tenant string, r SessionRange, limit int) (all []*command.Session, err error) {
-	v.scanRange(sessions, tenantPrefix(tenant), r, func(_ string, b []byte) bool {
+	v.scanRange(table.Sessions, table.TenantPrefix(tenant), r, func(_ string, b []byte) bool {
 		s := &command.Session{}
 		if err = proto.Unmarshal(b, s); err != nil {
-			err = corruptRowError(sessions, key(tenant), err)
+			err = db.CorruptRowError(table.Sessions, table.Key(tenant), err)
 			return false
 		}
 		all = append(all, s)
@@ -60,10 +64,10 @@ func (v *View) SessionsInRange(tenant string, r SessionRange, limit int) (all []
 // SessionsByMetadata is like SessionsInRange, but returns only sessions that have a metadata pair, given by
 // its blind index.
 func (v *View) SessionsByMetadata(tenant string, pair []byte, r SessionRange, limit int) (all []*command.Session, err error) {
-	v.scanRange(metadata, key(tenant, string(pair)), r, func(id string, _ []byte) bool {
+	v.scanRange(table.Metadata, table.Key(tenant, string(pair)), r, func(id string, _ []byte) bool {
 		var s *command.Session
 		if s, err = v.Session(tenant, id); err != nil {
-			err = corruptRowError(metadata, key(tenant, string(pair)+id), err)
+			err = db.CorruptRowError(table.Metadata, table.Key(tenant, string(pair)+id), err)
 			return false
 		}
 		all = append(all, s)
@@ -73,7 +77,7 @@ func (v *View) SessionsByMetadata(tenant string, pair []byte, r SessionRange, li
 }
 
 // scanRange calls do for the rows whose key is prefix followed by a session id in the range.
-func (v *View) scanRange(t table, prefix []byte, r SessionRange, do func(id string, b []byte) bool) {
+func (v *View) scanRange(t table.Table, prefix []byte, r SessionRange, do func(id string, b []byte) bool) {
 	from, to := append(bytes.Clone(prefix), r.From...), append(bytes.Clone(prefix), 0xff) // no id contains 0xff
 	if r.To != "" {
 		to = append(bytes.Clone(prefix), r.To...)
@@ -82,8 +86,8 @@ func (v *View) scanRange(t table, prefix []byte, r SessionRange, do func(id stri
 		return bytes.Compare(k, from) >= 0 && bytes.Compare(k, to) < 0 && do(string(k[len(prefix):]), b)
 	}
 	if r.Newest {
-		v.scanReverse(t, prefix, to, read)
+		v.ScanReverse(t, prefix, to, read)
 	} else {
-		v.scan(t, prefix, from, read)
+		v.Scan(t, prefix, from, read)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // DefaultMaxReauthentications is the number of consecutive failed attempts that NIST SP 800-63B, 5.2.3, allows for a
@@ -30,7 +32,7 @@ func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
 	return from, nil
 }
 
-func findFaceSession(r scanner, tenant, subject string) (*command.Session, error) {
+func findFaceSession(r db.Scanner, tenant, subject string) (*command.Session, error) {
 	if !keepsRecords(r, tenant) {
 		return findNewestApprovedFace(r, tenant, subject)
 	}
@@ -39,20 +41,20 @@ func findFaceSession(r scanner, tenant, subject string) (*command.Session, error
 
 // findVouchedFace returns the newest session that has the template of the face on file, and whose approval stands. If only is not
 // empty, no other session counts. Error: ErrNotFound.
-func findVouchedFace(r scanner, tenant, subject, only string) (*command.Session, error) {
+func findVouchedFace(r db.Scanner, tenant, subject, only string) (*command.Session, error) {
 	record, err := loadRecord(r, tenant, subject)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, e := range record.Faces() {
-		k := key(tenant, e.Session)
-		if (only != "" && e.Session != only) || r.get(templates, k) == nil {
+		k := table.Key(tenant, e.Session)
+		if (only != "" && e.Session != only) || r.Get(table.Templates, k) == nil {
 			continue
 		}
-		s, err := load[command.Session](r, sessions, k)
+		s, err := db.Load[command.Session](r, table.Sessions, k)
 		if err != nil {
-			return nil, corruptRowError(sessions, k, err)
+			return nil, db.CorruptRowError(table.Sessions, k, err)
 		}
 		if stands, err := vouchesForFace(r, s); stands || err != nil {
 			return s, err
@@ -68,12 +70,12 @@ func (v *View) Reauthentications(tenant, subject string) (uint32, error) {
 }
 
 // loadFirstSubject returns the subject that holds what is common to all subjects of a person.
-func loadFirstSubject(r reader, tenant, subject string) (*command.Subject, error) {
-	u, err := load[command.Subject](r, subjects, key(tenant, subject))
+func loadFirstSubject(r db.Reader, tenant, subject string) (*command.Subject, error) {
+	u, err := db.Load[command.Subject](r, table.Subjects, table.Key(tenant, subject))
 	if err != nil || u.Person == "" {
 		return u, err
 	}
-	return load[command.Subject](r, subjects, key(tenant, u.Person))
+	return db.Load[command.Subject](r, table.Subjects, table.Key(tenant, u.Person))
 }
 
 // chooseFace sets the face that a re-authentication is compared with.
@@ -115,7 +117,7 @@ func (a *applier) beginAttempt(s *command.Session, limit uint32, isCharged bool)
 		return refuse(TooManyAttempts)
 	}
 	u.Reauthentications++
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 // ReasonNoConnector is the reason of a session that goes to review because a connector did not answer.
@@ -140,7 +142,7 @@ func (a *applier) settleAttempts(s *command.Session) error {
 	if u.Reauthentications--; approved {
 		u.Reauthentications = 0
 	}
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 // requireApprovedFace refuses the approval of a re-authentication whose face is not on file any more, or has lost its approval.
@@ -182,7 +184,7 @@ func (a *applier) checkCompletionOfKind(s *command.Session, p *command.Complete)
 
 // checkApprovingVote refuses a reviewer's approval that a session's kind or its screening does not allow.
 func (a *applier) checkApprovingVote(c *command.Case, p *command.DecideCase) error {
-	s, err := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	switch {
 	case err != nil:
 		return err
@@ -206,7 +208,7 @@ func (a *applier) unlockSubject(p *command.UnlockSubject) error {
 		return refuse(SubjectErased)
 	}
 	u.Reauthentications, a.answer.Id = 0, p.Subject
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 
 // extendsRetention reports whether a session can move the start of a person's retention periods. Anybody can attempt a

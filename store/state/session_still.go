@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // These are the values of Evidence.Judged.
@@ -51,5 +52,5 @@ func (a *applier) chargeAdvice(s *command.Session, e *command.Evidence, limit ui
 	}
 
 	u.Reauthentications++
-	return a.store(subjects, key(u.Tenant, u.Id), u)
+	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // sinceTickets is the version from which a session can have a capture link.
@@ -43,8 +44,8 @@ func (v *View) SupportsJourneys() bool { return v.Version() >= sinceJourneys }
 
 // TenantOfSession returns the tenant that has a session, or "". A link names no tenant, so that it stays short.
 func (v *View) TenantOfSession(session string) (tenant string) {
-	v.scan(tenants, nil, nil, func(k, _ []byte) bool {
-		if v.get(sessions, key(string(k), session)) != nil && !isTenantDeleted(v, string(k)) {
+	v.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
+		if v.Get(table.Sessions, table.Key(string(k), session)) != nil && !isTenantDeleted(v, string(k)) {
 			tenant = string(k)
 		}
 		return tenant == ""
@@ -88,8 +89,8 @@ func setLink(s *command.Session, serial string, untilNs int64) error {
 // saveTicket saves a collecting session whose deadline was at wasNs, and wakes its watchers.
 func (a *applier) saveTicket(s *command.Session, wasNs int64) error {
 	if s.ExpiresNs != wasNs {
-		a.del(deadlines, deadlineKey(wasNs, deadlineExpire, s))
-		a.put(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+		a.Del(table.Deadlines, deadlineKey(wasNs, deadlineExpire, s))
+		a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	}
 	for _, e := range a.Events {
 		e.Subject = s.Subject

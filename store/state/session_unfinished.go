@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // actorNode is the type of the actor of a command that no request has asked for.
@@ -77,8 +79,8 @@ func withdrawRefusals(s *command.Session) {
 // AwaitsExamination reports whether a node must look for findings in a session before it may end undecided.
 func (v *View) AwaitsExamination(s *command.Session) bool { return awaitsExamination(v, s) }
 
-func awaitsExamination(r reader, s *command.Session) bool {
-	if s.GetState() != Collecting || metaUint64(r, metaVersion) < sinceRecords || !MayHoldFinding(s) {
+func awaitsExamination(r db.Reader, s *command.Session) bool {
+	if s.GetState() != Collecting || db.MetaUint64(r, table.MetaVersion) < sinceRecords || !MayHoldFinding(s) {
 		return false
 	}
 	has, err := hasConsent(r, s)
@@ -86,12 +88,12 @@ func awaitsExamination(r reader, s *command.Session) bool {
 }
 
 // waitingForExamination returns the session of a deadline that is an expiry and waits for its examination, or else nil.
-func waitingForExamination(r reader, deadline []byte) *command.Session {
-	parts := splitKey(deadline[8:], 3)
+func waitingForExamination(r db.Reader, deadline []byte) *command.Session {
+	parts := table.SplitKey(deadline[8:], 3)
 	if parts[0] != deadlineExpire || isTenantDormant(r, parts[1]) {
 		return nil
 	}
-	s, err := loadOptional[command.Session](r, sessions, key(parts[1], parts[2]))
+	s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(parts[1], parts[2]))
 	if err != nil || !awaitsExamination(r, s) {
 		return nil
 	}
@@ -100,15 +102,15 @@ func waitingForExamination(r reader, deadline []byte) *command.Session {
 
 // isLeftToNode reports whether a TICK leaves a deadline to EXPIRE_SESSION. The clock is not steady after a long outage, so the time
 // in which no leader has run cannot use up the delay.
-func isLeftToNode(r reader, deadline []byte, nowNs int64) bool {
+func isLeftToNode(r db.Reader, deadline []byte, nowNs int64) bool {
 	s := waitingForExamination(r, deadline)
 	return s != nil && (nowNs-s.ExpiresNs < int64(MaxExaminationDelay) || !isClockSteady(r, nowNs))
 }
 
 // OverdueSessions returns the sessions whose time is up and that wait for their examination, the earliest first.
 func (v *View) OverdueSessions(nowNs int64) (all []*command.Session) {
-	now := uint64Key(uint64(nowNs))
-	v.scan(deadlines, nil, nil, func(k, _ []byte) bool {
+	now := table.Uint64Key(uint64(nowNs))
+	v.Scan(table.Deadlines, nil, nil, func(k, _ []byte) bool {
 		if len(k) < 8 || string(k[:8]) > now {
 			return false
 		}
@@ -122,7 +124,7 @@ func (v *View) OverdueSessions(nowNs int64) (all []*command.Session) {
 
 // expireSession is the rule of EXPIRE_SESSION. It does what a TICK does for a session without a document.
 func (a *applier) expireSession(p *command.ExpireSession) error {
-	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, p.Session))
+	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	switch {
 	case err != nil:
 		return err
@@ -135,6 +137,6 @@ func (a *applier) expireSession(p *command.ExpireSession) error {
 	}
 
 	a.answer.Id = s.Id
-	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
 	return a.runSessionDeadline(deadlineExpire, s, 0)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // sinceWallets is the version from which a wallet's presentation can replace the pictures of a document.
@@ -108,7 +109,7 @@ func (a *applier) endWalletRequest(s *command.Session, p *command.ChangeWallet) 
 		return refuse(Malformed)
 	case e != nil && (!isValidName(e.Id) || !isValidName(e.Blob) || len(p.Code) != sha256.Size):
 		return refuse(Malformed)
-	case e != nil && a.get(blobs, key(e.Blob)) != nil:
+	case e != nil && a.Get(table.Blobs, table.Key(e.Blob)) != nil:
 		return refuse(Exists)
 	}
 
@@ -132,7 +133,7 @@ func (a *applier) endWalletRequest(s *command.Session, p *command.ChangeWallet) 
 		Tries:   1,
 		AddedNs: e.AddedNs,
 	})
-	a.put(blobs, key(e.Blob), key(a.Tenant, s.Id))
+	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
 	a.answer.Named = append(a.answer.Named, e.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)

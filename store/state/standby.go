@@ -5,11 +5,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
-)
-
-var (
-	metaStandbys = []byte("standbys")
-	metaFence    = []byte("fence")
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -50,7 +47,7 @@ func (a *applier) noteStandby(p *command.NoteStandby) error {
 		s.WipedUntil, s.WipedNs = p.WipedUntil, a.monotonicTime()
 	}
 	a.answer.Id = p.Id
-	return a.store(meta, metaStandbys, &command.Standbys{All: all})
+	return a.Store(table.Meta, table.MetaStandbys, &command.Standbys{All: all})
 }
 
 // removeStandby keeps the record of a standby that was given up, because erasure certificates name its disk.
@@ -72,10 +69,10 @@ func (a *applier) removeStandby(p *command.RemoveStandby) error {
 		all[i].RemovedNs, all[i].LastReportNs = a.monotonicTime(), p.LastReportNs
 	}
 	if len(all) == 0 {
-		a.del(meta, metaStandbys)
+		a.Del(table.Meta, table.MetaStandbys)
 		return nil
 	}
-	return a.store(meta, metaStandbys, &command.Standbys{All: all})
+	return a.Store(table.Meta, table.MetaStandbys, &command.Standbys{All: all})
 }
 
 // storeFence passes a fence on to the nodes that cannot reach the backup. The proposer has checked its
@@ -85,28 +82,28 @@ func (a *applier) storeFence(p *command.Fence) error {
 		return refuse(Malformed)
 	}
 	a.answer.Id = BackupID
-	return a.store(meta, metaFence, p)
+	return a.Store(table.Meta, table.MetaFence, p)
 }
 
-func loadStandbys(r reader) ([]*command.Standby, error) {
-	row, err := loadOptional[command.Standbys](r, meta, metaStandbys)
+func loadStandbys(r db.Reader) ([]*command.Standby, error) {
+	row, err := db.LoadOptional[command.Standbys](r, table.Meta, table.MetaStandbys)
 	return row.GetAll(), err
 }
 
 func (c *checker) checkStandbys() error {
 	row := &command.Standbys{}
-	if ok, err := c.decode(meta, metaStandbys, c.get(meta, metaStandbys), row); !ok {
+	if ok, err := c.decode(table.Meta, table.MetaStandbys, c.Get(table.Meta, table.MetaStandbys), row); !ok {
 		return err
 	}
 	seen := map[string]bool{}
 	for _, s := range row.All {
 		valid := isValidName(s.Id) && !seen[s.Id] && (s.WipedUntil == 0) == (s.WipedNs == 0)
-		if err := c.expect(valid, "row", describeRow(meta, metaStandbys), "a standby is invalid or listed twice"); err != nil {
+		if err := c.expect(valid, "row", table.DescribeRow(table.Meta, table.MetaStandbys), "a standby is invalid or listed twice"); err != nil {
 			return err
 		}
 		seen[s.Id] = true
 	}
-	_, err := c.decode(meta, metaFence, c.get(meta, metaFence), &command.Fence{})
+	_, err := c.decode(table.Meta, table.MetaFence, c.Get(table.Meta, table.MetaFence), &command.Fence{})
 	return err
 }
 
@@ -118,17 +115,17 @@ func (v *View) Standbys() ([]*command.Standby, error) { return loadStandbys(v) }
 
 // Fence returns the last fence that a node has passed on, or nil.
 func (v *View) Fence() (*command.Fence, error) {
-	return loadOptional[command.Fence](v, meta, metaFence)
+	return db.LoadOptional[command.Fence](v, table.Meta, table.MetaFence)
 }
 
 // LastRotatedErasure returns the entry up to which the keys of all erased subjects are destroyed.
-func (v *View) LastRotatedErasure() uint64 { return lastRotatedErasure(v.tableReader) }
+func (v *View) LastRotatedErasure() uint64 { return lastRotatedErasure(v.Tables) }
 
 // CheckFourEyes applies the four-eyes rule to two clients that act together at time ns, outside the log. It
 // returns the refusal, or "" if they count as two people. Each client's tenant has a say.
 func (v *View) CheckFourEyes(first, second *command.Client, ns int64) (Refusal, error) {
 	for _, tenant := range []string{first.Tenant, second.Tenant} {
-		a := &applier{tx: tx{tableReader: v.tableReader, corrected: true},
+		a := &applier{Tx: db.Tx{Tables: v.Tables, Corrected: true},
 			Command: &command.Command{Tenant: tenant, ProposedAtNs: ns, Actor: &command.Actor{Type: "client", Id: second.Id}}}
 		_, err := a.checkFourEyes(ProposedStandbyPromotion, []*command.Proposal{{By: &command.Actor{Type: "client", Id: first.Id}, AtNs: a.monotonicTime()}})
 		if r := (refusalError{}); errors.As(err, &r) {

@@ -11,13 +11,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceStatistics is the version from which verifications are counted, and clients have a branch.
 const sinceStatistics = 5
-
-// metaStatisticsSince is the key of the time at which an upgraded cluster began to count.
-var metaStatisticsSince = []byte("statistics_since")
 
 // Branches of the sessions whose creator has no label. No label begins with a parenthesis.
 const (
@@ -37,7 +36,7 @@ func isValidBranch(name string, limited bool) bool {
 }
 
 func (a *applier) setBranch(p *command.SetBranch) error {
-	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
+	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return refuse(NoClient)
@@ -52,22 +51,22 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 	if a.answer.Id = c.Id; proto.Equal(c, old) {
 		a.Events = nil // no change, so no audit event
 	}
-	return a.store(clients, key(c.Tenant, c.Id), c)
+	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)
 }
 
 // activateVersion sets the active command version, and notes the time if that starts the statistics.
 func (a *applier) activateVersion(version uint64) {
 	if version >= sinceStatistics && !a.isVersionActive(sinceStatistics) && a.hasSessions() {
-		a.put(meta, metaStatisticsSince, []byte(uint64Key(uint64(a.ProposedAtNs))))
+		a.Put(table.Meta, table.MetaStatisticsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
 	if version >= sinceCustomerRecords && !a.isVersionActive(sinceCustomerRecords) && a.hasSessions() {
-		a.put(meta, metaReviewsSince, []byte(uint64Key(uint64(a.ProposedAtNs))))
+		a.Put(table.Meta, table.MetaReviewsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
-	a.put(meta, metaVersion, []byte(uint64Key(version)))
+	a.Put(table.Meta, table.MetaVersion, []byte(table.Uint64Key(version)))
 }
 
 func (a *applier) hasSessions() (found bool) {
-	a.scan(sessions, nil, nil, func(_, _ []byte) bool { found = true; return false })
+	a.Scan(table.Sessions, nil, nil, func(_, _ []byte) bool { found = true; return false })
 	return found
 }
 
@@ -77,25 +76,27 @@ func (a *applier) count(s *command.Session, tallies ...Tally) {
 	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.isVersionActive(sinceStatistics) {
 		return
 	}
-	add := func(k []byte) { a.put(statistics, k, StatisticsRow(a.get(statistics, k)).appendSum(nil, tallies)) }
+	add := func(k []byte) {
+		a.Put(table.Statistics, k, StatisticsRow(a.Get(table.Statistics, k)).appendSum(nil, tallies))
+	}
 	for _, branch := range []string{AllBranches, cmp.Or(s.Branch, BranchNone)} {
 		add(statisticsKey(s.Tenant, branch, quarterHour, a.ProposedAtNs))
 		add(statisticsKey(s.Tenant, branch, wholeDay, a.ProposedAtNs))
 	}
 	k, stamp, row := recentMinute(a, s.Tenant, a.ProposedAtNs)
-	a.put(statistics, k, row.appendSum(stamp, tallies))
+	a.Put(table.Statistics, k, row.appendSum(stamp, tallies))
 }
 
 // SeedStatistics counts tallies at the time ns as a command would, but outside the log. It is only for a
 // test's own state, which needs more sessions than it could create through commands.
 func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally) error {
-	return s.Update(func(w Writer) error {
+	return s.Update(func(w db.Writer) error {
 		if err := w.Begin(); err != nil {
 			return err
 		}
-		a := &applier{tx: tx{tableReader: w.Tables()}, Command: &command.Command{ProposedAtNs: ns}}
+		a := &applier{Tx: db.Tx{Tables: w.Tables()}, Command: &command.Command{ProposedAtNs: ns}}
 		a.count(&command.Session{Tenant: tenant, Branch: branch}, tallies...)
-		if err := w.Flush(&a.tx); err != nil {
+		if err := w.Flush(&a.Tx); err != nil {
 			return w.Fail(err)
 		}
 		if w.AddPending(1) < maxPending {
@@ -110,12 +111,12 @@ func (a *applier) countStart(s *command.Session) error {
 	if !a.isVersionActive(sinceStatistics) {
 		return nil
 	}
-	c, err := load[command.Client](a, clients, key(s.Tenant, a.Actor.GetId()))
+	c, err := db.Load[command.Client](a, table.Clients, table.Key(s.Tenant, a.Actor.GetId()))
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
 	if s.Branch = c.GetBranch(); a.Actor.GetType() == "user" {
-		u, err := loadOptional[command.User](a, users, key(s.Tenant, a.Actor.Id))
+		u, err := db.LoadOptional[command.User](a, table.Users, table.Key(s.Tenant, a.Actor.Id))
 		if err != nil {
 			return err
 		}
@@ -240,7 +241,7 @@ func (a *applier) countClaim(c *command.Case) {
 	if !a.isVersionActive(sinceStatistics) {
 		return
 	}
-	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	if err != nil { // Check reports a case without its session; a statistic must not stop the command
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceStatisticsRetention is the version from which a tenant can limit how long its statistics are kept.
@@ -26,12 +28,12 @@ func (v *View) StatisticsDays(tenant string) (int, error) {
 }
 
 // statisticsPeriod returns the period of a tenant's active settings, and since when those are active.
-func statisticsPeriod(r reader, tenant string) (days int, sinceNs int64, err error) {
-	s, err := loadOptional[command.Standing](r, policyStatuses, key(tenant, Settings))
+func statisticsPeriod(r db.Reader, tenant string) (days int, sinceNs int64, err error) {
+	s, err := db.LoadOptional[command.Standing](r, table.PolicyStatuses, table.Key(tenant, Settings))
 	if s.GetNumber() == 0 {
 		return 0, 0, err
 	}
-	p, err := load[command.Policy](r, policies, policyKey(tenant, Settings, s.Number))
+	p, err := db.Load[command.Policy](r, table.Policies, policyKey(tenant, Settings, s.Number))
 	return int(p.GetStatisticsDays()), s.SinceNs, err
 }
 
@@ -42,7 +44,7 @@ func (a *applier) pruneStatistics() error {
 		return nil
 	}
 	var all []string
-	a.scan(tenants, nil, nil, func(k, _ []byte) bool {
+	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		if !isTenantDeleted(a, string(k)) {
 			all = append(all, string(k))
 		}
@@ -61,7 +63,7 @@ func (a *applier) pruneStatistics() error {
 		for _, branch := range append(countedBranches(a, tenant), AllBranches) {
 			for _, length := range []time.Duration{quarterHour, wholeDay} {
 				end := statisticsKey(tenant, branch, length, until)
-				a.scan(statistics, nil, statisticsKey(tenant, branch, length, 0), func(k, _ []byte) bool {
+				a.Scan(table.Statistics, nil, statisticsKey(tenant, branch, length, 0), func(k, _ []byte) bool {
 					due := len(old) < maxDeletedRows && bytes.Compare(k, end) < 0
 					if due {
 						old = append(old, bytes.Clone(k))
@@ -72,7 +74,7 @@ func (a *applier) pruneStatistics() error {
 		}
 	}
 	for _, k := range old {
-		a.del(statistics, k)
+		a.Del(table.Statistics, k)
 	}
 	return nil
 }

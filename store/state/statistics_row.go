@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"gatehouse/store/state/table"
 )
 
 // Counter is a quantity of the statistics. Its number is stored, and so must never change.
@@ -126,7 +128,7 @@ func DurationTally(c Counter, ns int64) Tally {
 
 // ScoreTally counts a score of a model pack in its bin.
 func ScoreTally(pack, score string, bin uint32) Tally {
-	return Tally{CountScore, string(key(pack, score, strconv.Itoa(int(bin)))), 1}
+	return Tally{CountScore, string(table.Key(pack, score, strconv.Itoa(int(bin)))), 1}
 }
 
 // DurationBin returns the number of the bin that a label names. Longer durations have higher numbers.

@@ -3,6 +3,9 @@ package state
 import (
 	"bytes"
 	"time"
+
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // AllBranches names the rows that hold the sum of a tenant's branches.
@@ -20,14 +23,14 @@ const RecentSpan = 3 * time.Hour
 
 // statisticsKey returns the key of the row whose interval, of the given length, contains the time ns.
 func statisticsKey(tenant, branch string, length time.Duration, ns int64) []byte {
-	return key(tenant, branch, uint64Key(uint64(length / time.Minute))[6:]+uint64Key(uint64(max(0, ns) / int64(length)))[4:])
+	return table.Key(tenant, branch, table.Uint64Key(uint64(length / time.Minute))[6:]+table.Uint64Key(uint64(max(0, ns) / int64(length)))[4:])
 }
 
 // recentMinute returns the key, the stamp and the counters of the minute that contains the time ns. The
 // minutes reuse their keys, so that nothing has to delete them; each row begins with the stamp of its minute.
-func recentMinute(r reader, tenant string, ns int64) (k, stamp []byte, row StatisticsRow) {
-	k, stamp = statisticsKey(tenant, AllBranches, time.Minute, ns%int64(RecentSpan)), []byte(uint64Key(uint64(ns/int64(time.Minute))))
-	if rest, current := bytes.CutPrefix(r.get(statistics, k), stamp); current {
+func recentMinute(r db.Reader, tenant string, ns int64) (k, stamp []byte, row StatisticsRow) {
+	k, stamp = statisticsKey(tenant, AllBranches, time.Minute, ns%int64(RecentSpan)), []byte(table.Uint64Key(uint64(ns/int64(time.Minute))))
+	if rest, current := bytes.CutPrefix(r.Get(table.Statistics, k), stamp); current {
 		row = rest
 	}
 	return k, stamp, row
@@ -38,14 +41,14 @@ func (v *View) SupportsStatistics() bool { return v.Version() >= sinceStatistics
 
 // StatisticsSince returns the time before which verifications were not counted, in Unix nanoseconds, or 0 if
 // all were.
-func (v *View) StatisticsSince() int64 { return int64(metaUint64(v, metaStatisticsSince)) }
+func (v *View) StatisticsSince() int64 { return int64(db.MetaUint64(v, table.MetaStatisticsSince)) }
 
 // Statistics calls do for rows that together cover the time from from to to, both rounded down to a quarter
 // hour. do must not retain a row.
 func (v *View) Statistics(tenant, branch string, from, to time.Time, do func(StatisticsRow)) {
 	scan := func(length time.Duration, from, to time.Time) {
 		end := statisticsKey(tenant, branch, length, to.UnixNano())
-		v.scan(statistics, nil, statisticsKey(tenant, branch, length, from.UnixNano()), func(k, row []byte) bool {
+		v.Scan(table.Statistics, nil, statisticsKey(tenant, branch, length, from.UnixNano()), func(k, row []byte) bool {
 			inside := bytes.Compare(k, end) < 0
 			if inside {
 				do(row)
@@ -75,11 +78,11 @@ func (v *View) RecentStatistics(tenant string, from, to time.Time, do func(Stati
 // CountedBranches returns the branches that have statistics, in byte order.
 func (v *View) CountedBranches(tenant string) []string { return countedBranches(v, tenant) }
 
-func countedBranches(r scanner, tenant string) (names []string) {
+func countedBranches(r db.Scanner, tenant string) (names []string) {
 	for after, found := AllBranches, true; found; {
 		found = false
-		r.scan(statistics, tenantPrefix(tenant), append(key(tenant, after), 1), func(k, _ []byte) bool {
-			after, found = splitKey(k, 3)[1], true
+		r.Scan(table.Statistics, table.TenantPrefix(tenant), append(table.Key(tenant, after), 1), func(k, _ []byte) bool {
+			after, found = table.SplitKey(k, 3)[1], true
 			names = append(names, after)
 			return false
 		})

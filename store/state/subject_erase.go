@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceIncrementalErase is the version from which one entry erases only a bounded part of a person's data.
@@ -20,7 +22,7 @@ const rowsPerSession = 16
 
 // eraseSubject erases a person. The subject of a blocklist entry can only be erased by UNBLOCK.
 func (a *applier) eraseSubject(p *command.EraseSubject) error {
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, p.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	if errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u) {
 		return refuse(NoSubject)
 	}
@@ -57,9 +59,9 @@ func (a *applier) erasePerson(u *command.Subject, e *command.Event) error {
 }
 
 func (a *applier) eraseLinkedSubject(tenant, id string, outlived bool) error {
-	u, err := load[command.Subject](a, subjects, key(tenant, id))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(tenant, id))
 	if err != nil {
-		return corruptRowError(subjects, key(tenant, id), err)
+		return db.CorruptRowError(table.Subjects, table.Key(tenant, id), err)
 	}
 	if u.ErasedNs != 0 {
 		return nil
@@ -73,7 +75,7 @@ func (a *applier) eraseLinkedSubject(tenant, id string, outlived bool) error {
 // key becomes unrecoverable when the erasure key's epoch ends.
 func (a *applier) eraseSubjectData(u *command.Subject) error {
 	for _, index := range referencesOf(u) {
-		a.del(references, key(u.Tenant, string(index)))
+		a.Del(table.References, table.Key(u.Tenant, string(index)))
 		if err := a.rememberErasedReference(&command.Subject{Tenant: u.Tenant, Reference: index}); err != nil {
 			return err
 		}
@@ -84,13 +86,13 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 	u.Notes, u.Due, u.ConsentWithdrawnNs, u.ConsentWithdrawnThrough = nil, nil, 0, ""
 	u.Key, u.Reference, u.Sealed, u.ErasedNs = nil, nil, nil, max(a.ProposedAtNs, 1)
 	u.OtherReferences = nil
-	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
+	if err := a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}
 	if err := cmp.Or(a.savePerson(u.Tenant, u.Id, nil), a.forgetLookAlike(u), a.forgetImpostor(u)); err != nil {
 		return err
 	}
-	if a.corrected { // judgements are not encrypted, so delete them first
+	if a.Corrected { // judgements are not encrypted, so delete them first
 		a.deleteJudgements(u.Tenant, u.Id)
 	}
 	return a.continueErasure(u)
@@ -98,17 +100,20 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 
 // continueErasure deletes the rows of an erased subject, within this entry's row budget.
 func (a *applier) continueErasure(u *command.Subject) error {
-	row, prefix := erasureDeadlineKey(u), append(key(u.Tenant, u.Id), 0)
+	row, prefix := erasureDeadlineKey(u), append(table.Key(u.Tenant, u.Id), 0)
 	stages := []struct {
-		of   table
+		of   table.Table
 		cost int
 		do   func(id string) error
 	}{
-		{links, rowsPerSession, func(id string) error { return a.eraseLinkedSubject(u.Tenant, id, u.Outlived) }},
-		{sessionsBySubject, rowsPerSession, func(id string) error { return a.eraseSession(u, id) }},
-		{openings, 1, func(id string) error { a.del(openings, append(prefix[:len(prefix):len(prefix)], id...)); return nil }},
+		{table.Links, rowsPerSession, func(id string) error { return a.eraseLinkedSubject(u.Tenant, id, u.Outlived) }},
+		{table.SessionsBySubject, rowsPerSession, func(id string) error { return a.eraseSession(u, id) }},
+		{table.Openings, 1, func(id string) error {
+			a.Del(table.Openings, append(prefix[:len(prefix):len(prefix)], id...))
+			return nil
+		}},
 	}
-	stage, after, before := 0, "", a.get(deadlines, row)
+	stage, after, before := 0, "", a.Get(table.Deadlines, row)
 	if len(before) > 0 {
 		stage, after = int(before[0]), string(before[1:])
 	}
@@ -123,12 +128,12 @@ func (a *applier) continueErasure(u *command.Subject) error {
 			after = id
 		}
 		if more {
-			a.put(deadlines, row, append([]byte{byte(stage)}, after...))
+			a.Put(table.Deadlines, row, append([]byte{byte(stage)}, after...))
 			return nil
 		}
 	}
 	if before != nil {
-		a.del(deadlines, row)
+		a.Del(table.Deadlines, row)
 	}
 	a.deleteJudgements(u.Tenant, u.Id)
 	return nil
@@ -137,8 +142,8 @@ func (a *applier) continueErasure(u *command.Subject) error {
 // isErased reports whether a subject is erased. The corrected rules include a subject that an incremental
 // erasure has not reached yet, because that erasure cannot be stopped.
 func (a *applier) isErased(u *command.Subject) bool {
-	if u.ErasedNs == 0 && a.corrected && u.Person != "" {
-		u, _ = load[command.Subject](a, subjects, key(u.Tenant, u.Person)) // the next use of the row reports the error
+	if u.ErasedNs == 0 && a.Corrected && u.Person != "" {
+		u, _ = db.Load[command.Subject](a, table.Subjects, table.Key(u.Tenant, u.Person)) // the next use of the row reports the error
 	}
 	return u.GetErasedNs() != 0
 }
@@ -152,19 +157,19 @@ func erasureDeadlineKey(u *command.Subject) []byte {
 // IsErasureInProgress reports whether an erased person still has rows that later TICKs will delete.
 func (v *View) IsErasureInProgress(u *command.Subject) bool {
 	row := func(id string) bool {
-		return v.get(deadlines, erasureDeadlineKey(&command.Subject{Tenant: u.Tenant, Id: id, ErasedNs: u.ErasedNs})) != nil
+		return v.Get(table.Deadlines, erasureDeadlineKey(&command.Subject{Tenant: u.Tenant, Id: id, ErasedNs: u.ErasedNs})) != nil
 	}
 	return row(u.Id) || row(personID(u))
 }
 
 // keySuffixes returns the suffixes of up to most keys under prefix that sort after the suffix after, and
 // whether there are more.
-func (a *applier) keySuffixes(t table, prefix []byte, after string, most int) (ids []string, more bool) {
+func (a *applier) keySuffixes(t table.Table, prefix []byte, after string, most int) (ids []string, more bool) {
 	from := prefix
 	if after != "" {
 		from = append(append(prefix[:len(prefix):len(prefix)], after...), 0)
 	}
-	a.scan(t, prefix, from, func(k, _ []byte) bool {
+	a.Scan(t, prefix, from, func(k, _ []byte) bool {
 		if more = len(ids) >= most; !more {
 			ids = append(ids, string(k[len(prefix):]))
 		}
@@ -174,9 +179,9 @@ func (a *applier) keySuffixes(t table, prefix []byte, after string, most int) (i
 }
 
 func (a *applier) eraseSession(u *command.Subject, id string) error {
-	s, err := load[command.Session](a, sessions, key(u.Tenant, id))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(u.Tenant, id))
 	if err != nil {
-		return corruptRowError(sessions, key(u.Tenant, id), err)
+		return db.CorruptRowError(table.Sessions, table.Key(u.Tenant, id), err)
 	}
 	if err := a.emptySession(s); err != nil {
 		return err
@@ -204,18 +209,18 @@ func (a *applier) emptySession(s *command.Session) error {
 
 // deleteSessionData deletes everything stored for a session except its own row.
 func (a *applier) deleteSessionData(s *command.Session) error {
-	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
-	a.del(jobs, key(s.Tenant, s.Id))
-	a.del(results, key(s.Tenant, s.Id))
-	if k := key(s.Tenant, s.Id); a.get(identities, k) != nil { // the previous release writes nothing here
-		a.del(identities, k)
+	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Del(table.Jobs, table.Key(s.Tenant, s.Id))
+	a.Del(table.Results, table.Key(s.Tenant, s.Id))
+	if k := table.Key(s.Tenant, s.Id); a.Get(table.Identities, k) != nil { // the previous release writes nothing here
+		a.Del(table.Identities, k)
 	}
 	hits, err := loadRaisedHits(a, s.Tenant, s.Id)
 	if err != nil {
 		return err
 	}
 	for _, h := range hits {
-		a.del(raisedHits, raisedHitKey(s.Tenant, h))
+		a.Del(table.RaisedHits, raisedHitKey(s.Tenant, h))
 	}
 	a.cancelSimulatedReview(s)
 	a.unmark(s)
@@ -231,7 +236,7 @@ func (a *applier) deleteSessionData(s *command.Session) error {
 		}
 	}
 	for _, m := range s.Pairs {
-		a.del(metadata, metadataKey(s, m))
+		a.Del(table.Metadata, metadataKey(s, m))
 	}
 	return a.deleteCase(s)
 }

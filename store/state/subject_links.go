@@ -6,45 +6,47 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // linkSubject records that a subject is a person already on file, such as a customer who returned without the
 // bank's reference. Each subject's data stays sealed under its own key. All subjects of a person point to the
 // first, so that finding the person needs no search.
 func (a *applier) linkSubject(subject, other string) error {
-	first, err := load[command.Subject](a, subjects, key(a.Tenant, other))
+	first, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, other))
 	if errors.Is(err, ErrNotFound) || err == nil && (a.isErased(first) || !IsPerson(first)) {
 		return refuse(SearchAgain) // erased since the face search
 	}
 	if err != nil {
 		return err
 	}
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, subject))
 	if err != nil {
-		return corruptRowError(subjects, key(a.Tenant, subject), err)
+		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, subject), err)
 	}
-	if a.corrected && a.isErased(u) { // an incremental erasure has not reached its session yet
+	if a.Corrected && a.isErased(u) { // an incremental erasure has not reached its session yet
 		return refuse(SubjectErased)
 	}
 	if subject == other || u.Person != "" || len(linkedSubjects(a, a.Tenant, subject)) > 1 { // a new subject cannot have links yet
 		return refuse(Malformed)
 	}
 	u.Person = personID(first)
-	a.put(links, key(a.Tenant, u.Person, subject), nil)
+	a.Put(table.Links, table.Key(a.Tenant, u.Person, subject), nil)
 	if err := a.moveHolds(subject, u.Person); err != nil {
 		return err
 	}
-	if err := a.store(subjects, key(a.Tenant, subject), u); err != nil || u.Relationship != RelationshipActive {
+	if err := a.Store(table.Subjects, table.Key(a.Tenant, subject), u); err != nil || u.Relationship != RelationshipActive {
 		return err
 	}
 	// Retention reads only the person's first subject. Copy the relationship there, or an active customer
 	// would be treated as a former customer.
-	first, err = load[command.Subject](a, subjects, key(a.Tenant, u.Person))
+	first, err = db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Person))
 	if err != nil || first.RelationshipNs >= u.RelationshipNs {
 		return err
 	}
 	first.Relationship, first.RelationshipNs = u.Relationship, u.RelationshipNs
-	return a.store(subjects, key(a.Tenant, first.Id), first)
+	return a.Store(table.Subjects, table.Key(a.Tenant, first.Id), first)
 }
 
 // unlinkSubject undoes the link of a subject to a person.
@@ -61,9 +63,9 @@ func (a *applier) unlinkSubject(p *command.UnlinkSubject) error {
 
 // unlink separates a linked subject, and tells the bank. e is the audit event.
 func (a *applier) unlink(u *command.Subject, e *command.Event) error {
-	first, err := load[command.Subject](a, subjects, key(a.Tenant, u.Person))
+	first, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Person))
 	if err != nil {
-		return corruptRowError(subjects, key(a.Tenant, u.Person), err)
+		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, u.Person), err)
 	}
 	addFact(e, "from", first.Id)
 	a.noteCorrection(u, NoteUnlinked, first.Id)
@@ -90,11 +92,11 @@ func (a *applier) separate(u, first *command.Subject) error {
 			}
 		}
 	}
-	a.del(links, key(a.Tenant, first.Id, u.Id))
+	a.Del(table.Links, table.Key(a.Tenant, first.Id, u.Id))
 	if u.Person = ""; first.Relationship == RelationshipActive {
 		u.Relationship, u.RelationshipNs = first.Relationship, first.RelationshipNs
 	}
-	err = errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(subjects, key(a.Tenant, first.Id), first),
+	err = errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Subjects, table.Key(a.Tenant, first.Id), first),
 		a.splitHolds(first.Id, u.Id), a.shareJudgements(first.Id, u.Id), a.shareJudgements(u.Id, first.Id),
 		a.rescheduleDeletions(first), a.rescheduleDeletions(u),
 		a.separateRecord(a.Tenant, first.Id), a.separateRecord(a.Tenant, u.Id))
@@ -123,14 +125,14 @@ func (a *applier) shareJudgements(from, to string) error {
 func personID(u *command.Subject) string { return cmp.Or(u.Person, u.Id) }
 
 // linkedSubjects returns a subject, followed by all other subjects of the same person.
-func linkedSubjects(r scanner, tenant, subject string) []string {
+func linkedSubjects(r db.Scanner, tenant, subject string) []string {
 	all, first := []string{subject}, subject
-	if u, err := load[command.Subject](r, subjects, key(tenant, subject)); err == nil && u.Person != "" {
+	if u, err := db.Load[command.Subject](r, table.Subjects, table.Key(tenant, subject)); err == nil && u.Person != "" {
 		first = u.Person
 		all = append(all, first)
 	}
-	prefix := append(key(tenant, first), 0)
-	r.scan(links, prefix, nil, func(k, _ []byte) bool {
+	prefix := append(table.Key(tenant, first), 0)
+	r.Scan(table.Links, prefix, nil, func(k, _ []byte) bool {
 		if other := string(k[len(prefix):]); other != subject {
 			all = append(all, other)
 		}
@@ -139,28 +141,22 @@ func linkedSubjects(r scanner, tenant, subject string) []string {
 	return all
 }
 
-// scanner is a reader that can iterate over rows.
-type scanner interface {
-	reader
-	scan(t table, prefix, from []byte, do func(k, v []byte) bool)
-}
-
 // LinkedSubjects returns the other subjects of the same person.
 func (v *View) LinkedSubjects(tenant, subject string) []string {
 	return linkedSubjects(v, tenant, subject)[1:]
 }
 
 func (c *checker) checkLinks(tenant string) error {
-	return c.eachRow(links, tenantPrefix(tenant), func(k, _ []byte) error {
-		parts := splitKey(k, 3)
-		first, other := loadOrNil[command.Subject](c, subjects, tenant, parts[1]), loadOrNil[command.Subject](c, subjects, tenant, parts[2])
+	return c.eachRow(table.Links, table.TenantPrefix(tenant), func(k, _ []byte) error {
+		parts := table.SplitKey(k, 3)
+		first, other := loadOrNil[command.Subject](c, table.Subjects, tenant, parts[1]), loadOrNil[command.Subject](c, table.Subjects, tenant, parts[2])
 		ok := first != nil && first.Person == "" && other.GetPerson() == parts[1]
 		// An erased subject linked to a live first subject is harmless. Version 4 causes that if it links a
 		// subject that is being erased.
 		if ok && first.ErasedNs != 0 && other.ErasedNs == 0 { // valid only while the erasure is in progress
-			ok = c.get(deadlines, erasureDeadlineKey(first)) != nil
+			ok = c.Get(table.Deadlines, erasureDeadlineKey(first)) != nil
 		}
-		return c.expect(ok, "subject", describeRow(links, k), "the link refers to a missing or erased subject, or to another person")
+		return c.expect(ok, "subject", table.DescribeRow(table.Links, k), "the link refers to a missing or erased subject, or to another person")
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceCustomerRecords is the version from which customers have notes and attachments, and every decision and link
@@ -20,7 +22,7 @@ const MaxSubjectNotes = 200
 
 // loadLivePerson returns a subject of the command's tenant that is a person, and is not erased.
 func (a *applier) loadLivePerson(subject string) (*command.Subject, error) {
-	u, err := loadOptional[command.Subject](a, subjects, key(a.Tenant, subject))
+	u, err := db.LoadOptional[command.Subject](a, table.Subjects, table.Key(a.Tenant, subject))
 	switch {
 	case err != nil:
 		return nil, err
@@ -45,7 +47,7 @@ func (a *applier) noteSubject(p *command.NoteSubject) error {
 	}
 	a.answer.Id = u.Id
 	u.Notes = append(u.Notes, &command.Note{By: a.Actor, AtNs: a.ProposedAtNs, Sealed: p.Note})
-	if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil || !p.WithdrawsConsent {
+	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil || !p.WithdrawsConsent {
 		return err
 	}
 	return a.withdrawConsent(u.Id)
@@ -69,26 +71,26 @@ func (a *applier) noteCorrection(u *command.Subject, action, object string) {
 func (a *applier) withdrawConsent(subject string) error {
 	defer func(id string) { a.answer.Id = id }(a.answer.Id)
 	for _, id := range linkedSubjects(a, a.Tenant, subject) {
-		u, err := load[command.Subject](a, subjects, key(a.Tenant, id))
+		u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, id))
 		if err != nil {
-			return corruptRowError(subjects, key(a.Tenant, id), err)
+			return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, id), err)
 		}
 		u.ConsentWithdrawnNs = a.monotonicTime()
 		if a.isVersionActive(sinceClock) {
 			u.ConsentWithdrawnThrough = "ses_" // sorts before every session
-			eachRecentID(a, sessionsBySubject, key(a.Tenant, id), func(newest string) (skipped, more bool) {
+			eachRecentID(a, table.SessionsBySubject, table.Key(a.Tenant, id), func(newest string) (skipped, more bool) {
 				u.ConsentWithdrawnThrough = newest
 				return false, false
 			})
 		}
-		if err := a.store(subjects, key(a.Tenant, id), u); err != nil {
+		if err := a.Store(table.Subjects, table.Key(a.Tenant, id), u); err != nil {
 			return err
 		}
 	}
 	for _, id := range recentSessionsOfPerson(a, a.Tenant, subject) {
-		s, err := load[command.Session](a, sessions, key(a.Tenant, id))
+		s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 		if err != nil {
-			return corruptRowError(sessions, key(a.Tenant, id), err)
+			return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, id), err)
 		}
 		if !IsCancellable(s) {
 			continue
@@ -103,7 +105,7 @@ func (a *applier) withdrawConsent(subject string) error {
 }
 
 // recentSessionsOfPerson returns as many of a person's sessions as one entry may change, the newest first.
-func recentSessionsOfPerson(r scanner, tenant, subject string) []string {
+func recentSessionsOfPerson(r db.Scanner, tenant, subject string) []string {
 	ids := sessionsOfPerson(r, tenant, subject)
 	slices.Sort(ids)
 	slices.Reverse(ids)
@@ -113,8 +115,8 @@ func recentSessionsOfPerson(r scanner, tenant, subject string) []string {
 // HasConsent reports whether the consent that was given for a session still stands.
 func (v *View) HasConsent(s *command.Session) (bool, error) { return hasConsent(v, s) }
 
-func hasConsent(r reader, s *command.Session) (bool, error) {
-	u, err := load[command.Subject](r, subjects, key(s.Tenant, s.Subject))
+func hasConsent(r db.Reader, s *command.Session) (bool, error) {
+	u, err := db.Load[command.Subject](r, table.Subjects, table.Key(s.Tenant, s.Subject))
 	return !IsConsentWithdrawn(u, s), err
 }
 
@@ -145,15 +147,12 @@ func (a *applier) announceDue(p *command.AnnounceDue) error {
 			return err
 		}
 		u.Due = due.Due
-		if err := errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.notifyOfSubject(u.Id, EventDue, u.Due)); err != nil {
+		if err := errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.notifyOfSubject(u.Id, EventDue, u.Due)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
-
-// metaReviewsSince is the key of the time at which periodic reviews began, if there were sessions by then.
-var metaReviewsSince = []byte("reviews_since")
 
 // maxRiskPeriods limits the changes of the rules on risk that a tenant's row remembers.
 const maxRiskPeriods = 16
@@ -163,7 +162,7 @@ func (a *applier) noteRiskPeriod(kind string, s *command.Standing) error {
 	if kind != Rules || !a.isVersionActive(sinceCustomerRecords) {
 		return nil
 	}
-	p, err := loadOptional[command.Policy](a, policies, key(a.Tenant, kind, uint64Key(s.Number)))
+	p, err := db.LoadOptional[command.Policy](a, table.Policies, table.Key(a.Tenant, kind, table.Uint64Key(s.Number)))
 	var was []byte
 	if n := len(s.RiskPeriods); n > 0 {
 		was = s.RiskPeriods[n-1].Sum
@@ -178,9 +177,9 @@ func (a *applier) noteRiskPeriod(kind string, s *command.Standing) error {
 // RiskPeriods returns the versions of a tenant's rules that have rated its customers, the oldest first. The first is
 // the built-in one, from the time at which this cluster began to schedule the tenant's reviews.
 func (v *View) RiskPeriods(tenant string) ([]*command.RiskPeriod, error) {
-	t, err1 := loadOptional[command.Tenant](v, tenants, key(tenant))
-	s, err2 := loadOptional[command.Standing](v, policyStatuses, key(tenant, Rules))
-	first := &command.RiskPeriod{SinceNs: max(int64(metaUint64(v, metaReviewsSince)), t.GetImported().GetAtNs())}
+	t, err1 := db.LoadOptional[command.Tenant](v, table.Tenants, table.Key(tenant))
+	s, err2 := db.LoadOptional[command.Standing](v, table.PolicyStatuses, table.Key(tenant, Rules))
+	first := &command.RiskPeriod{SinceNs: max(int64(db.MetaUint64(v, table.MetaReviewsSince)), t.GetImported().GetAtNs())}
 	if !v.SupportsCustomerRecords() { // it begins with the finalisation, so nothing is due yet
 		first.SinceNs = v.Time() - v.Time()%nsPerDay + nsPerDay
 	}

@@ -1,6 +1,10 @@
 package state
 
-import "gatehouse/store/command"
+import (
+	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
+)
 
 const (
 	sinceOtherReferences = 8
@@ -26,9 +30,9 @@ func (a *applier) addReference(m *command.MonitoredCustomer) error {
 	if len(m.OtherReference) == 0 || !a.isVersionActive(sinceOtherReferences) {
 		return nil
 	}
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, m.Subject.Id))
-	row := key(a.Tenant, string(m.OtherReference))
-	switch owner := a.get(references, row); {
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, m.Subject.Id))
+	row := table.Key(a.Tenant, string(m.OtherReference))
+	switch owner := a.Get(table.References, row); {
 	case err != nil || string(owner) == u.Id:
 		return err
 	case len(m.OtherReference) > maxName:
@@ -40,6 +44,6 @@ func (a *applier) addReference(m *command.MonitoredCustomer) error {
 	if len(m.Subject.Sealed) > 0 {
 		u.Sealed = m.Subject.Sealed
 	}
-	a.put(references, row, []byte(u.Id))
-	return a.store(subjects, key(a.Tenant, u.Id), u)
+	a.Put(table.References, row, []byte(u.Id))
+	return a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u)
 }

@@ -4,11 +4,13 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // setRelationship records whether a person is an active or a former customer of the bank.
 func (a *applier) setRelationship(p *command.SetRelationship) error {
-	u, err := load[command.Subject](a, subjects, key(a.Tenant, p.Subject))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
 		return refuse(NoSubject)
@@ -21,22 +23,22 @@ func (a *applier) setRelationship(p *command.SetRelationship) error {
 	}
 	a.answer.Id = u.Id
 	if u.Person != "" {
-		if u, err = load[command.Subject](a, subjects, key(a.Tenant, u.Person)); err != nil {
+		if u, err = db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Person)); err != nil {
 			return err
 		}
 	}
 	u.Relationship, u.RelationshipNs = p.Relationship, p.SinceNs
-	if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil {
+	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
 	if p.Relationship == RelationshipActive {
 		return nil
 	}
-	if a.corrected {
+	if a.Corrected {
 		return a.rescheduleDeletions(u)
 	}
 	return a.eachLinkedSubject(u, func(subject string) error {
-		a.put(deadlines, retentionDeadlineKey(a.ProposedAtNs, a.Tenant, subject), nil)
+		a.Put(table.Deadlines, retentionDeadlineKey(a.ProposedAtNs, a.Tenant, subject), nil)
 		return nil
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // TenantAdmin is the role that manages a tenant's credentials. Nobody else can, so a tenant must keep one.
@@ -56,17 +58,17 @@ func (v *View) HasTwoHolders(tenant, role string) (bool, error) {
 
 // countHolders counts those who can act with a role in the whole tenant, up to most. A user who is only invited does
 // not count, because the link expires.
-func countHolders(r scanner, t *command.Tenant, role string, most int, emergencies bool) (n int, err error) {
-	provider, err := loadOptional[command.Provider](r, providers, key(t.Id))
+func countHolders(r db.Scanner, t *command.Tenant, role string, most int, emergencies bool) (n int, err error) {
+	provider, err := db.LoadOptional[command.Provider](r, table.Providers, table.Key(t.Id))
 	if err != nil {
 		return 0, err
 	}
 	grants := func(groups []*command.Group) bool {
 		return slices.ContainsFunc(groups, func(g *command.Group) bool { return g.Role == role })
 	}
-	r.scan(clients, tenantPrefix(t.Id), nil, func(k, _ []byte) bool {
+	r.Scan(table.Clients, table.TenantPrefix(t.Id), nil, func(k, _ []byte) bool {
 		var c *command.Client
-		if c, err = load[command.Client](r, clients, k); err == nil && c.RevokedNs == 0 && !c.OwnBranch && slices.Contains(c.Roles, role) &&
+		if c, err = db.Load[command.Client](r, table.Clients, k); err == nil && c.RevokedNs == 0 && !c.OwnBranch && slices.Contains(c.Roles, role) &&
 			(emergencies || c.EmergencySecretNs == 0) && (c.TokenSubject == "" || grants(t.TokenIssuer.GetRoles())) {
 			n++
 		}
@@ -75,9 +77,9 @@ func countHolders(r scanner, t *command.Tenant, role string, most int, emergenci
 	if n == most || err != nil {
 		return n, err
 	}
-	r.scan(users, tenantPrefix(t.Id), nil, func(k, _ []byte) bool {
+	r.Scan(table.Users, table.TenantPrefix(t.Id), nil, func(k, _ []byte) bool {
 		var u *command.User
-		if u, err = load[command.User](r, users, k); err == nil && u.DisabledNs == 0 && !u.OwnBranch && slices.Contains(u.Roles, role) &&
+		if u, err = db.Load[command.User](r, table.Users, k); err == nil && u.DisabledNs == 0 && !u.OwnBranch && slices.Contains(u.Roles, role) &&
 			(len(u.Secrets) > 0 && len(u.Link) == 0 || len(u.External) > 0 && grants(provider.GetGroups())) {
 			n++
 		}

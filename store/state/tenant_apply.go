@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // PlatformAdmin is the cluster administrator's role. The last client that has it cannot be revoked.
@@ -21,7 +23,7 @@ const (
 )
 
 func (a *applier) bootstrapCluster(p *command.Found) error {
-	if a.get(meta, metaFound) != nil {
+	if a.Get(table.Meta, table.MetaFound) != nil {
 		return refuse(Exists)
 	}
 	if _, err := audit.Origin(p.Cluster, audit.System, 1); err != nil {
@@ -30,12 +32,12 @@ func (a *applier) bootstrapCluster(p *command.Found) error {
 	if p.Version > command.Version {
 		return fmt.Errorf("%w: version %d of the commands is not supported (this release supports up to %d)", command.ErrUnknown, p.Version, command.Version)
 	}
-	a.put(meta, metaSetup, p.SetupCode)
-	a.put(meta, metaEpoch, binary.BigEndian.AppendUint64(nil, 1))
-	a.put(meta, metaVersion, binary.BigEndian.AppendUint64(nil, max(1, uint64(p.Version))))
+	a.Put(table.Meta, table.MetaSetup, p.SetupCode)
+	a.Put(table.Meta, table.MetaEpoch, binary.BigEndian.AppendUint64(nil, 1))
+	a.Put(table.Meta, table.MetaVersion, binary.BigEndian.AppendUint64(nil, max(1, uint64(p.Version))))
 	a.answer.Id = p.Cluster
 	if a.isVersionActive(sinceChecksums) {
-		a.afterFlush = a.beginWithChecksums
+		a.afterFlush = a.BeginWithChecksums
 	}
 	if p.Pack != nil && a.isVersionActive(sinceModels) {
 		if err := a.saveModels(&command.Models{Active: p.Pack}); err != nil {
@@ -44,15 +46,15 @@ func (a *applier) bootstrapCluster(p *command.Found) error {
 	}
 	if ca := p.ApiAuthority; ca != nil && a.isVersionActive(sinceClusterTrust) {
 		p.ApiAuthority = nil // a key rotation could not reseal it in this row
-		if err := a.store(meta, metaAPIAuthority, ca); err != nil {
+		if err := a.Store(table.Meta, table.MetaAPIAuthority, ca); err != nil {
 			return err
 		}
 	}
-	return a.store(meta, metaFound, p)
+	return a.Store(table.Meta, table.MetaFound, p)
 }
 
 func (a *applier) setUpCluster(p *command.Setup) error {
-	want := a.get(meta, metaSetup)
+	want := a.Get(table.Meta, table.MetaSetup)
 	if want == nil {
 		return refuse(SetUpAlready)
 	}
@@ -65,25 +67,25 @@ func (a *applier) setUpCluster(p *command.Setup) error {
 	if err := a.createTenant(p.Tenant, p.Admin); err != nil {
 		return err
 	}
-	a.del(meta, metaSetup)
+	a.Del(table.Meta, table.MetaSetup)
 	a.answer.Id = p.Admin.GetId()
 	return nil
 }
 
 func (a *applier) renewSetupCode(p *command.RenewCode) error {
-	if a.get(meta, metaSetup) == nil {
+	if a.Get(table.Meta, table.MetaSetup) == nil {
 		return refuse(SetUpAlready)
 	}
 	if len(p.SetupCode) != sha256.Size {
 		return refuse(Malformed)
 	}
-	a.put(meta, metaSetup, p.SetupCode)
+	a.Put(table.Meta, table.MetaSetup, p.SetupCode)
 	return nil
 }
 
 // loadTenant returns the command's tenant.
 func (a *applier) loadTenant() (*command.Tenant, error) {
-	t, err := load[command.Tenant](a, tenants, key(a.Tenant))
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
 	if errors.Is(err, ErrNotFound) {
 		return nil, refuse(NoTenant)
 	}
@@ -97,20 +99,20 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) || t.HsmKey != nil { // the id must also be a valid log name
 		return refuse(Malformed)
 	}
-	if t.Id == audit.System || a.get(tenants, key(t.Id)) != nil || isImporting(a, t.Id) {
+	if t.Id == audit.System || a.Get(table.Tenants, table.Key(t.Id)) != nil || isImporting(a, t.Id) {
 		return refuse(Exists)
 	}
 	if a.isVersionActive(sinceRecords) {
-		t.CreatedVersion = uint32(metaUint64(a, metaVersion))
+		t.CreatedVersion = uint32(db.MetaUint64(a, table.MetaVersion))
 	}
-	if err := a.store(tenants, key(t.Id), t); err != nil {
+	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
 	if a.isVersionActive(sinceFindings) { // it has no earlier sessions
-		a.put(meta, filingKey(t.Id), nil)
+		a.Put(table.Meta, table.FilingKey(t.Id), nil)
 	}
 	if a.isVersionActive(sinceRecords) {
-		a.put(meta, recordingKey(t.Id), nil)
+		a.Put(table.Meta, table.RecordingKey(t.Id), nil)
 	}
 	if err := a.createClient(t.Id, admin); err != nil {
 		return err
@@ -131,27 +133,27 @@ func (a *applier) createClient(tenant string, c *command.Client) error {
 	if c.GetTenant() != tenant || !isValidName(c.GetId()) || !isHashOrEmpty(c.Key) || !isHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch, c.OwnBranch) {
 		return refuse(Malformed)
 	}
-	if a.get(tenants, key(tenant)) == nil {
+	if a.Get(table.Tenants, table.Key(tenant)) == nil {
 		return refuse(NoTenant)
 	}
-	k := key(c.Tenant, c.Id)
-	if a.get(clients, k) != nil {
+	k := table.Key(c.Tenant, c.Id)
+	if a.Get(table.Clients, k) != nil {
 		return refuse(Exists)
 	}
 	for kind, hash := range map[string][]byte{byKey: c.Key, byCertificate: c.Certificate} {
-		if len(hash) > 0 && a.get(credentials, key(kind, string(hash))) != nil {
+		if len(hash) > 0 && a.Get(table.Credentials, table.Key(kind, string(hash))) != nil {
 			return refuse(Exists)
 		}
 	}
 	a.indexKeys(c)
 	if len(c.Certificate) > 0 {
-		a.put(credentials, key(byCertificate, string(c.Certificate)), k)
+		a.Put(table.Credentials, table.Key(byCertificate, string(c.Certificate)), k)
 	}
 	if by := a.actorAsIssuer(); by != nil { // a restore has no actor, and keeps the recorded issuer
 		c.Issuer = by
 	}
 	a.answer.Id = c.Id
-	return a.store(clients, k, c)
+	return a.Store(table.Clients, k, c)
 }
 
 func (a *applier) revokeClient(p *command.RevokeClient) error {
@@ -159,7 +161,7 @@ func (a *applier) revokeClient(p *command.RevokeClient) error {
 }
 
 func (a *applier) markRevoked(p *command.RevokeClient) error {
-	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
+	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoClient)
 	}
@@ -172,8 +174,8 @@ func (a *applier) markRevoked(p *command.RevokeClient) error {
 	}
 	if slices.Contains(c.Roles, PlatformAdmin) {
 		left := 0
-		a.scan(clients, nil, nil, func(k, v []byte) bool {
-			other, e := load[command.Client](a, clients, k)
+		a.Scan(table.Clients, nil, nil, func(k, v []byte) bool {
+			other, e := db.Load[command.Client](a, table.Clients, k)
 			if e != nil {
 				err = e
 				return false
@@ -193,17 +195,17 @@ func (a *applier) markRevoked(p *command.RevokeClient) error {
 	c.RevokedNs = max(a.ProposedAtNs, 1)
 	a.unindexKeys(c)
 	if len(c.Certificate) > 0 {
-		a.del(credentials, key(byCertificate, string(c.Certificate)))
+		a.Del(table.Credentials, table.Key(byCertificate, string(c.Certificate)))
 	}
 	a.answer.Id = c.Id
-	if err := a.store(clients, key(c.Tenant, c.Id), c); err != nil {
+	if err := a.Store(table.Clients, table.Key(c.Tenant, c.Id), c); err != nil {
 		return err
 	}
 	return a.dropLapsedProposals()
 }
 
 func (a *applier) finaliseVersion(p *command.Finalise) error {
-	if uint64(p.Version) < metaUint64(a, metaVersion) {
+	if uint64(p.Version) < db.MetaUint64(a, table.MetaVersion) {
 		return refuse(VersionUnsupported)
 	}
 	present, err := a.currentMembers()
@@ -222,7 +224,7 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	default: // the other members support the version
 		return fmt.Errorf("%w: version %d of the commands is not supported (this release supports up to %d)", command.ErrUnknown, p.Version, command.Version)
 	}
-	if p.Version >= sinceShardRotation && metaUint64(a, metaVersion) < sinceShardRotation {
+	if p.Version >= sinceShardRotation && db.MetaUint64(a, table.MetaVersion) < sinceShardRotation {
 		a.requestRotation() // the old keys still decrypt what earlier releases left in copies
 	}
 	a.activateVersion(uint64(p.Version))

@@ -7,6 +7,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // A tenant is deleted in four steps. Its row becomes a tombstone without a key, which ends all access. TICKs purge its
@@ -19,7 +21,7 @@ func (a *applier) carryOutDeletion(t *command.Tenant, r *command.TenantRequest) 
 		return err
 	}
 	if r.Checked != "" {
-		return a.store(tenants, key(t.Id), t)
+		return a.Store(table.Tenants, table.Key(t.Id), t)
 	}
 	e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.OK)}
 	describeTenantRequest(e, r)
@@ -54,7 +56,7 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 	if t.SuspendedNs == 0 {
 		return "", refuse(NotSuspended)
 	}
-	if _, held := a.keySuffixes(holds, tenantPrefix(t.Id), "", 0); held {
+	if _, held := a.keySuffixes(table.Holds, table.TenantPrefix(t.Id), "", 0); held {
 		return "", refuse(OnHold)
 	}
 	open, err := openTenantRequests(a, t, a.monotonicTime())
@@ -68,9 +70,9 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 	if err != nil || blockingPeriods(t, r) == nil {
 		return "", err
 	}
-	ids, more := a.keySuffixes(subjects, tenantPrefix(t.Id), after, maxRowsScanned)
+	ids, more := a.keySuffixes(table.Subjects, table.TenantPrefix(t.Id), after, maxRowsScanned)
 	for _, id := range ids {
-		u, err := load[command.Subject](a, subjects, key(t.Id, id))
+		u, err := db.Load[command.Subject](a, table.Subjects, table.Key(t.Id, id))
 		if err != nil {
 			return "", err
 		}
@@ -96,37 +98,37 @@ func blockingPeriods(t *command.Tenant, r *command.Retention) *command.Periods {
 
 // buryTenant replaces a tenant's row by its tombstone, after which TICKs and the key rotation do the rest.
 func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error {
-	d.AtNs, d.Table = a.ProposedAtNs, purgeOrder()[0].name()
-	a.del(retentions, key(t.Id)) // it would schedule new deadlines
-	a.del(quotas, key(t.Id))     // it reserves workers
-	a.answer.Id = t.Id           // notifies the galleries on all nodes
-	return a.store(tenants, key(t.Id),
+	d.AtNs, d.Table = a.ProposedAtNs, purgeOrder()[0].Name()
+	a.Del(table.Retentions, table.Key(t.Id)) // it would schedule new deadlines
+	a.Del(table.Quotas, table.Key(t.Id))     // it reserves workers
+	a.answer.Id = t.Id                       // notifies the galleries on all nodes
+	return a.Store(table.Tenants, table.Key(t.Id),
 		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d,
 			Imported: t.Imported, Exports: t.Exports})
 }
 
 // isTenantDeleted reports whether a tenant's row is a tombstone. The next use of a damaged row reports the damage.
-func isTenantDeleted(r reader, tenant string) bool {
-	if metaUint64(r, metaVersion) < sinceTenantLife {
+func isTenantDeleted(r db.Reader, tenant string) bool {
+	if db.MetaUint64(r, table.MetaVersion) < sinceTenantLife {
 		return false
 	}
 	var t *command.Tenant
 	if a, ok := r.(*applier); ok {
-		t, _ = loadShared[command.Tenant](&a.tx, tenants, key(tenant))
+		t, _ = db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(tenant))
 	} else {
-		t, _ = load[command.Tenant](r, tenants, key(tenant))
+		t, _ = db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
 	}
 	return t.GetDeletion() != nil
 }
 
 // tenantsBeingDeleted returns the tenants for whose deletion a TICK at time ns has work.
-func tenantsBeingDeleted(r scanner, ns int64) (ids []string) {
-	if metaUint64(r, metaVersion) < sinceTenantLife {
+func tenantsBeingDeleted(r db.Scanner, ns int64) (ids []string) {
+	if db.MetaUint64(r, table.MetaVersion) < sinceTenantLife {
 		return nil
 	}
-	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
-		t, _ := load[command.Tenant](r, tenants, k) // the next use of the row reports the error
-		if (t.GetDeletion().GetTable() != "" || slices.ContainsFunc(t.GetRequests(), isDeletionApproved)) && !(task{tenants, k}).isParked(r, ns) {
+	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
+		t, _ := db.Load[command.Tenant](r, table.Tenants, k) // the next use of the row reports the error
+		if (t.GetDeletion().GetTable() != "" || slices.ContainsFunc(t.GetRequests(), isDeletionApproved)) && !(task{table.Tenants, k}).isParked(r, ns) {
 			ids = append(ids, string(k))
 		}
 		return true
@@ -140,8 +142,8 @@ func (a *applier) continueTenantDeletions() error {
 	if len(ids) == 0 {
 		return nil
 	}
-	return a.runTask(task{tenants, key(ids[0])}, func() error {
-		t, err := load[command.Tenant](a, tenants, key(ids[0]))
+	return a.runTask(task{table.Tenants, table.Key(ids[0])}, func() error {
+		t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(ids[0]))
 		if err != nil {
 			return err
 		}
@@ -156,7 +158,7 @@ func (a *applier) continueTenantDeletions() error {
 		e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.Refused), Reason: string(refused.code)}
 		describeTenantRequest(e, r)
 		dropTenantRequest(t, ActionDelete)
-		return errors.Join(a.logInBothLogs(t.Id, e), a.store(tenants, key(t.Id), t))
+		return errors.Join(a.logInBothLogs(t.Id, e), a.Store(table.Tenants, table.Key(t.Id), t))
 	})
 }
 
@@ -170,38 +172,40 @@ func (a *applier) continuePurge(t *command.Tenant) error {
 	}
 	if d.Table == "" {
 		d.PurgedNs, d.Purged = a.ProposedAtNs, a.entry.Index
-		a.put(erasures, tenantErasureKey(t), encodeEpoch(1, a.ProposedAtNs))
+		a.Put(table.Erasures, tenantErasureKey(t), encodeEpoch(1, a.ProposedAtNs))
 	}
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // tenantErasureKey returns the key of the erasure of a whole tenant, which has no subject.
-func tenantErasureKey(t *command.Tenant) []byte { return key(uint64Key(t.Deletion.Purged)+t.Id, "") }
+func tenantErasureKey(t *command.Tenant) []byte {
+	return table.Key(table.Uint64Key(t.Deletion.Purged)+t.Id, "")
+}
 
 // finishTenantDeletion records that no member has anything left of a tenant. It is the last event of the tenant's log.
 func (a *applier) finishTenantDeletion(tenant string) error {
-	t, err := load[command.Tenant](a, tenants, key(tenant))
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(tenant))
 	if err != nil || t.Deletion == nil {
-		return corruptRowError(tenants, key(tenant), errors.Join(err, ErrNotFound))
+		return db.CorruptRowError(table.Tenants, table.Key(tenant), errors.Join(err, ErrNotFound))
 	}
 	t.Deletion.FinalNs = a.ProposedAtNs
 	if err := a.logInBothLogs(tenant, &command.Event{Action: string(audit.TenantDeleteFinalise), Result: string(audit.OK)}); err != nil {
 		return err
 	}
-	return a.store(tenants, key(tenant), t)
+	return a.Store(table.Tenants, table.Key(tenant), t)
 }
 
 // purgeOrder returns the tables from which a deleted tenant's rows are removed. Its own row, its audit logs and its
 // pending erasures stay. The tables that are read across all tenants come first, before the rows that they refer to.
 // Deadlines come last, because an erasure counts as unfinished while it has one.
-func purgeOrder() []table {
-	all := []table{credentials, jobs, simulatedReviews, outbox, abandonedEvents, webhooks, logins, blobs}
-	for _, t := range tenantTables() {
-		if t != tenants && t != erasures && t != deadlines && t.ownership() != ownedByLog && !slices.Contains(all, t) {
+func purgeOrder() []table.Table {
+	all := []table.Table{table.Credentials, table.Jobs, table.SimulatedReviews, table.Outbox, table.AbandonedEvents, table.Webhooks, table.Logins, table.Blobs}
+	for _, t := range table.OfTenants() {
+		if t != table.Tenants && t != table.Erasures && t != table.Deadlines && t.Ownership() != table.OwnedByLog && !slices.Contains(all, t) {
 			all = append(all, t)
 		}
 	}
-	return append(all, deadlines)
+	return append(all, table.Deadlines)
 }
 
 // rowsPerBlob is what a blob costs of an entry's row budget, because each node must also remove its file.
@@ -214,21 +218,21 @@ func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []b
 	if isImporting(a, tenant) {
 		order = importPurgeOrder()
 	}
-	first := slices.IndexFunc(order, func(t table) bool { return t.name() == name })
+	first := slices.IndexFunc(order, func(t table.Table) bool { return t.Name() == name })
 	if first < 0 {
-		return "", nil, corruptRowError(tenants, key(tenant), ErrNotFound)
+		return "", nil, db.CorruptRowError(table.Tenants, table.Key(tenant), ErrNotFound)
 	}
 	passed := 0
 	for _, t := range order[first:] {
 		var next []byte
 		var doomed [][]byte
-		scanTenantRows(a, t, tenant, from, func(k, _ []byte, own bool) bool {
+		db.ScanTenantRows(a, t, tenant, from, func(k, _ []byte, own bool) bool {
 			switch {
 			case a.rowBudget <= 0 || passed == maxDeletedRows:
 				next = bytes.Clone(k)
 			case !own:
 				passed++
-			case t == blobs:
+			case t == table.Blobs:
 				a.rowBudget, doomed = max(0, a.rowBudget-rowsPerBlob), append(doomed, bytes.Clone(k))
 			default:
 				a.rowBudget, doomed = a.rowBudget-1, append(doomed, bytes.Clone(k))
@@ -241,17 +245,17 @@ func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []b
 			}
 		}
 		if next != nil {
-			return t.name(), next, nil
+			return t.Name(), next, nil
 		}
 		from = nil
 	}
 	return "", nil, nil
 }
 
-func (a *applier) purgeRow(t table, k []byte) error {
-	if t == blobs {
+func (a *applier) purgeRow(t table.Table, k []byte) error {
+	if t == table.Blobs {
 		return a.releaseBlob(string(k))
 	}
-	a.del(t, k)
+	a.Del(t, k)
 	return nil
 }

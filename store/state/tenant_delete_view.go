@@ -6,16 +6,18 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // TenantRecord is like Tenant, but also returns the tombstone of a deleted tenant, which has Deletion set.
 func (v *View) TenantRecord(id string) (*command.Tenant, error) {
-	return load[command.Tenant](v, tenants, key(id))
+	return db.Load[command.Tenant](v, table.Tenants, table.Key(id))
 }
 
 // TenantRecords is like Tenants, but includes the tombstones.
 func (v *View) TenantRecords() (all []*command.Tenant, err error) {
-	err = eachRow(v.tableReader, tenants, func(_ []byte, t *command.Tenant) error { all = append(all, t); return nil })
+	err = db.EachRow(v.Tables, table.Tenants, func(_ []byte, t *command.Tenant) error { all = append(all, t); return nil })
 	return all, err
 }
 
@@ -43,10 +45,10 @@ func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *Deletio
 	periods := blockingPeriods(t, r)
 	retains := periods != nil
 	b.Unapproved = retains && r.Periods == nil && r.FromNs == 0
-	if !retains && v.lastKey(holds, t.Id) == nil {
+	if !retains && v.LastKey(table.Holds, t.Id) == nil {
 		return "", nil
 	}
-	page, err := loadPage[command.Subject](v, subjects, t.Id, after, maxPerTick)
+	page, err := loadPage[command.Subject](v, table.Subjects, t.Id, after, maxPerTick)
 	if err != nil {
 		return "", err
 	}
@@ -81,8 +83,8 @@ func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *Deletio
 // dropDeletedTenants removes from the restored state all that is left of the tenants that were deleted later. It runs
 // before the other steps of the merge, which then need not know of them.
 func (m *restoreMerger) dropDeletedTenants() error {
-	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
+	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
+		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
 		if err != nil {
 			return err
 		}
@@ -90,17 +92,17 @@ func (m *restoreMerger) dropDeletedTenants() error {
 			m.reportTenantStatus(then, now)
 			return nil
 		}
-		if !bytes.Equal(m.rows.get(tenants, k), m.newestRows.get(tenants, k)) {
+		if !bytes.Equal(m.rows.Get(table.Tenants, k), m.newestRows.Get(table.Tenants, k)) {
 			m.report.add(tenantDeleted, now.Id, "", "The tenant stays deleted.")
 		}
-		for name, from := purgeOrder()[0].name(), []byte(nil); name != ""; {
+		for name, from := purgeOrder()[0].Name(), []byte(nil); name != ""; {
 			a := m.newApplier("")
 			a.rowBudget = maxDeletedRows
-			a.put(tenants, k, m.newestRows.get(tenants, k))
+			a.Put(table.Tenants, k, m.newestRows.Get(table.Tenants, k))
 			if name, from, err = a.purgeTenantRows(now.Id, name, from); err != nil {
 				return err
 			}
-			if err := m.flushWrites(&a.tx); err != nil {
+			if err := m.flushWrites(&a.Tx); err != nil {
 				return err
 			}
 		}
@@ -128,8 +130,8 @@ func (m *restoreMerger) reportTenantStatus(then, now *command.Tenant) {
 // findDeletedTenants notes the tombstones for isLeftOver.
 func (c *checker) findDeletedTenants() {
 	c.deleted = map[string]*command.TenantDeletion{}
-	c.scan(tenants, nil, nil, func(k, _ []byte) bool {
-		if d := loadOrNil[command.Tenant](c, tenants, string(k)).GetDeletion(); d != nil {
+	c.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
+		if d := loadOrNil[command.Tenant](c, table.Tenants, string(k)).GetDeletion(); d != nil {
 			c.deleted[string(k)] = d
 		}
 		return true
@@ -137,25 +139,25 @@ func (c *checker) findDeletedTenants() {
 }
 
 // isLeftOver reports whether a row belongs to a deleted tenant and is to be purged. Such rows need not agree with others.
-func (c *checker) isLeftOver(t table, k, v []byte) bool {
-	return len(c.deleted) > 0 && t != tenants && t.ownership() != ownedByLog && c.deleted[rowTenant(t, k, v)] != nil
+func (c *checker) isLeftOver(t table.Table, k, v []byte) bool {
+	return len(c.deleted) > 0 && t != table.Tenants && t.Ownership() != table.OwnedByLog && c.deleted[table.RowTenant(t, k, v)] != nil
 }
 
 // checkDeletedTenant checks that a tombstone has no key, that the purge has left nothing behind, and that the
 // destruction of the tenant's keys is queued until it is final.
 func (c *checker) checkDeletedTenant(id string) error {
-	t, at := loadOrNil[command.Tenant](c, tenants, id), describeRow(tenants, key(id))
+	t, at := loadOrNil[command.Tenant](c, table.Tenants, id), table.DescribeRow(table.Tenants, table.Key(id))
 	d := t.Deletion
 	err := errors.Join(
 		c.expect(len(t.Key)+len(t.Connectors)+len(t.Requests) == 0, "tenant", at, "the tenant is deleted but still has a key, secrets or requests"),
-		c.expect((d.Table == "" && d.FinalNs == 0) == (c.get(erasures, tenantErasureKey(t)) != nil), "tenant", at,
+		c.expect((d.Table == "" && d.FinalNs == 0) == (c.Get(table.Erasures, tenantErasureKey(t)) != nil), "tenant", at,
 			"the destruction of the deleted tenant's keys is not queued, or queued at the wrong time"))
 	for _, of := range purgeOrder() {
-		if of.name() == d.Table || err != nil {
+		if of.Name() == d.Table || err != nil {
 			break
 		}
-		scanTenantRows(c, of, id, nil, func(k, _ []byte, own bool) bool {
-			err = c.expect(!own, "tenant", describeRow(of, k), "the row is left over from a deleted tenant")
+		db.ScanTenantRows(c, of, id, nil, func(k, _ []byte, own bool) bool {
+			err = c.expect(!own, "tenant", table.DescribeRow(of, k), "the row is left over from a deleted tenant")
 			return err == nil && !own
 		})
 	}

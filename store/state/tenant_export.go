@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -53,7 +55,7 @@ func (a *applier) recordExport(p *command.RecordExport) error {
 	if err := a.logTenantEvent(t.Id, action); err != nil {
 		return err
 	}
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // startExport checks the approval, and notes in t that the tenant's data as of this point may leave the cluster.
@@ -65,7 +67,7 @@ func (a *applier) startExport(t *command.Tenant, id string, at *command.ExportPo
 	if r.Action != ActionExport || r.ApprovedBy == nil {
 		return refuse(NoChange)
 	}
-	if at.Index >= a.entry.Index || at.Epoch == 0 || at.Epoch > metaUint64(a, metaEpoch) {
+	if at.Index >= a.entry.Index || at.Epoch == 0 || at.Epoch > db.MetaUint64(a, table.MetaEpoch) {
 		return refuse(Malformed)
 	}
 	e := a.Events[0]
@@ -125,7 +127,7 @@ func (a *applier) nameLinkedSubjects(u *command.Subject, e *command.Event) {
 		return
 	}
 	first := personID(u)
-	all, _ := a.keySuffixes(links, key(u.Tenant, first, ""), "", maxNamedLinks)
+	all, _ := a.keySuffixes(table.Links, table.Key(u.Tenant, first, ""), "", maxNamedLinks)
 	all = slices.DeleteFunc(slices.Insert(all, 0, first), func(id string) bool { return id == u.Id })
 	addFact(e, "linked_subjects", strings.Join(all[:min(len(all), maxNamedLinks)], " "))
 }

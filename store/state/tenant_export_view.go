@@ -1,11 +1,11 @@
 package state
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // ExportedRow is a row of a tenant. Its bytes are valid only during the call that receives it.
@@ -15,31 +15,19 @@ type ExportedRow struct {
 	Subject    *command.Subject // the decoded value, for a subject that is not erased
 }
 
-// exportOrder returns the tables whose rows are exported. Subjects and sessions come early, so that a reader knows the
-// owner of every later row.
-func exportOrder() []table {
-	all := []table{tenants, subjects, sessions}
-	for _, t := range tenantTables() {
-		if t.isExported() && !slices.Contains(all, t) {
-			all = append(all, t)
-		}
-	}
-	return all
-}
-
 // ExportRows calls do for all rows of a tenant, by table and key. It reads some tables in full, so it belongs in the view
 // of a Snapshot.
 func (v *View) ExportRows(tenant string, do func(ExportedRow) error) (err error) {
-	for _, t := range exportOrder() {
-		scanTenantRows(v, t, tenant, nil, func(k, value []byte, own bool) bool {
+	for _, t := range table.ExportOrder() {
+		db.ScanTenantRows(v, t, tenant, nil, func(k, value []byte, own bool) bool {
 			if !own {
 				return true
 			}
-			row := ExportedRow{Table: t.name(), Key: k, Value: value}
-			if t == subjects {
+			row := ExportedRow{Table: t.Name(), Key: k, Value: value}
+			if t == table.Subjects {
 				u := &command.Subject{}
 				if err = proto.Unmarshal(value, u); err != nil {
-					err = corruptRowError(t, k, err)
+					err = db.CorruptRowError(t, k, err)
 					return false
 				}
 				if u.ErasedNs == 0 {

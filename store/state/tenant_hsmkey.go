@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // The state stores what the HSM has encrypted, and never learns whether a tenant is locked: that differs between nodes.
@@ -59,7 +61,7 @@ func (a *applier) setTenantKey(p *command.SetTenantKey) error {
 		t.KeyNs = a.ProposedAtNs
 	}
 	t.Key, t.HsmKey, a.answer.Id = p.Key, next, t.Id
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // noteProtected records that no subject's key of a tenant can be used without its key in the HSM.
@@ -72,7 +74,7 @@ func (a *applier) noteProtected(p *command.NoteProtected) error {
 		return refuse(TenantKeyChanged)
 	}
 	t.HsmKey.SubjectsNs, a.answer.Id = max(a.ProposedAtNs, p.SinceNs), t.Id
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // lacksProtection reports whether a new subject's key was made before its tenant's protection was turned on. Such a key
@@ -81,18 +83,18 @@ func (a *applier) lacksProtection(u *command.Subject) bool {
 	if keys.IsProtected(u.Key) {
 		return false
 	}
-	t, err := load[command.Tenant](a, tenants, key(a.Tenant))
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
 	return err == nil && t.HsmKey != nil
 }
 
 // TenantOfHSMKey returns the tenant that a key in the HSM protects, or "".
 func (v *View) TenantOfHSMKey(label string) (string, error) { return tenantOfHSMKey(v, label) }
 
-func tenantOfHSMKey(r scanner, label string) (tenant string, err error) {
-	r.scan(tenants, nil, nil, func(k, row []byte) bool {
+func tenantOfHSMKey(r db.Scanner, label string) (tenant string, err error) {
+	r.Scan(table.Tenants, nil, nil, func(k, row []byte) bool {
 		t := &command.Tenant{}
 		if e := proto.Unmarshal(row, t); e != nil {
-			err = corruptRowError(tenants, k, e)
+			err = db.CorruptRowError(table.Tenants, k, e)
 		} else if t.HsmKey != nil && t.HsmKey.Label == label {
 			tenant = t.Id
 		}
@@ -123,6 +125,6 @@ func (c *checker) checkHSMKey(t *command.Tenant) error {
 		return nil
 	}
 	owner, err := tenantOfHSMKey(c, t.HsmKey.Label)
-	return c.expect(isValidHSMKey(t.HsmKey) && t.HsmKey.SinceNs > 0 && (err != nil || owner == t.Id), "tenant", describeRow(tenants, key(t.Id)),
+	return c.expect(isValidHSMKey(t.HsmKey) && t.HsmKey.SinceNs > 0 && (err != nil || owner == t.Id), "tenant", table.DescribeRow(table.Tenants, table.Key(t.Id)),
 		"the tenant's key in the HSM is incomplete, or is another tenant's")
 }

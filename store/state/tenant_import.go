@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // A tenant is imported in three steps. BEGIN_IMPORT reserves its id, IMPORT_ROWS writes its rows into the ordinary
@@ -34,23 +36,20 @@ const (
 	maxImports = 8
 )
 
-// metaImport names the rows in meta that describe the unfinished imports, by tenant.
-const metaImport = "import"
-
-func importKey(tenant string) []byte { return key(metaImport, tenant) }
+func importKey(tenant string) []byte { return table.Key(table.MetaImport, tenant) }
 
 // isImporting reports whether a tenant's rows belong to an import that is unfinished, or is being undone.
-func isImporting(r reader, tenant string) bool { return r.get(meta, importKey(tenant)) != nil }
+func isImporting(r db.Reader, tenant string) bool { return r.Get(table.Meta, importKey(tenant)) != nil }
 
 // isTenantDormant reports whether a tenant's rows must be left alone, because they are not or no longer complete.
-func isTenantDormant(r reader, tenant string) bool {
+func isTenantDormant(r db.Reader, tenant string) bool {
 	return isImporting(r, tenant) || isTenantDeleted(r, tenant)
 }
 
-func loadImports(r scanner) (all []*command.TenantImport, err error) {
-	r.scan(meta, tenantPrefix(metaImport), nil, func(k, _ []byte) bool {
+func loadImports(r db.Scanner) (all []*command.TenantImport, err error) {
+	r.Scan(table.Meta, table.TenantPrefix(table.MetaImport), nil, func(k, _ []byte) bool {
 		var one *command.TenantImport
-		if one, err = load[command.TenantImport](r, meta, k); err == nil {
+		if one, err = db.Load[command.TenantImport](r, table.Meta, k); err == nil {
 			all = append(all, one)
 		}
 		return err == nil
@@ -58,8 +57,8 @@ func loadImports(r scanner) (all []*command.TenantImport, err error) {
 	return all, err
 }
 
-func hasImports(r scanner) (found bool) {
-	r.scan(meta, tenantPrefix(metaImport), nil, func(_, _ []byte) bool { found = true; return false })
+func hasImports(r db.Scanner) (found bool) {
+	r.Scan(table.Meta, table.TenantPrefix(table.MetaImport), nil, func(_, _ []byte) bool { found = true; return false })
 	return found
 }
 
@@ -77,7 +76,7 @@ func (v *View) HasImports() bool { return hasImports(v) }
 
 // Import returns a tenant's unfinished import. Error: ErrNotFound.
 func (v *View) Import(tenant string) (*command.TenantImport, error) {
-	return load[command.TenantImport](v, meta, importKey(tenant))
+	return db.Load[command.TenantImport](v, table.Meta, importKey(tenant))
 }
 
 // beginImport starts an import, or takes over an unfinished one. Its entry becomes the import's attempt, which shuts
@@ -111,7 +110,7 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 	is.Name, is.Cluster, is.File, is.By = p.Name, p.Cluster, p.File, a.Actor
 	is.Attempt, is.ProgressNs, is.Partial = a.entry.Index, a.ProposedAtNs, nil
 	a.answer.Id = p.Tenant
-	return a.store(meta, importKey(p.Tenant), is)
+	return a.Store(table.Meta, importKey(p.Tenant), is)
 }
 
 // checkTakeover refuses the command unless the cluster can take over an import's pack, and returns the cluster's packs. Without
@@ -123,8 +122,8 @@ func (a *applier) checkTakeover(is *command.TenantImport) (*command.Models, erro
 		return m, err
 	}
 	isInUse := len(m.Active.GetBlobs()) > 0 || slices.ContainsFunc(all, func(o *command.TenantImport) bool { return o.Tenant != is.Tenant })
-	a.scan(templates, nil, nil, func(k, _ []byte) bool {
-		isInUse = isInUse || !bytes.HasPrefix(k, tenantPrefix(is.Tenant))
+	a.Scan(table.Templates, nil, nil, func(k, _ []byte) bool {
+		isInUse = isInUse || !bytes.HasPrefix(k, table.TenantPrefix(is.Tenant))
 		return !isInUse
 	})
 	switch {
@@ -153,11 +152,11 @@ func (a *applier) takeOverPack(is *command.TenantImport) error {
 // checkImportable refuses the command unless the id and the name are free, and no pass over all tenants is under way
 // that would miss the new rows.
 func (a *applier) checkImportable(tenant, name string) error {
-	if a.get(tenants, key(tenant)) != nil {
+	if a.Get(table.Tenants, table.Key(tenant)) != nil {
 		return refuse(Exists)
 	}
 	taken := false
-	err := eachRow(a.tableReader, tenants, func(_ []byte, t *command.Tenant) error {
+	err := db.EachRow(a.Tables, table.Tenants, func(_ []byte, t *command.Tenant) error {
 		taken = taken || t.Name == name && t.Deletion == nil
 		return nil
 	})
@@ -170,7 +169,7 @@ func (a *applier) checkImportable(tenant, name string) error {
 		return refuse(NameTaken)
 	case models.Other != nil || migration.Sweeping:
 		return refuse(OtherPackInUse)
-	case !isBackfillDone(a, metaUsage):
+	case !isBackfillDone(a, table.MetaUsage):
 		return refuse(StillUpgrading)
 	}
 	return nil
@@ -178,7 +177,7 @@ func (a *applier) checkImportable(tenant, name string) error {
 
 // loadAttempt returns the import that a command continues, if that has as many rows as the proposer has sent.
 func (a *applier) loadAttempt(tenant string, attempt, rows uint64) (*command.TenantImport, error) {
-	is, err := load[command.TenantImport](a, meta, importKey(tenant))
+	is, err := db.Load[command.TenantImport](a, table.Meta, importKey(tenant))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && is.Table != "":
 		return nil, refuse(NoImport)
@@ -196,13 +195,13 @@ func (a *applier) importRows(p *command.ImportRows) error {
 	switch {
 	case err != nil:
 		return err
-	case len(p.Rows) > MaxImportedRows || len(is.Partial)+len(p.Part) > maxValue:
+	case len(p.Rows) > MaxImportedRows || len(is.Partial)+len(p.Part) > table.MaxValue:
 		return refuse(Malformed)
 	case is.Rows > 0 && !bytes.Equal(is.Digest, p.Digest): // rows of two files were never checked together
 		return refuse(OtherImport)
 	}
 	for _, row := range p.Rows {
-		t, ok := tableByName(row.Table)
+		t, ok := table.ByName(row.Table)
 		if !ok {
 			return refuse(Malformed)
 		}
@@ -218,20 +217,20 @@ func (a *applier) importRows(p *command.ImportRows) error {
 		is.Rows, is.Serial = is.Rows+1, max(is.Serial, serial)
 	}
 	is.Partial, is.Digest, is.ProgressNs = append(is.Partial, p.Part...), p.Digest, a.ProposedAtNs
-	return a.store(meta, importKey(p.Tenant), is)
+	return a.Store(table.Meta, importKey(p.Tenant), is)
 }
 
-func (a *applier) putImportedRow(t table, k, v []byte) error {
+func (a *applier) putImportedRow(t table.Table, k, v []byte) error {
 	switch {
-	case t == credentials && a.get(t, k) != nil, a.isIDTaken(t, k):
+	case t == table.Credentials && a.Get(t, k) != nil, a.isIDTaken(t, k):
 		return refuse(CredentialTaken)
-	case a.get(t, k) != nil:
+	case a.Get(t, k) != nil:
 		return refuse(Exists)
-	case t == blobs:
+	case t == table.Blobs:
 		a.answer.Named = append(a.answer.Named, string(k))
 	}
-	a.put(t, k, v)
-	if t == quotas {
+	a.Put(t, k, v)
+	if t == table.Quotas {
 		return a.fitReservation(k)
 	}
 	return nil
@@ -240,23 +239,23 @@ func (a *applier) putImportedRow(t table, k, v []byte) error {
 // isIDTaken reports whether a row has an id that must be unique in the cluster, and is in use. Idempotency records are
 // keyed by the id of a client or user alone, and the leader's delivery queues by that of a webhook, so a namesake could
 // read the other's responses or stop its events.
-func (a *applier) isIDTaken(t table, k []byte) bool {
-	switch id := splitKey(k, 2)[1]; t {
-	case clients, users:
-		return a.anyTenantHas(clients, id) || a.anyTenantHas(users, id)
-	case webhooks:
-		return a.anyTenantHas(webhooks, id)
+func (a *applier) isIDTaken(t table.Table, k []byte) bool {
+	switch id := table.SplitKey(k, 2)[1]; t {
+	case table.Clients, table.Users:
+		return a.anyTenantHas(table.Clients, id) || a.anyTenantHas(table.Users, id)
+	case table.Webhooks:
+		return a.anyTenantHas(table.Webhooks, id)
 	}
 	return false
 }
 
 // anyTenantHas looks at one row for each tenant that has rows in the table.
-func (a *applier) anyTenantHas(t table, id string) (taken bool) {
+func (a *applier) anyTenantHas(t table.Table, id string) (taken bool) {
 	for from, more := []byte(nil), true; more && !taken; {
 		more = false
-		a.tableReader.scan(t, nil, from, func(k, _ []byte) bool {
-			owner := firstPart(k)
-			from, more, taken = append(key(owner), 1), true, a.get(t, key(owner, id)) != nil
+		a.Tables.Scan(t, nil, from, func(k, _ []byte) bool {
+			owner := table.FirstPart(k)
+			from, more, taken = append(table.Key(owner), 1), true, a.Get(t, table.Key(owner, id)) != nil
 			return false
 		})
 	}
@@ -265,16 +264,16 @@ func (a *applier) anyTenantHas(t table, id string) (taken bool) {
 
 // fitReservation drops an imported tenant's share of the workers if this cluster does not have it left.
 func (a *applier) fitReservation(k []byte) error {
-	q, err1 := load[command.Quota](a, quotas, k)
+	q, err1 := db.Load[command.Quota](a, table.Quotas, k)
 	others, err2 := reservedPercent(a, string(k))
 	if err := errors.Join(err1, err2); err != nil || q.Reserved <= MaxReserved-min(others, MaxReserved) {
 		return err
 	}
 	if q.Reserved = 0; q.PerMinute == 0 && q.Bytes == 0 && q.Faces == 0 {
-		a.del(quotas, k)
+		a.Del(table.Quotas, k)
 		return nil
 	}
-	return a.store(quotas, k, q)
+	return a.Store(table.Quotas, k, q)
 }
 
 // finishImport makes an imported tenant appear, suspended.
@@ -305,16 +304,16 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	}
 	from.Cluster, from.AtNs, from.SerialOffset = is.Cluster, a.ProposedAtNs, is.Serial-min(is.Serial, a.entry.Index)
 	t.SuspendedNs = a.ProposedAtNs
-	a.del(meta, importKey(t.Id))
-	if err := a.store(tenants, key(t.Id), t); err != nil {
+	a.Del(table.Meta, importKey(t.Id))
+	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
 	if err := a.continueImportedLogs(t); err != nil {
 		return err
 	}
 	// The people who were erased in the source get a record of what this cluster holds of them, for their certificates.
-	if start := key(t.Id); isBackfillDone(a, metaErasureBackfill) || bytes.Compare(a.get(meta, metaErasureBackfill), start) > 0 {
-		a.put(meta, metaErasureBackfill, start)
+	if start := table.Key(t.Id); isBackfillDone(a, table.MetaErasureBackfill) || bytes.Compare(a.Get(table.Meta, table.MetaErasureBackfill), start) > 0 {
+		a.Put(table.Meta, table.MetaErasureBackfill, start)
 	}
 	addFact(a.Events[0], "cluster", is.Cluster)
 	addFact(a.Events[0], "rows", strconv.FormatUint(is.Rows, 10))
@@ -325,12 +324,12 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 // and revisions. It is the entry's index, except that an imported tenant continues above the numbers that it has
 // brought from its source.
 func (a *applier) serial(tenant string) uint64 {
-	t, _ := loadShared[command.Tenant](&a.tx, tenants, key(tenant)) // the next use of a damaged row reports the damage
+	t, _ := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(tenant)) // the next use of a damaged row reports the damage
 	return a.entry.Index + t.GetImported().GetSerialOffset()
 }
 
 // Serial is like Index, in the numbers that a tenant's enrolments and removals have.
 func (v *View) Serial(tenant string) (uint64, error) {
-	t, err := loadOptional[command.Tenant](v, tenants, key(tenant))
+	t, err := db.LoadOptional[command.Tenant](v, table.Tenants, table.Key(tenant))
 	return v.index + t.GetImported().GetSerialOffset(), err
 }

@@ -9,14 +9,18 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // importPurgeOrder is purgeOrder with the audit logs, which an abandoned import does not leave behind.
-func importPurgeOrder() []table { return append(purgeOrder(), cosignatures, leaves, hashes, heads) }
+func importPurgeOrder() []table.Table {
+	return append(purgeOrder(), table.Cosignatures, table.Leaves, table.Hashes, table.Heads)
+}
 
 // abandonImport starts to delete the rows of an unfinished import. TICKs delete what one entry cannot.
 func (a *applier) abandonImport(p *command.AbandonImport) error {
-	is, err := load[command.TenantImport](a, meta, importKey(p.Tenant))
+	is, err := db.Load[command.TenantImport](a, table.Meta, importKey(p.Tenant))
 	if errors.Is(err, ErrNotFound) || err == nil && p.Attempt != 0 && p.Attempt != is.Attempt {
 		return refuse(NoImport)
 	}
@@ -34,7 +38,7 @@ func (a *applier) abandonImport(p *command.AbandonImport) error {
 // purgeImport deletes as many rows of an import as the entry may, and the import's own row after the last.
 func (a *applier) purgeImport(is *command.TenantImport) (done bool, err error) {
 	if is.Table == "" {
-		is.Table, is.Partial = importPurgeOrder()[0].name(), nil
+		is.Table, is.Partial = importPurgeOrder()[0].Name(), nil
 	}
 	if is.Rows > 0 {
 		if is.Table, is.From, err = a.purgeTenantRows(is.Tenant, is.Table, is.From); err != nil {
@@ -42,14 +46,14 @@ func (a *applier) purgeImport(is *command.TenantImport) (done bool, err error) {
 		}
 	}
 	if is.Rows == 0 || is.Table == "" {
-		a.del(meta, importKey(is.Tenant))
+		a.Del(table.Meta, importKey(is.Tenant))
 		return true, nil
 	}
-	return false, a.store(meta, importKey(is.Tenant), is)
+	return false, a.Store(table.Meta, importKey(is.Tenant), is)
 }
 
 // nextImportToPurge returns an import that was abandoned, or has made no progress for too long at time ns, or nil.
-func nextImportToPurge(r scanner, ns int64) (*command.TenantImport, error) {
+func nextImportToPurge(r db.Scanner, ns int64) (*command.TenantImport, error) {
 	all, err := loadImports(r)
 	i := slices.IndexFunc(all, func(is *command.TenantImport) bool { return is.Table != "" || ns-is.ProgressNs > int64(ImportPatience) })
 	if i < 0 {
@@ -95,7 +99,7 @@ func (m *restoreMerger) dropImports(newest *restoreMerger) error {
 				if done, err = a.purgeImport(is); err != nil {
 					return err
 				}
-				if err := merger.flushWrites(&a.tx); err != nil {
+				if err := merger.flushWrites(&a.Tx); err != nil {
 					return err
 				}
 				merger.newestRows = newest.rows // a commit replaces the reader
@@ -109,7 +113,7 @@ func (m *restoreMerger) dropImports(newest *restoreMerger) error {
 // reportLaterImports warns of the tenants that the restore empties. Their rows in tenants stay for the audit logs, so
 // their exports would be refused.
 func (m *restoreMerger) reportLaterImports() error {
-	return eachRow(m.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
+	return db.EachRow(m.newestRows, table.Tenants, func(_ []byte, now *command.Tenant) error {
 		if m.isImportedLater(now) {
 			m.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data, rules and screening lists are gone, "+
 				"so it stays suspended, and this cluster cannot import it again. To keep the data, restore to a time after %s.",
@@ -120,26 +124,26 @@ func (m *restoreMerger) reportLaterImports() error {
 }
 
 func (m *restoreMerger) isImportedLater(now *command.Tenant) bool {
-	return now.Imported != nil && now.Deletion == nil && m.rows.get(tenants, key(now.Id)) == nil
+	return now.Imported != nil && now.Deletion == nil && m.rows.Get(table.Tenants, table.Key(now.Id)) == nil
 }
 
 // mergeTenants takes the newest rows of the tenants, and suspends for good those that were imported later. Their clients
 // still work, and would otherwise have customers approved without the tenant's rules and screening lists.
 func (m *restoreMerger) mergeTenants() error {
 	var emptied []*command.Tenant
-	err := eachRow(m.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
+	err := db.EachRow(m.newestRows, table.Tenants, func(_ []byte, now *command.Tenant) error {
 		if m.isImportedLater(now) {
 			emptied = append(emptied, now)
 		}
 		return nil
 	})
-	if err := errors.Join(err, m.copyNewestRows(tenants, matchAnyKey)); err != nil {
+	if err := errors.Join(err, m.copyNewestRows(table.Tenants, matchAnyKey)); err != nil {
 		return err
 	}
 	for _, t := range emptied {
 		a := m.newApplier(t.Id)
 		t.SuspendedNs, t.Imported.Emptied = cmp.Or(t.SuspendedNs, max(a.ProposedAtNs, t.Imported.AtNs)), true
-		if err := errors.Join(a.store(tenants, key(t.Id), t), m.flushWrites(&a.tx)); err != nil {
+		if err := errors.Join(a.Store(table.Tenants, table.Key(t.Id), t), m.flushWrites(&a.Tx)); err != nil {
 			return err
 		}
 	}
@@ -149,20 +153,20 @@ func (m *restoreMerger) mergeTenants() error {
 // findImports notes the unfinished imports for isBeingImported, and checks that none has the id of a tenant.
 func (c *checker) findImports() error {
 	c.importing = map[string]bool{}
-	return c.eachRow(meta, tenantPrefix(metaImport), func(k, v []byte) error {
+	return c.eachRow(table.Meta, table.TenantPrefix(table.MetaImport), func(k, v []byte) error {
 		is := &command.TenantImport{}
-		if ok, err := c.decode(meta, k, v, is); !ok {
+		if ok, err := c.decode(table.Meta, k, v, is); !ok {
 			return err
 		}
-		ok := string(importKey(is.Tenant)) == string(k) && c.get(tenants, key(is.Tenant)) == nil
+		ok := string(importKey(is.Tenant)) == string(k) && c.Get(table.Tenants, table.Key(is.Tenant)) == nil
 		if ok {
 			c.importing[is.Tenant] = true
 		}
-		return c.expect(ok, "tenant", describeRow(meta, k), "the import does not match its key, or its tenant exists")
+		return c.expect(ok, "tenant", table.DescribeRow(table.Meta, k), "the import does not match its key, or its tenant exists")
 	})
 }
 
 // isBeingImported reports whether a row belongs to an unfinished import. Such rows need not agree with others yet.
-func (c *checker) isBeingImported(t table, k, v []byte) bool {
-	return len(c.importing) > 0 && c.importing[rowTenant(t, k, v)]
+func (c *checker) isBeingImported(t table.Table, k, v []byte) bool {
+	return len(c.importing) > 0 && c.importing[table.RowTenant(t, k, v)]
 }

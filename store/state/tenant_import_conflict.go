@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // ConflictKind names what two tenants of a cluster cannot share.
@@ -51,23 +52,23 @@ func (s *Staging) conflictWith(own, target *View, other *command.Tenant) (found 
 	if a, b := s.tenant.GetTokenIssuer(), other.TokenIssuer; a != nil && a.Issuer == b.GetIssuer() && a.Audience == b.GetAudience() {
 		return &ImportConflict{Kind: ConflictTokenIssuer, Item: a.Issuer, Tenant: other.Id}
 	}
-	findID := func(kind ConflictKind, ours, theirs table) {
-		own.scan(ours, tenantPrefix(s.Tenant), nil, func(k, _ []byte) bool {
-			if id := splitKey(k, 2)[1]; found == nil && target.get(theirs, key(other.Id, id)) != nil {
+	findID := func(kind ConflictKind, ours, theirs table.Table) {
+		own.Scan(ours, table.TenantPrefix(s.Tenant), nil, func(k, _ []byte) bool {
+			if id := table.SplitKey(k, 2)[1]; found == nil && target.Get(theirs, table.Key(other.Id, id)) != nil {
 				found = &ImportConflict{Kind: kind, Item: id, Tenant: other.Id}
 			}
 			return found == nil
 		})
 	}
-	for _, ours := range []table{clients, users} {
-		findID(ConflictPrincipal, ours, clients)
-		findID(ConflictPrincipal, ours, users)
+	for _, ours := range []table.Table{table.Clients, table.Users} {
+		findID(ConflictPrincipal, ours, table.Clients)
+		findID(ConflictPrincipal, ours, table.Users)
 	}
-	findID(ConflictWebhook, webhooks, webhooks)
-	own.scan(credentials, nil, nil, func(k, client []byte) bool {
-		if holder := target.get(credentials, k); found == nil && holder != nil && firstPart(holder) == other.Id {
-			found = &ImportConflict{Kind: ConflictKey, Item: splitKey(client, 2)[1], Tenant: other.Id, Holder: splitKey(holder, 2)[1]}
-			if firstPart(k) == byCertificate {
+	findID(ConflictWebhook, table.Webhooks, table.Webhooks)
+	own.Scan(table.Credentials, nil, nil, func(k, client []byte) bool {
+		if holder := target.Get(table.Credentials, k); found == nil && holder != nil && table.FirstPart(holder) == other.Id {
+			found = &ImportConflict{Kind: ConflictKey, Item: table.SplitKey(client, 2)[1], Tenant: other.Id, Holder: table.SplitKey(holder, 2)[1]}
+			if table.FirstPart(k) == byCertificate {
 				found.Kind = ConflictCertificate
 			}
 		}

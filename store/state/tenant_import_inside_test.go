@@ -1,23 +1,27 @@
 package state
 
-import "testing"
+import (
+	"testing"
+
+	"gatehouse/store/state/table"
+)
 
 // RowTenant returns the tenant that a row of the named table belongs to.
 func RowTenant(name, k, v string) string {
-	t, _ := tableByName(name)
-	return rowTenant(t, []byte(k), []byte(v))
+	t, _ := table.ByName(name)
+	return table.RowTenant(t, []byte(k), []byte(v))
 }
 
 // StaysBehind reports whether an import leaves a row out on purpose.
 func StaysBehind(name, k string) bool {
-	t, _ := tableByName(name)
+	t, _ := table.ByName(name)
 	return staysBehind(t, []byte(k))
 }
 
 func TestImportKnowsEveryTable(t *testing.T) {
-	for _, of := range tenantTables() {
-		if _, known := importedShape(of); !known && of != tenants && !staysBehind(of, nil) {
-			t.Errorf("an import neither accepts the table %s nor leaves it behind: see importedShape", of.name())
+	for _, of := range table.OfTenants() {
+		if _, known := importedShape(of); !known && of != table.Tenants && !staysBehind(of, nil) {
+			t.Errorf("an import neither accepts the table %s nor leaves it behind: see importedShape", of.Name())
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -29,46 +30,46 @@ type rowShape struct {
 }
 
 // importedShape returns the shape of a table's rows, and false if an import accepts none.
-func importedShape(t table) (rowShape, bool) {
+func importedShape(t table.Table) (rowShape, bool) {
 	switch t {
-	case blobs, deadlines:
+	case table.Blobs, table.Deadlines:
 		return rowShape{parts: 1}, true
-	case meta, credentials, references, metadata, jobs, simulatedReviews, userNames, leaves, hashes, sharers, revisions, followUps, erasedReferences:
+	case table.Meta, table.Credentials, table.References, table.Metadata, table.Jobs, table.SimulatedReviews, table.UserNames, table.Leaves, table.Hashes, table.Sharers, table.Revisions, table.FollowUps, table.ErasedReferences:
 		return rowShape{parts: 2}, true
-	case sessionsBySubject, links, queue, claims, statistics:
+	case table.SessionsBySubject, table.Links, table.Queue, table.Claims, table.Statistics:
 		return rowShape{parts: 3}, true
-	case openings:
+	case table.Openings:
 		return rowShape{parts: 4}, true
 	}
 	s, ok := importedMessages[t]
 	return s, ok
 }
 
-var importedMessages = map[table]rowShape{
-	clients: {2, &command.Client{}}, quotas: {1, &command.Quota{}}, usages: {1, &command.Usage{}},
-	subjects: {2, &command.Subject{}}, sessions: {2, &command.Session{}}, results: {2, &command.Result{}},
-	templates: {2, &command.Template{}}, enrolments: {2, &command.Enrolment{}}, applicants: {2, &command.Enrolment{}}, blocked: {2, &command.Blocked{}},
-	heads: {1, &command.Head{}}, cosignatures: {2, &command.Cosignature{}},
-	webhooks: {2, &command.Webhook{}}, outbox: {3, &command.Notice{}}, abandonedEvents: {3, &command.Notice{}}, backlogs: {2, &command.Backlog{}},
-	cases: {2, &command.Case{}}, queueCounts: {2, &command.Desk{}},
-	users: {2, &command.User{}}, providers: {1, &command.Provider{}},
-	retentions: {1, &command.Retention{}}, holds: {3, &command.Hold{}}, policies: {3, &command.Policy{}}, policyStatuses: {2, &command.Standing{}},
-	lists: {2, &command.List{}}, judgements: {4, &command.Judgement{}}, identities: {2, &command.Identity{}}, raisedHits: {4, &command.Raised{}},
-	screeningRecords: {3, &command.ScreeningRecord{}}, findings: {3, &command.Finding{}}, customerImports: {2, &command.CustomerImport{}},
-	persons: {2, &command.Person{}},
+var importedMessages = map[table.Table]rowShape{
+	table.Clients: {2, &command.Client{}}, table.Quotas: {1, &command.Quota{}}, table.Usages: {1, &command.Usage{}},
+	table.Subjects: {2, &command.Subject{}}, table.Sessions: {2, &command.Session{}}, table.Results: {2, &command.Result{}},
+	table.Templates: {2, &command.Template{}}, table.Enrolments: {2, &command.Enrolment{}}, table.Applicants: {2, &command.Enrolment{}}, table.Blocked: {2, &command.Blocked{}},
+	table.Heads: {1, &command.Head{}}, table.Cosignatures: {2, &command.Cosignature{}},
+	table.Webhooks: {2, &command.Webhook{}}, table.Outbox: {3, &command.Notice{}}, table.AbandonedEvents: {3, &command.Notice{}}, table.Backlogs: {2, &command.Backlog{}},
+	table.Cases: {2, &command.Case{}}, table.QueueCounts: {2, &command.Desk{}},
+	table.Users: {2, &command.User{}}, table.Providers: {1, &command.Provider{}},
+	table.Retentions: {1, &command.Retention{}}, table.Holds: {3, &command.Hold{}}, table.Policies: {3, &command.Policy{}}, table.PolicyStatuses: {2, &command.Standing{}},
+	table.Lists: {2, &command.List{}}, table.Judgements: {4, &command.Judgement{}}, table.Identities: {2, &command.Identity{}}, table.RaisedHits: {4, &command.Raised{}},
+	table.ScreeningRecords: {3, &command.ScreeningRecord{}}, table.Findings: {3, &command.Finding{}}, table.CustomerImports: {2, &command.CustomerImport{}},
+	table.Persons: {2, &command.Person{}},
 }
 
 // staysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
 // destruction of its keys, what its galleries have to catch up on, its model migrations, and who is signed in there.
-func staysBehind(t table, k []byte) bool {
+func staysBehind(t table.Table, k []byte) bool {
 	switch t {
-	case shards, erasures, removals, logins, signinBackoffs, replays, replaysByTime:
+	case table.Shards, table.Erasures, table.Removals, table.Logins, table.SigninBackoffs, table.Replays, table.ReplaysByTime:
 		return true
-	case deadlines:
-		kind := firstPart(k[min(8, len(k)):])
+	case table.Deadlines:
+		kind := table.FirstPart(k[min(8, len(k)):])
 		return kind == deadlineLogin || kind == deadlineBackoff
-	case meta:
-		moving := [][]byte{key(metaDecided, ""), fullRescreeningKey(""), filingKey(""), recordingKey("")}
+	case table.Meta:
+		moving := [][]byte{table.Key(table.MetaDecided, ""), table.FullRescreeningKey(""), table.FilingKey(""), table.RecordingKey("")}
 		return !slices.ContainsFunc(moving, func(prefix []byte) bool { return bytes.HasPrefix(k, prefix) })
 	}
 	return false
@@ -76,12 +77,12 @@ func staysBehind(t table, k []byte) bool {
 
 // checkImportedRow checks a foreign row on its own, and returns the highest serial in it. Check compares the rows with
 // each other.
-func checkImportedRow(tenant string, t table, k, v []byte) (serial uint64, err error) {
+func checkImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64, err error) {
 	m, err := decodeImportedRow(tenant, t, k, v)
 	if err != nil {
 		return 0, err
 	}
-	if t.ownership() == ownedByLog && !isImportedLog(firstPart(k)) || t == openings && !isImportedLog(splitKey(k, 4)[2]) {
+	if t.Ownership() == table.OwnedByLog && !isImportedLog(table.FirstPart(k)) || t == table.Openings && !isImportedLog(table.SplitKey(k, 4)[2]) {
 		return 0, errors.New("it names an audit log of this cluster")
 	}
 	if m != nil {
@@ -96,18 +97,18 @@ func checkImportedRow(tenant string, t table, k, v []byte) (serial uint64, err e
 }
 
 // decodeImportedRow checks the owner and the form of a foreign row. It returns nil if the value is not a message.
-func decodeImportedRow(tenant string, t table, k, v []byte) (proto.Message, error) {
+func decodeImportedRow(tenant string, t table.Table, k, v []byte) (proto.Message, error) {
 	shape, ok := importedShape(t)
 	switch {
 	case !ok || staysBehind(t, k):
 		return nil, errors.New("such rows cannot be imported")
-	case len(k) > maxImportedKey || len(v) > maxValue:
+	case len(k) > maxImportedKey || len(v) > table.MaxValue:
 		return nil, errors.New("it is too long")
-	case rowTenant(t, k, v) != tenant:
+	case table.RowTenant(t, k, v) != tenant:
 		return nil, errors.New("it belongs to another tenant")
 	case !isWellFormedRow(t, shape.parts, k, v):
 		return nil, errors.New("it is malformed")
-	case t == meta && bytes.HasPrefix(k, fullRescreeningKey("")):
+	case t == table.Meta && bytes.HasPrefix(k, table.FullRescreeningKey("")):
 		shape.value = &command.FullRescreening{}
 	case shape.value == nil:
 		return nil, nil
@@ -119,21 +120,21 @@ func decodeImportedRow(tenant string, t table, k, v []byte) (proto.Message, erro
 	return m, nil
 }
 
-func isWellFormedRow(t table, parts int, k, v []byte) bool {
+func isWellFormedRow(t table.Table, parts int, k, v []byte) bool {
 	all := bytes.SplitN(k, []byte{0}, parts)
 	last := all[len(all)-1]
 	switch t {
-	case deadlines:
+	case table.Deadlines:
 		return len(k) > 8 && bytes.Count(k[8:], []byte{0}) >= 2
-	case credentials:
-		return (firstPart(k) == byKey || firstPart(k) == byCertificate) && len(all) == 2 && len(last) == sha256.Size
-	case hashes:
+	case table.Credentials:
+		return (table.FirstPart(k) == byKey || table.FirstPart(k) == byCertificate) && len(all) == 2 && len(last) == sha256.Size
+	case table.Hashes:
 		return len(all) == 2 && len(last) == 8 && len(v) == tlog.HashSize
-	case sharers:
+	case table.Sharers:
 		return len(all) == 2 && len(last) > sha256.Size
-	case revisions, followUps:
+	case table.Revisions, table.FollowUps:
 		return len(all) == 2 && len(v) == 8
-	case clients, users: // the id is a principal, as the holder of the setup code is
+	case table.Clients, table.Users: // the id is a principal, as the holder of the setup code is
 		return len(all) == 2 && isValidName(string(last)) && string(last) != "setup"
 	}
 	return len(all) == parts && len(last) > 0 && (parts > 1 || isValidName(string(k)))
@@ -188,12 +189,12 @@ func highestSerial(k []byte, m proto.Message) (n uint64) {
 	case *command.ScreeningRecord:
 		return m.Index
 	case *command.Template:
-		if enrolmentTable(m.Enrolled) == applicants {
+		if enrolmentTable(m.Enrolled) == table.Applicants {
 			return (m.Enrolled - firstApplicant) / applicantsPerEntry
 		}
 		return m.Enrolled
 	case *command.Result:
-		if replaced := splitKey(k, 3); replaced[1] != "" && len(replaced[2]) == 8 {
+		if replaced := table.SplitKey(k, 3); replaced[1] != "" && len(replaced[2]) == 8 {
 			return binary.BigEndian.Uint64([]byte(replaced[2]))
 		}
 	case *command.Case:

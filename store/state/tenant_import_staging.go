@@ -14,6 +14,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // ErrNotImportable means that the content of an export is not a valid tenant.
@@ -63,8 +65,8 @@ func NewStaging(path string, c StagingConfig) (*Staging, error) {
 	s.DisableSync()
 	g := &Staging{StagingConfig: c, state: s, usage: &command.Usage{}, digest: sha256.New()}
 	err = g.write(func(a *applier) error {
-		for _, mark := range [][]byte{metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired} { // they will not visit these rows
-			a.put(meta, mark, nil)
+		for _, mark := range [][]byte{table.MetaFacesMigrated, table.MetaCasesMigrated, table.MetaUsage, table.MetaRepaired} { // they will not visit these rows
+			a.Put(table.Meta, mark, nil)
 		}
 		return a.bootstrapCluster(&command.Found{Cluster: c.Cluster, Version: command.Version})
 	})
@@ -79,18 +81,18 @@ func (s *Staging) Close() error { return s.state.Close() }
 
 // write stores what do writes, unless it fails.
 func (s *Staging) write(do func(*applier) error) error {
-	return s.state.Update(func(w Writer) error {
+	return s.state.Update(func(w db.Writer) error {
 		if err := w.Begin(); err != nil {
 			return err
 		}
-		a := &applier{tx: tx{tableReader: w.Tables(), corrected: true}, Command: &command.Command{Tenant: s.Tenant}, answer: &command.Answer{}}
+		a := &applier{Tx: db.Tx{Tables: w.Tables(), Corrected: true}, Command: &command.Command{Tenant: s.Tenant}, answer: &command.Answer{}}
 		if err := do(a); err != nil {
 			return err
 		}
-		if err := w.Flush(&a.tx); err != nil {
+		if err := w.Flush(&a.Tx); err != nil {
 			return err
 		}
-		if w.AddPending(a.writeCount()) < stagingCommitRows {
+		if w.AddPending(a.WriteCount()) < stagingCommitRows {
 			return nil
 		}
 		return w.Commit()
@@ -99,7 +101,7 @@ func (s *Staging) write(do func(*applier) error) error {
 
 func (s *Staging) addToDigest(parts ...[]byte) {
 	for _, p := range parts {
-		s.digest.Write([]byte(uint64Key(uint64(len(p)))))
+		s.digest.Write([]byte(table.Uint64Key(uint64(len(p)))))
 		s.digest.Write(p)
 	}
 }
@@ -108,13 +110,13 @@ func (s *Staging) addToDigest(parts ...[]byte) {
 // subject's key wrapped for this cluster. Error: ErrNotImportable.
 func (s *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) ([]byte, error)) error {
 	s.addToDigest([]byte(name), k, v)
-	t, ok := tableByName(name)
+	t, ok := table.ByName(name)
 	switch {
 	case !ok:
 		return notImportable("it has the table %.64q of a newer release", name)
-	case t == tenants:
+	case t == table.Tenants:
 		return s.setTenant(k, v)
-	case staysBehind(t, k) || t == heads || t == leaves || t == hashes: // AddLeaf rebuilds the logs
+	case staysBehind(t, k) || t == table.Heads || t == table.Leaves || t == table.Hashes: // AddLeaf rebuilds the logs
 		return nil
 	}
 	k = s.adaptKey(t, k)
@@ -129,9 +131,9 @@ func (s *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) 
 		_, err = checkImportedRow(s.Tenant, t, k, v)
 	}
 	if err != nil {
-		return notImportable("row %.200s is refused because %v", describeRow(t, k), err)
+		return notImportable("row %.200s is refused because %v", table.DescribeRow(t, k), err)
 	}
-	return s.write(func(a *applier) error { a.put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
+	return s.write(func(a *applier) error { a.Put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
 }
 
 // setTenant keeps of the tenant's row what belongs to the tenant. Its status and its keys are the source's.
@@ -171,14 +173,14 @@ func (s *Staging) logName(inSource string) string {
 	return ""
 }
 
-func (s *Staging) adaptKey(t table, k []byte) []byte {
+func (s *Staging) adaptKey(t table.Table, k []byte) []byte {
 	switch t {
-	case openings:
-		parts := splitKey(k, 4)
-		return key(parts[0], parts[1], s.logName(parts[2]), parts[3])
-	case cosignatures:
-		parts := splitKey(k, 2)
-		return key(s.logName(parts[0]), parts[1])
+	case table.Openings:
+		parts := table.SplitKey(k, 4)
+		return table.Key(parts[0], parts[1], s.logName(parts[2]), parts[3])
+	case table.Cosignatures:
+		parts := table.SplitKey(k, 2)
+		return table.Key(s.logName(parts[0]), parts[1])
 	}
 	return k
 }
@@ -223,13 +225,13 @@ func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, e
 func (s *Staging) DropBlob(name string) error {
 	s.addToDigest([]byte(name))
 	return s.write(func(a *applier) error {
-		owner := bytes.Clone(a.get(blobs, key(name)))
-		if b, err := load[command.Blocked](a, blocked, owner); err == nil {
+		owner := bytes.Clone(a.Get(table.Blobs, table.Key(name)))
+		if b, err := db.Load[command.Blocked](a, table.Blocked, owner); err == nil {
 			s.stored, b.Picture = s.stored-b.Picture.GetStored(), nil
-			a.del(blobs, key(name))
-			return a.store(blocked, owner, b)
+			a.Del(table.Blobs, table.Key(name))
+			return a.Store(table.Blocked, owner, b)
 		}
-		session, err := load[command.Session](a, sessions, owner)
+		session, err := db.Load[command.Session](a, table.Sessions, owner)
 		if err != nil {
 			return notImportable("a screening list or the trust store changed while it was written: export the tenant again")
 		}
@@ -239,15 +241,15 @@ func (s *Staging) DropBlob(name string) error {
 			}
 			return e.Blob == name
 		}
-		a.del(blobs, key(name))
-		if c, err := load[command.Case](a, cases, owner); err == nil {
+		a.Del(table.Blobs, table.Key(name))
+		if c, err := db.Load[command.Case](a, table.Cases, owner); err == nil {
 			c.Earlier = slices.DeleteFunc(c.Earlier, isGone)
-			if err := a.store(cases, owner, c); err != nil {
+			if err := a.Store(table.Cases, owner, c); err != nil {
 				return err
 			}
 		}
 		session.Evidence = slices.DeleteFunc(session.Evidence, isGone)
-		return a.store(sessions, owner, session)
+		return a.Store(table.Sessions, owner, session)
 	})
 }
 
@@ -260,7 +262,7 @@ func (s *Staging) AddLeaf(n int, leaf []byte) error {
 		return notImportable("an event of audit log %s cannot be read: %v", s.Logs[n].Origin, err)
 	}
 	return s.write(func(a *applier) error {
-		head, err := loadOptional[command.Head](a, heads, key(log))
+		head, err := db.LoadOptional[command.Head](a, table.Heads, table.Key(log))
 		if err != nil {
 			return err
 		}
@@ -269,13 +271,13 @@ func (s *Staging) AddLeaf(n int, leaf []byte) error {
 		if err != nil {
 			return err
 		}
-		a.put(leaves, key(log, uint64Key(seq)), bytes.Clone(leaf))
+		a.Put(table.Leaves, table.Key(log, table.Uint64Key(seq)), bytes.Clone(leaf))
 		for i, h := range added {
-			a.put(hashes, key(log, uint64Key(uint64(first)+uint64(i))), h[:])
+			a.Put(table.Hashes, table.Key(log, table.Uint64Key(uint64(first)+uint64(i))), h[:])
 		}
 		head = cmp.Or(head, &command.Head{})
 		advanceHead(head, decoded.Action, decoded.TSMono)
-		return a.store(heads, key(log), head)
+		return a.Store(table.Heads, table.Key(log), head)
 	})
 }
 
@@ -285,12 +287,12 @@ func (s *Staging) Check(ctx context.Context) error {
 		return notImportable("it has no tenant")
 	}
 	err := s.write(func(a *applier) error {
-		if s.usage.Bytes = uint64(max(0, s.stored)); s.stored > 0 || a.get(usages, key(s.Tenant)) != nil {
-			if err := a.store(usages, key(s.Tenant), s.usage); err != nil {
+		if s.usage.Bytes = uint64(max(0, s.stored)); s.stored > 0 || a.Get(table.Usages, table.Key(s.Tenant)) != nil {
+			if err := a.Store(table.Usages, table.Key(s.Tenant), s.usage); err != nil {
 				return err
 			}
 		}
-		return a.store(tenants, key(s.Tenant), s.tenant)
+		return a.Store(table.Tenants, table.Key(s.Tenant), s.tenant)
 	})
 	if err != nil {
 		return err
@@ -302,19 +304,19 @@ func (s *Staging) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.eachRow(func(table, []byte, []byte) error { s.rows++; return ctx.Err() })
+	return s.eachRow(func(table.Table, []byte, []byte) error { s.rows++; return ctx.Err() })
 }
 
 // Rows returns the number of rows to import. It is known after Check.
 func (s *Staging) Rows() uint64 { return s.rows }
 
-// eachRow calls do for the rows to import, in an order that depends only on the input. Deadlines come last, because
+// EachRow calls do for the rows to import, in an order that depends only on the input. Deadlines come last, because
 // every TICK has to pass over those that are due until the import is finished.
-func (s *Staging) eachRow(do func(t table, k, v []byte) error) error {
-	order := slices.DeleteFunc(tenantTables(), func(t table) bool { return t == tenants || t == deadlines })
+func (s *Staging) eachRow(do func(t table.Table, k, v []byte) error) error {
+	order := slices.DeleteFunc(table.OfTenants(), func(t table.Table) bool { return t == table.Tenants || t == table.Deadlines })
 	return s.state.View(func(v *View) (err error) {
-		for _, t := range append(order, deadlines) {
-			scanTenantRows(v, t, s.Tenant, nil, func(k, row []byte, own bool) bool {
+		for _, t := range append(order, table.Deadlines) {
+			db.ScanTenantRows(v, t, s.Tenant, nil, func(k, row []byte, own bool) bool {
 				if own {
 					err = do(t, k, row)
 				}
@@ -343,7 +345,7 @@ func (s *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 		batch, size = newBatch(), 0
 		return err
 	}
-	return s.eachRow(func(t table, k, v []byte) error {
+	return s.eachRow(func(t table.Table, k, v []byte) error {
 		if next < is.Rows {
 			next++
 			return nil
@@ -359,7 +361,7 @@ func (s *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 				return err
 			}
 		}
-		row := &command.ImportedRow{Table: t.name(), Key: k, Value: v}
+		row := &command.ImportedRow{Table: t.Name(), Key: k, Value: v}
 		batch.Rows, size, next = append(batch.Rows, row), size+proto.Size(row)+4, next+1
 		if next == s.rows { // while the rows are still mapped
 			return flush()

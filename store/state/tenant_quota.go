@@ -5,13 +5,12 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceUsage is the version from which tenant usage is counted.
 const sinceUsage = 4
-
-// metaUsage is the key of the cursor of backfillUsage.
-var metaUsage = []byte("usage_counted")
 
 // MaxReserved is the percentage of workers that all tenants together can reserve. The rest keeps the other
 // tenants running.
@@ -36,18 +35,18 @@ func (a *applier) setQuota(p *command.SetQuota) error {
 	}
 	a.answer.Id = a.Tenant
 	if q.PerMinute == 0 && q.Bytes == 0 && q.Faces == 0 && q.Reserved == 0 {
-		a.del(quotas, key(a.Tenant))
+		a.Del(table.Quotas, table.Key(a.Tenant))
 		return nil
 	}
-	return a.store(quotas, key(a.Tenant), q)
+	return a.Store(table.Quotas, table.Key(a.Tenant), q)
 }
 
 // reservedPercent returns the percentage of workers reserved by all tenants, excluding the tenant named by
 // but.
-func reservedPercent(r scanner, but string) (sum uint64, err error) {
-	r.scan(quotas, nil, nil, func(k, _ []byte) bool {
+func reservedPercent(r db.Scanner, but string) (sum uint64, err error) {
+	r.Scan(table.Quotas, nil, nil, func(k, _ []byte) bool {
 		var q *command.Quota
-		if q, err = load[command.Quota](r, quotas, k); q.GetTenant() != but {
+		if q, err = db.Load[command.Quota](r, table.Quotas, k); q.GetTenant() != but {
 			sum += q.GetReserved()
 		}
 		return err == nil
@@ -55,8 +54,8 @@ func reservedPercent(r scanner, but string) (sum uint64, err error) {
 	return sum, err
 }
 
-func loadUsage(r reader, tenant string) (*command.Usage, error) {
-	u, err := load[command.Usage](r, usages, key(tenant))
+func loadUsage(r db.Reader, tenant string) (*command.Usage, error) {
+	u, err := db.Load[command.Usage](r, table.Usages, table.Key(tenant))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Usage{}, nil
 	}
@@ -93,7 +92,7 @@ func (a *applier) countSubmission() error {
 	if err != nil {
 		return err
 	}
-	q, err := load[command.Quota](a, quotas, key(a.Tenant))
+	q, err := db.Load[command.Quota](a, table.Quotas, table.Key(a.Tenant))
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
@@ -102,13 +101,13 @@ func (a *applier) countSubmission() error {
 	}
 	advanceRateWindow(u, a.ProposedAtNs)
 	u.Submitted++
-	return a.store(usages, key(a.Tenant), u)
+	return a.Store(table.Usages, table.Key(a.Tenant), u)
 }
 
 // countStoredBytes adds a change in a session's evidence size to the tenant's usage. It skips sessions that
 // backfillUsage has yet to count.
 func (a *applier) countStoredBytes(tenant, session string, bytes int64) error {
-	if !a.isVersionActive(sinceUsage) || !isBackfillDone(a, metaUsage) && string(key(tenant, session)) > string(a.get(meta, metaUsage)) {
+	if !a.isVersionActive(sinceUsage) || !isBackfillDone(a, table.MetaUsage) && string(table.Key(tenant, session)) > string(a.Get(table.Meta, table.MetaUsage)) {
 		return nil
 	}
 	return a.addUsage(tenant, bytes)
@@ -123,7 +122,7 @@ func (a *applier) addUsage(tenant string, bytes int64) error {
 		return err
 	}
 	u.Bytes = uint64(max(0, int64(u.Bytes)+bytes))
-	return a.store(usages, key(tenant), u)
+	return a.Store(table.Usages, table.Key(tenant), u)
 }
 
 // backfillUsage counts the evidence that earlier releases stored, a bounded part per entry.
@@ -132,16 +131,16 @@ func (a *applier) backfillUsage() error {
 		return nil
 	}
 	tenant, sum := "", int64(0)
-	err := a.backfill(sessions, metaUsage, func(k []byte) (bool, error) {
-		s, err := load[command.Session](a, sessions, k)
+	err := a.backfill(table.Sessions, table.MetaUsage, func(k []byte) (bool, error) {
+		s, err := db.Load[command.Session](a, table.Sessions, k)
 		if err != nil {
 			return false, err
 		}
-		c, err := load[command.Case](a, cases, k)
+		c, err := db.Load[command.Case](a, table.Cases, k)
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return false, err
 		}
-		if of := splitKey(k, 2)[0]; of != tenant {
+		if of := table.SplitKey(k, 2)[0]; of != tenant {
 			if err := a.addUsage(tenant, sum); err != nil {
 				return false, err
 			}
@@ -165,7 +164,7 @@ func storedBytes(all []*command.Evidence) (sum int64) {
 
 // Quota returns a tenant's quota, which is all zeros if none is set.
 func (v *View) Quota(tenant string) (*command.Quota, error) {
-	q, err := load[command.Quota](v, quotas, key(tenant))
+	q, err := db.Load[command.Quota](v, table.Quotas, table.Key(tenant))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Quota{}, nil
 	}
@@ -180,24 +179,24 @@ func (v *View) Usage(tenant string) (*command.Usage, error) { return loadUsage(v
 
 // checkUsage checks that a tenant's byte counter matches its evidence.
 func (c *checker) checkUsage(tenant string) error {
-	if !isBackfillDone(c, metaUsage) {
+	if !isBackfillDone(c, table.MetaUsage) {
 		return nil
 	}
 	sum := int64(0)
-	c.scan(sessions, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
-		if s, err := load[command.Session](c, sessions, k); err == nil {
+	c.Scan(table.Sessions, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		if s, err := db.Load[command.Session](c, table.Sessions, k); err == nil {
 			sum += storedBytes(s.Evidence)
 		}
-		if of, err := load[command.Case](c, cases, k); err == nil {
+		if of, err := db.Load[command.Case](c, table.Cases, k); err == nil {
 			sum += storedBytes(of.Earlier)
 		}
 		return true
 	})
-	c.scan(blocked, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
-		sum += loadOrNil[command.Blocked](c, blocked, string(k)).GetPicture().GetStored()
+	c.Scan(table.Blocked, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		sum += loadOrNil[command.Blocked](c, table.Blocked, string(k)).GetPicture().GetStored()
 		return true
 	})
-	u := loadOrNil[command.Usage](c, usages, tenant)
-	return c.expect(int64(u.GetBytes()) == sum, "tenant", describeRow(usages, key(tenant)),
+	u := loadOrNil[command.Usage](c, table.Usages, tenant)
+	return c.expect(int64(u.GetBytes()) == sum, "tenant", table.DescribeRow(table.Usages, table.Key(tenant)),
 		"the usage counter shows %d bytes of evidence, but there are %d", u.GetBytes(), sum)
 }

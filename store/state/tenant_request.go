@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Actions on a tenant that one platform administrator requests and another approves.
@@ -76,7 +78,7 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 	if err := a.logTenantEvent(t.Id, audit.TenantRequest); err != nil {
 		return err
 	}
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // settleTenantRequest approves or withdraws a request. Four eyes are required whatever any tenant's settings say.
@@ -94,7 +96,7 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 		if err := a.logTenantEvent(t.Id, audit.TenantRequestWithdraw); err != nil {
 			return err
 		}
-		return a.store(tenants, key(t.Id), t)
+		return a.Store(table.Tenants, table.Key(t.Id), t)
 	case r.ApprovedBy != nil:
 		a.Events = nil // no change, so no audit event
 		return nil
@@ -112,7 +114,7 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 	if r.Action == ActionDelete {
 		return a.carryOutDeletion(t, r)
 	}
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // loadTenantRequest returns a tenant and its open request with this id, or refuses the command.
@@ -133,7 +135,7 @@ func (a *applier) loadTenantRequest(tenant, id string) (*command.Tenant, *comman
 
 // openTenantRequests returns the requests that have not expired at time ns, and whose requester and approver are still
 // platform administrators. That is checked on every read, so a request needs no deadline. An approved deletion stays.
-func openTenantRequests(r reader, t *command.Tenant, ns int64) (open []*command.TenantRequest, err error) {
+func openTenantRequests(r db.Reader, t *command.Tenant, ns int64) (open []*command.TenantRequest, err error) {
 	for _, one := range t.Requests {
 		over := one.UntilNs <= ns
 		for _, by := range []*command.Actor{one.By, one.ApprovedBy} {

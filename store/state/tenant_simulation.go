@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceTestTenants is the version that introduced test tenants.
@@ -44,7 +46,7 @@ func (a *applier) isTestLog(log string) (bool, error) {
 	if log == audit.System {
 		return false, nil
 	}
-	t, err := loadShared[command.Tenant](&a.tx, tenants, key(log))
+	t, err := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(log))
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}
@@ -74,35 +76,35 @@ func SimulatedOutcome(s *command.Session) string {
 	return ""
 }
 
-// cancelSimulatedReview removes a session that is about to leave review from the simulatedReviews table.
+// cancelSimulatedReview removes a session that is about to leave review from the SimulatedReviews table.
 func (a *applier) cancelSimulatedReview(s *command.Session) {
 	if SimulatedOutcome(s) != "" {
-		a.del(simulatedReviews, key(s.Tenant, s.Id))
+		a.Del(table.SimulatedReviews, table.Key(s.Tenant, s.Id))
 	}
 }
 
-// trackSimulatedReview keeps the simulatedReviews table consistent with a session, regardless of how the
+// trackSimulatedReview keeps the SimulatedReviews table consistent with a session, regardless of how the
 // session entered or left review.
 func (a *applier) trackSimulatedReview(s *command.Session) {
-	k := key(s.Tenant, s.Id)
-	switch is, listed := SimulatedOutcome(s) != "", a.get(simulatedReviews, k) != nil; {
+	k := table.Key(s.Tenant, s.Id)
+	switch is, listed := SimulatedOutcome(s) != "", a.Get(table.SimulatedReviews, k) != nil; {
 	case is && !listed:
-		a.put(simulatedReviews, k, nil)
+		a.Put(table.SimulatedReviews, k, nil)
 	case listed && !is:
-		a.del(simulatedReviews, k)
+		a.Del(table.SimulatedReviews, k)
 	}
 }
 
 // SimulatedReviews returns the test sessions that wait for a simulated review.
 func (v *View) SimulatedReviews() ([]*command.Session, error) {
-	return v.sessionsInTable(simulatedReviews)
+	return v.sessionsInTable(table.SimulatedReviews)
 }
 
 // scheduleLoadTestExpiry sets the deletion deadline for a session or blocklist entry, if t is a load test
 // tenant.
 func (a *applier) scheduleLoadTestExpiry(t *command.Tenant, id string) {
 	if t.Test == LoadTestTenant {
-		a.put(deadlines, deadlineKey(a.ProposedAtNs+int64(LoadTestRetention), deadlineLoadTest, &command.Session{Tenant: t.Id, Id: id}), nil)
+		a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs+int64(LoadTestRetention), deadlineLoadTest, &command.Session{Tenant: t.Id, Id: id}), nil)
 	}
 }
 
@@ -115,9 +117,9 @@ func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) erro
 	ids := sessionsOfSubject(a, t.Id, subject)
 	var all []*command.Session
 	for _, id := range ids[max(0, len(ids)-maxRead):] {
-		s, err := load[command.Session](a, sessions, key(t.Id, id))
+		s, err := db.Load[command.Session](a, table.Sessions, table.Key(t.Id, id))
 		if err != nil {
-			return corruptRowError(sessions, key(t.Id, id), err)
+			return db.CorruptRowError(table.Sessions, table.Key(t.Id, id), err)
 		}
 		if !isCollecting(s) && s.State != Submitted {
 			all = append(all, s)
@@ -131,8 +133,8 @@ func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) erro
 		g := group{s.Kind, s.State}
 		seen[g]++
 		// The time is the session's own, so that it has one such deadline, however many sessions begin before the tick.
-		if due := deadlineKey(s.CreatedNs, deadlineLoadTest, s); seen[g] > LoadTestHistory && a.get(deadlines, due) == nil {
-			a.put(deadlines, due, nil)
+		if due := deadlineKey(s.CreatedNs, deadlineLoadTest, s); seen[g] > LoadTestHistory && a.Get(table.Deadlines, due) == nil {
+			a.Put(table.Deadlines, due, nil)
 		}
 	}
 	return nil
@@ -142,14 +144,14 @@ func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) erro
 // this entry.
 func (a *applier) expireLoadTestData(tenant, id string, n uint64) error {
 	e := &command.Event{Id: a.deriveEventID(n), Action: string(audit.RetentionDelete), ObjectId: id, Result: string(audit.OK), Reason: "load_test"}
-	b, err := load[command.Blocked](a, blocked, key(tenant, id))
+	b, err := db.Load[command.Blocked](a, table.Blocked, table.Key(tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return a.expireLoadTestSession(tenant, id, e)
 	}
 	if err != nil {
 		return err
 	}
-	a.del(blocked, key(tenant, id))
+	a.Del(table.Blocked, table.Key(tenant, id))
 	if err := a.unenrolFace(tenant, id); err != nil {
 		return err
 	}
@@ -158,7 +160,7 @@ func (a *applier) expireLoadTestData(tenant, id string, n uint64) error {
 }
 
 func (a *applier) expireLoadTestSession(tenant, id string, e *command.Event) error {
-	s, err := load[command.Session](a, sessions, key(tenant, id))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(tenant, id))
 	if errors.Is(err, ErrNotFound) { // it is already deleted, or was a blocklist entry
 		return nil
 	}
@@ -169,11 +171,11 @@ func (a *applier) expireLoadTestSession(tenant, id string, e *command.Event) err
 	if err := a.deleteSessionData(s); err != nil {
 		return err
 	}
-	if purged := purgeDeadlineKey(s); a.get(deadlines, purged) != nil {
-		a.del(deadlines, purged)
+	if purged := purgeDeadlineKey(s); a.Get(table.Deadlines, purged) != nil {
+		a.Del(table.Deadlines, purged)
 	}
-	a.del(sessions, key(tenant, id))
-	a.del(sessionsBySubject, key(tenant, s.Subject, id))
+	a.Del(table.Sessions, table.Key(tenant, id))
+	a.Del(table.SessionsBySubject, table.Key(tenant, s.Subject, id))
 	a.answer.Sessions = append(a.answer.Sessions, id)
 	return a.logAndDeleteSubject(tenant, s.Subject, e)
 }
@@ -187,47 +189,47 @@ func (a *applier) logAndDeleteSubject(tenant, id string, e *command.Event) error
 }
 
 func (a *applier) deleteUnusedSubject(tenant, id string) error {
-	prefix := append(key(tenant, id), 0)
-	for _, t := range []table{sessionsBySubject, links} {
+	prefix := append(table.Key(tenant, id), 0)
+	for _, t := range []table.Table{table.SessionsBySubject, table.Links} {
 		left := false
-		a.scan(t, prefix, nil, func(k, _ []byte) bool {
-			left = a.get(t, k) != nil
+		a.Scan(t, prefix, nil, func(k, _ []byte) bool {
+			left = a.Get(t, k) != nil
 			return !left
 		})
 		if left {
 			return nil
 		}
 	}
-	u, err := load[command.Subject](a, subjects, key(tenant, id))
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(tenant, id))
 	if err != nil {
-		return corruptRowError(subjects, key(tenant, id), err)
+		return db.CorruptRowError(table.Subjects, table.Key(tenant, id), err)
 	}
 	for _, index := range referencesOf(u) {
-		a.del(references, key(tenant, string(index)))
+		a.Del(table.References, table.Key(tenant, string(index)))
 	}
-	a.scan(openings, prefix, nil, func(k, _ []byte) bool {
-		a.del(openings, slices.Clone(k))
+	a.Scan(table.Openings, prefix, nil, func(k, _ []byte) bool {
+		a.Del(table.Openings, slices.Clone(k))
 		return true
 	})
 	a.deleteJudgements(tenant, id)
 	if err := a.savePerson(tenant, id, nil); err != nil {
 		return err
 	}
-	if a.corrected && u.ErasedNs != 0 {
-		a.del(deadlines, erasureDeadlineKey(u))
+	if a.Corrected && u.ErasedNs != 0 {
+		a.Del(table.Deadlines, erasureDeadlineKey(u))
 	}
-	a.del(subjects, key(tenant, id))
+	a.Del(table.Subjects, table.Key(tenant, id))
 	if u.Person == "" {
 		return nil
 	}
-	a.del(links, key(tenant, u.Person, id))
+	a.Del(table.Links, table.Key(tenant, u.Person, id))
 	return a.deleteUnusedSubject(tenant, u.Person)
 }
 
-// checkSimulatedReviews checks that each session in the simulatedReviews table waits for a simulated review.
+// checkSimulatedReviews checks that each session in the SimulatedReviews table waits for a simulated review.
 func (c *checker) checkSimulatedReviews() error {
-	return c.eachRow(simulatedReviews, nil, func(k, _ []byte) error {
-		s := loadOrNil[command.Session](c, sessions, splitKey(k, 2)...)
-		return c.expect(s != nil && SimulatedOutcome(s) != "", "session", describeRow(simulatedReviews, k), "the session does not await a simulated review")
+	return c.eachRow(table.SimulatedReviews, nil, func(k, _ []byte) error {
+		s := loadOrNil[command.Session](c, table.Sessions, table.SplitKey(k, 2)...)
+		return c.expect(s != nil && SimulatedOutcome(s) != "", "session", table.DescribeRow(table.SimulatedReviews, k), "the session does not await a simulated review")
 	})
 }

@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceTenantLife is the version from which tenants can be suspended and deleted.
@@ -34,7 +36,7 @@ func (a *applier) checkTenantStatus() error {
 	if a.Tenant == "" || !a.isVersionActive(sinceTenantLife) {
 		return nil
 	}
-	t, err := loadShared[command.Tenant](&a.tx, tenants, key(a.Tenant))
+	t, err := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(a.Tenant))
 	switch {
 	case errors.Is(err, ErrNotFound): // each command has its own refusal
 		return nil
@@ -50,7 +52,7 @@ func (a *applier) checkTenantStatus() error {
 
 // loadLiveTenant returns the tenant that a cluster-wide command names, and refuses the command if it is deleted.
 func (a *applier) loadLiveTenant(id string) (*command.Tenant, error) {
-	t, err := load[command.Tenant](a, tenants, key(id))
+	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(id))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Deletion != nil {
 		return nil, refuse(NoTenant)
 	}
@@ -81,7 +83,7 @@ func (a *applier) suspendTenant(p *command.SuspendTenant) error {
 	if err := a.logTenantEvent(t.Id, action); err != nil {
 		return err
 	}
-	return a.store(tenants, key(t.Id), t)
+	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // refusePlatformTenant refuses the command if the tenant holds the platform administrators, who could not undo it.
@@ -93,10 +95,10 @@ func (a *applier) refusePlatformTenant(tenant string) error {
 	return err
 }
 
-func isPlatformTenant(r scanner, tenant string) (runs bool, err error) {
-	r.scan(clients, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+func isPlatformTenant(r db.Scanner, tenant string) (runs bool, err error) {
+	r.Scan(table.Clients, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var c *command.Client
-		if c, err = load[command.Client](r, clients, k); err == nil {
+		if c, err = db.Load[command.Client](r, table.Clients, k); err == nil {
 			runs = c.RevokedNs == 0 && slices.Contains(c.Roles, PlatformAdmin)
 		}
 		return err == nil && !runs

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // IsCurrency reports whether code has the form of an ISO 4217 code. There is no list, because currencies come and go.
@@ -22,5 +23,5 @@ func (a *applier) setTariff(p *command.SetTariff) error {
 		return refuse(Malformed)
 	}
 	t.Tariff, a.answer.Id = tariff, a.Tenant
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }

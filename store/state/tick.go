@@ -8,6 +8,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // These limits bound the work of one entry, during which the state is locked. The rest is left to the next
@@ -33,12 +35,12 @@ func tickStages() []tickStage {
 	return []tickStage{
 		{"replays", (*applier).pruneIdempotencyKeys, hasExpiredIdempotencyKeys},
 		{"deadlines", (*applier).runDeadlines, func(v *View, ns int64) bool { return len(dueDeadlines(v, ns, 1)) > 0 }},
-		{"old_faces", (*applier).migrateFaces, backfill(metaFacesMigrated)},
-		{"old_cases", (*applier).openOldCases, backfill(metaCasesMigrated)},
+		{"old_faces", (*applier).migrateFaces, backfill(table.MetaFacesMigrated)},
+		{"old_cases", (*applier).openOldCases, backfill(table.MetaCasesMigrated)},
 		{"retention", (*applier).scheduleRetention, func(v *View, ns int64) bool { return hasRetentionCandidate(v, ns) }},
 		{"removals", (*applier).pruneRemovals, nil},
-		{"old_usage", (*applier).backfillUsage, backfill(metaUsage)},
-		{"old_erasures", (*applier).findOldErasures, backfill(metaErasureBackfill)},
+		{"old_usage", (*applier).backfillUsage, backfill(table.MetaUsage)},
+		{"old_erasures", (*applier).findOldErasures, backfill(table.MetaErasureBackfill)},
 		{"tenants", (*applier).continueTenantDeletions, func(v *View, ns int64) bool { return len(tenantsBeingDeleted(v, ns)) > 0 }},
 		{"erasures", (*applier).finishErasures, hasErasuresToFinalise},
 		{"repair", (*applier).repairSessions, func(v *View, _ int64) bool { return isRepairPending(v) }},
@@ -81,17 +83,17 @@ func (v *View) HasDueWork(ns int64) bool {
 }
 
 func hasExpiredIdempotencyKeys(v *View, ns int64) (due bool) {
-	v.scan(replaysByTime, nil, nil, func(k, _ []byte) bool {
-		due = len(k) >= 8 && string(k[:8]) <= uint64Key(uint64(max(0, ns-int64(IdempotencyTTL))))
+	v.Scan(table.ReplaysByTime, nil, nil, func(k, _ []byte) bool {
+		due = len(k) >= 8 && string(k[:8]) <= table.Uint64Key(uint64(max(0, ns-int64(IdempotencyTTL))))
 		return false
 	})
 	return due
 }
 
 func (a *applier) pruneIdempotencyKeys() error {
-	until := uint64Key(uint64(max(0, a.ProposedAtNs-int64(IdempotencyTTL))))
+	until := table.Uint64Key(uint64(max(0, a.ProposedAtNs-int64(IdempotencyTTL))))
 	var old [][]byte
-	a.scan(replaysByTime, nil, nil, func(k, _ []byte) bool {
+	a.Scan(table.ReplaysByTime, nil, nil, func(k, _ []byte) bool {
 		if len(k) < 8 || string(k[:8]) > until {
 			return false
 		}
@@ -99,8 +101,8 @@ func (a *applier) pruneIdempotencyKeys() error {
 		return len(old) < maxDeletedRows
 	})
 	for _, k := range old {
-		a.del(replaysByTime, k)
-		a.del(replays, k[8:])
+		a.Del(table.ReplaysByTime, k)
+		a.Del(table.Replays, k[8:])
 	}
 	return nil
 }
@@ -112,11 +114,11 @@ const sinceClosedAnchors = 4
 // bundle is complete by construction.
 func (a *applier) anchorLogs() error {
 	var logs []string
-	a.scan(tenants, nil, nil, func(k, _ []byte) bool {
+	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		logs = append(logs, string(k))
 		return true
 	})
-	present := metaUint64(a, metaEpoch)
+	present := db.MetaUint64(a, table.MetaEpoch)
 	rows := make([]string, len(logs))
 	for i, tenant := range logs {
 		rows[i] = logRowName(tenant, present)
@@ -127,7 +129,7 @@ func (a *applier) anchorLogs() error {
 		}
 	}
 	for i, log := range rows {
-		err := a.runTask(task{heads, key(log)}, func() error { return a.anchorLog(logs[i%len(logs)], log, i >= len(logs), uint64(i)) })
+		err := a.runTask(task{table.Heads, table.Key(log)}, func() error { return a.anchorLog(logs[i%len(logs)], log, i >= len(logs), uint64(i)) })
 		if err != nil {
 			return err
 		}
@@ -137,7 +139,7 @@ func (a *applier) anchorLogs() error {
 
 // anchorLog anchors one log of a tenant, the n-th of this entry, if it has grown.
 func (a *applier) anchorLog(tenant, log string, closed bool, n uint64) error {
-	head, err := load[command.Head](a, heads, key(log))
+	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if errors.Is(err, ErrNotFound) || err == nil && head.Size == head.Anchored {
 		return nil
 	}
@@ -161,22 +163,7 @@ func (a *applier) anchorLog(tenant, log string, closed bool, n uint64) error {
 	}
 	head.Anchored = head.Size
 	if closed {
-		head.AnchorEpoch, head.AnchorSeq = metaUint64(a, metaEpoch), seq
+		head.AnchorEpoch, head.AnchorSeq = db.MetaUint64(a, table.MetaEpoch), seq
 	}
-	return a.store(heads, key(log), head)
-}
-
-// splitKey splits a key at zero bytes into n parts. The last part holds the remainder.
-func splitKey(k []byte, n int) []string {
-	parts := make([]string, n)
-	for i := range n - 1 {
-		for j, c := range k {
-			if c == 0 {
-				parts[i], k = string(k[:j]), k[j+1:]
-				break
-			}
-		}
-	}
-	parts[n-1] = string(k)
-	return parts
+	return a.Store(table.Heads, table.Key(log), head)
 }

@@ -1,6 +1,11 @@
 package state
 
-import "bytes"
+import (
+	"bytes"
+
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
+)
 
 // maxRowsScanned limits the rows that one entry scans. It equals one page of a listing, and takes ten
 // milliseconds.
@@ -9,20 +14,20 @@ const maxRowsScanned = 1024
 // backfill calls look once for each row of a table, a bounded number per entry, to migrate what earlier
 // releases wrote. The meta row mark holds the last key visited, and is empty when the scan is done. A row on
 // which the rules fail is reported and left unchanged.
-func (a *applier) backfill(t table, mark []byte, look func(k []byte) (changed bool, err error)) (err error) {
+func (a *applier) backfill(t table.Table, mark []byte, look func(k []byte) (changed bool, err error)) (err error) {
 	if isBackfillDone(a, mark) {
 		return nil
 	}
-	after := a.get(meta, mark)
+	after := a.Get(table.Meta, mark)
 	var last []byte
 	looked, changes := 0, 0
 	roomLeft := func() bool { return looked < maxRowsScanned && changes < maxPerTick && !a.enrolled }
-	a.scan(t, nil, after, func(k, _ []byte) bool {
+	a.Scan(t, nil, after, func(k, _ []byte) bool {
 		if bytes.Equal(k, after) {
 			return true
 		}
 		var changed bool
-		if !isTenantDormant(a, firstPart(k)) {
+		if !isTenantDormant(a, table.FirstPart(k)) {
 			_, err = a.runIsolated(task{t, k}, func() (err error) { changed, err = look(k); return err })
 		}
 		if err != nil {
@@ -41,12 +46,12 @@ func (a *applier) backfill(t table, mark []byte, look func(k []byte) (changed bo
 	if roomLeft() {
 		last = nil // end of the table
 	}
-	a.put(meta, mark, last)
+	a.Put(table.Meta, mark, last)
 	return nil
 }
 
 // isBackfillDone reports whether the backfill with the cursor key mark has finished.
-func isBackfillDone(r reader, mark []byte) bool {
-	after := r.get(meta, mark)
+func isBackfillDone(r db.Reader, mark []byte) bool {
+	after := r.Get(table.Meta, mark)
 	return after != nil && len(after) == 0
 }

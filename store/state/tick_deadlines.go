@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // EvidenceAfterExpiry is how long an abandoned session's evidence is kept. It is a product requirement.
@@ -25,7 +27,7 @@ const (
 
 // deadlineKey returns the key of a deadline row, which sorts by time: time, kind, tenant, session.
 func deadlineKey(ns int64, kind string, s *command.Session) []byte {
-	return key(uint64Key(uint64(ns))+kind, s.Tenant, s.Id)
+	return table.Key(table.Uint64Key(uint64(ns))+kind, s.Tenant, s.Id)
 }
 
 // purgeDeadlineKey returns the key of the deadline for deleting an expired session's evidence.
@@ -35,17 +37,17 @@ func purgeDeadlineKey(s *command.Session) []byte {
 
 // dueDeadlines returns the keys of up to limit deadlines that are due, not paused, parked or left to a node, and not of an
 // unfinished import.
-func dueDeadlines(r scanner, ns int64, limit int) (all [][]byte) {
-	now := uint64Key(uint64(max(0, ns)))
+func dueDeadlines(r db.Scanner, ns int64, limit int) (all [][]byte) {
+	now := table.Uint64Key(uint64(max(0, ns)))
 	paused := pausedDeadlines(r, ns)
-	r.scan(deadlines, nil, nil, func(k, _ []byte) bool {
+	r.Scan(table.Deadlines, nil, nil, func(k, _ []byte) bool {
 		if len(k) < 8 || string(k[:8]) > now {
 			return false
 		}
-		if slices.Contains(paused, splitKey(k[8:], 2)[0]) || isLeftToNode(r, k, ns) {
+		if slices.Contains(paused, table.SplitKey(k[8:], 2)[0]) || isLeftToNode(r, k, ns) {
 			return true
 		}
-		if !(task{deadlines, k}).isParked(r, ns) && !isImporting(r, rowTenant(deadlines, k, nil)) {
+		if !(task{table.Deadlines, k}).isParked(r, ns) && !isImporting(r, table.RowTenant(table.Deadlines, k, nil)) {
 			all = append(all, bytes.Clone(k))
 		}
 		return len(all) < limit
@@ -55,11 +57,11 @@ func dueDeadlines(r scanner, ns int64, limit int) (all [][]byte) {
 
 func (a *applier) runDeadlines() error {
 	for i, row := range dueDeadlines(a, a.ProposedAtNs, maxPerTick) {
-		if a.corrected && a.get(deadlines, row) == nil { // cancelled by an earlier deadline
+		if a.Corrected && a.Get(table.Deadlines, row) == nil { // cancelled by an earlier deadline
 			continue
 		}
-		parts := splitKey(row[8:], 3)
-		err := a.runTask(task{deadlines, row}, func() error { return a.runDeadline(row, parts[0], parts[1], parts[2], uint64(i)) })
+		parts := table.SplitKey(row[8:], 3)
+		err := a.runTask(task{table.Deadlines, row}, func() error { return a.runDeadline(row, parts[0], parts[1], parts[2], uint64(i)) })
 		if err != nil || parts[0] == deadlineBacklogBatch { // moving webhook events uses up the entry's budget
 			return err
 		}
@@ -70,14 +72,14 @@ func (a *applier) runDeadlines() error {
 // runDeadline processes the n-th deadline of this entry.
 func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) error {
 	if isTenantDeleted(a, tenant) { // the purge may have removed the rows that it is about
-		a.del(deadlines, row)
+		a.Del(table.Deadlines, row)
 		return nil
 	}
 	switch kind { // these kinds may take several entries, and keep their row until they are done
 	case deadlineBacklogBatch:
 		more, err := a.runBacklogBatch(tenant, id)
 		if err == nil && !more {
-			a.del(deadlines, row)
+			a.Del(table.Deadlines, row)
 		}
 		return err
 	case deadlineRetention, deadlineErase:
@@ -85,9 +87,9 @@ func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) err
 	case deadlinePromote:
 		return a.promoteFollower(row, tenant, id)
 	case deadlineReschedule:
-		return a.resumeRescheduling(tenant, id, a.get(deadlines, row))
+		return a.resumeRescheduling(tenant, id, a.Get(table.Deadlines, row))
 	}
-	a.del(deadlines, row)
+	a.Del(table.Deadlines, row)
 	switch kind {
 	case deadlineShorten:
 		return a.activateShorterPeriods(tenant, a.deriveEventID(n))
@@ -96,12 +98,12 @@ func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) err
 	case deadlineLogin:
 		return a.expireLogin(tenant, id, n)
 	case deadlineBackoff:
-		a.del(signinBackoffs, key(tenant, id))
+		a.Del(table.SigninBackoffs, table.Key(tenant, id))
 		return nil
 	case deadlineLoadTest:
 		return a.expireLoadTestData(tenant, id, n)
 	}
-	s, err := load[command.Session](a, sessions, key(tenant, id))
+	s, err := db.Load[command.Session](a, table.Sessions, table.Key(tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -119,28 +121,28 @@ func (a *applier) resumeDeletion(kind string, row []byte, tenant, subject string
 	if kind == deadlineRetention {
 		return a.applyRetention(row, tenant, subject)
 	}
-	u, err := load[command.Subject](a, subjects, key(tenant, subject))
-	if errors.Is(err, ErrNotFound) && a.corrected { // the load test's cleanup has already deleted the subject
-		a.del(deadlines, row)
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(tenant, subject))
+	if errors.Is(err, ErrNotFound) && a.Corrected { // the load test's cleanup has already deleted the subject
+		a.Del(table.Deadlines, row)
 		return nil
 	}
 	if err != nil {
-		return corruptRowError(deadlines, row, err)
+		return db.CorruptRowError(table.Deadlines, row, err)
 	}
 	return a.continueErasure(u)
 }
 
 func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) error {
 	if kind == deadlinePurge || kind == deadlineFace || kind == deadlineDiscard {
-		u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
+		u, err := db.Load[command.Subject](a, table.Subjects, table.Key(s.Tenant, s.Subject))
 		if err != nil {
-			return corruptRowError(subjects, key(s.Tenant, s.Subject), err)
+			return db.CorruptRowError(table.Subjects, table.Key(s.Tenant, s.Subject), err)
 		}
 		if isSessionHeld(a, u, s.Id) { // rescheduled when the hold ends
 			return nil
 		}
 	}
-	if kind == deadlineFace && a.corrected && (hasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
+	if kind == deadlineFace && a.Corrected && (hasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
 		return nil
 	}
 	e := &command.Event{Id: a.deriveEventID(n), ObjectType: "session", ObjectId: s.Id, Subject: s.Subject, Result: string(audit.OK)}
@@ -160,7 +162,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 		}
 		s.State, s.FinishedNs = Expired, a.ProposedAtNs
 		a.count(s, Tally{CountExpired, "", 1})
-		a.put(deadlines, purgeDeadlineKey(s), nil)
+		a.Put(table.Deadlines, purgeDeadlineKey(s), nil)
 		e.Action, e.Reason = string(audit.SessionExpire), "not_submitted_in_time"
 		if err := a.notifyWebhooks(s); err != nil {
 			return err
@@ -181,7 +183,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 	case kind == deadlineFace:
 		return a.expireApplicantFace(s, e)
 	case kind == deadlineCase:
-		c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+		c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 		if errors.Is(err, ErrNotFound) {
 			return nil
 		}

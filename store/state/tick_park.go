@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // parkDuration is how long a failed task waits for its next attempt.
@@ -17,21 +19,21 @@ const parkDuration = 24 * time.Hour
 // task is a unit of a TICK's work that can fail on its own. It is identified by the row that it works on, or
 // by a key in meta for a whole stage.
 type task struct {
-	table table
+	table table.Table
 	key   []byte
 }
 
-func stageTask(name string) task { return task{meta, []byte(name)} }
+func stageTask(name string) task { return task{table.Meta, []byte(name)} }
 
 // markerKey returns the key of the meta row that parks the task. The task's own row is left in place, so that
 // code that cancels or queries the work need not know about parking.
-func (t task) markerKey() []byte { return key("parked", t.table.name(), string(t.key)) }
+func (t task) markerKey() []byte { return table.Key("parked", t.table.Name(), string(t.key)) }
 
 // isParked reports whether the task has failed and must not be retried yet. A newer active version may have
 // corrected the rules, so it ends the wait.
-func (t task) isParked(r reader, ns int64) bool {
-	b := r.get(meta, t.markerKey())
-	return len(b) == 16 && ns < int64(binary.BigEndian.Uint64(b)) && binary.BigEndian.Uint64(b[8:]) == metaUint64(r, metaVersion)
+func (t task) isParked(r db.Reader, ns int64) bool {
+	b := r.Get(table.Meta, t.markerKey())
+	return len(b) == 16 && ns < int64(binary.BigEndian.Uint64(b)) && binary.BigEndian.Uint64(b[8:]) == db.MetaUint64(r, table.MetaVersion)
 }
 
 // Task describes a unit of scheduled work for operators. It holds no personal data.
@@ -54,23 +56,23 @@ func (t Task) String() string {
 func (t task) describe() Task {
 	timed := t.key[min(8, len(t.key)):]
 	switch t.table {
-	case meta:
+	case table.Meta:
 		return Task{Kind: string(t.key)}
-	case deadlines:
-		parts := splitKey(timed, 3)
+	case table.Deadlines:
+		parts := table.SplitKey(timed, 3)
 		if parts[0] == deadlineLogin || parts[0] == deadlineBackoff { // the rest of the key is a hash
 			parts[2] = ""
 		}
 		return Task{parts[0], parts[1], parts[2]}
-	case erasures:
-		parts := splitKey(timed, 2)
+	case table.Erasures:
+		parts := table.SplitKey(timed, 2)
 		return Task{deadlineErase, parts[0], parts[1]}
-	case sessions, subjects:
-		parts := splitKey(t.key, 2)
-		return Task{t.table.name(), parts[0], parts[1]}
+	case table.Sessions, table.Subjects:
+		parts := table.SplitKey(t.key, 2)
+		return Task{t.table.Name(), parts[0], parts[1]}
 	}
 	tenant, _, _ := bytes.Cut(t.key, []byte{0})
-	return Task{Kind: t.table.name(), Tenant: string(tenant)}
+	return Task{Kind: t.table.Name(), Tenant: string(tenant)}
 }
 
 // runTask runs a task unless it is parked, and parks it if it fails.
@@ -83,9 +85,9 @@ func (a *applier) runTask(t task, do func() error) error {
 	case err != nil:
 		return err
 	case failed:
-		a.put(meta, t.markerKey(), []byte(uint64Key(uint64(a.ProposedAtNs+int64(parkDuration)))+uint64Key(metaUint64(a, metaVersion))))
-	case a.get(meta, t.markerKey()) != nil:
-		a.del(meta, t.markerKey())
+		a.Put(table.Meta, t.markerKey(), []byte(table.Uint64Key(uint64(a.ProposedAtNs+int64(parkDuration)))+table.Uint64Key(db.MetaUint64(a, table.MetaVersion))))
+	case a.Get(table.Meta, t.markerKey()) != nil:
+		a.Del(table.Meta, t.markerKey())
 	}
 	return nil
 }
@@ -98,7 +100,7 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 	// Nobody can act on a refusal within a TICK, so a refusal is treated as a fault too. Version 4 refuses
 	// the whole TICK instead, unless an earlier fault would have stopped 0.3.0 at this entry anyway.
 	var r refusalError
-	if !isFault(err) && !(errors.As(err, &r) && (a.corrected || a.fault != nil)) {
+	if !isFault(err) && !(errors.As(err, &r) && (a.Corrected || a.fault != nil)) {
 		return false, err
 	}
 	undo()
@@ -111,11 +113,11 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 
 // savepoint returns a function that rolls the entry back to this point.
 func (a *applier) savepoint() (undo func()) {
-	writes, counters, events, fault := a.writeCount(), a.entryCounters, a.Events, a.fault
+	writes, counters, events, fault := a.WriteCount(), a.entryCounters, a.Events, a.fault
 	r := a.answer
 	id, log, seq, blobs, sessions, named := r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named
 	return func() {
-		a.truncate(writes)
+		a.Truncate(writes)
 		a.entryCounters, a.Events, a.fault = counters, events, fault
 		r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named = id, log, seq, blobs, sessions, named
 	}
@@ -125,9 +127,9 @@ func (a *applier) savepoint() (undo func()) {
 const failedTaskEventBase = 3 << 32
 
 func (a *applier) recordFailedTask(t Task) error {
-	e := &command.Event{Id: a.deriveEventID(failedTaskEventBase + uint64(a.writeCount())), Action: string(audit.CommandRefused), Result: string(audit.Refused),
+	e := &command.Event{Id: a.deriveEventID(failedTaskEventBase + uint64(a.WriteCount())), Action: string(audit.CommandRefused), Result: string(audit.Refused),
 		Reason: string(Faulted), Facts: map[string]string{"command": a.Type.String()}}
-	if a.get(tenants, key(t.Tenant)) == nil {
+	if a.Get(table.Tenants, table.Key(t.Tenant)) == nil {
 		t.Tenant = audit.System
 	}
 	e.Facts["task"], e.Facts["object"] = t.Kind, t.ID
@@ -141,12 +143,12 @@ func (a *applier) recordFailedTask(t Task) error {
 
 // eachParkedTask calls do for the tasks that have a marker, until it returns false. A marker is stale if the
 // task's row was deleted in the meantime.
-func eachParkedTask(r scanner, do func(t task, stale bool) bool) {
-	r.scan(meta, tenantPrefix("parked"), nil, func(k, _ []byte) bool {
-		parts := splitKey(k, 3)
-		for of := range tableCount {
-			if t := (task{of, []byte(parts[2])}); of.name() == parts[1] {
-				return do(t, of != meta && r.get(of, t.key) == nil)
+func eachParkedTask(r db.Scanner, do func(t task, stale bool) bool) {
+	r.Scan(table.Meta, table.TenantPrefix("parked"), nil, func(k, _ []byte) bool {
+		parts := table.SplitKey(k, 3)
+		for of := range table.Count {
+			if t := (task{of, []byte(parts[2])}); of.Name() == parts[1] {
+				return do(t, of != table.Meta && r.Get(of, t.key) == nil)
 			}
 		}
 		return true
@@ -155,13 +157,13 @@ func eachParkedTask(r scanner, do func(t task, stale bool) bool) {
 
 // dropStaleParkMarkers deletes the markers of tasks that were cancelled while they were parked.
 func (a *applier) dropStaleParkMarkers() error {
-	if !a.corrected {
+	if !a.Corrected {
 		return nil
 	}
 	n := 0
 	eachParkedTask(a, func(t task, stale bool) bool {
 		if stale {
-			a.del(meta, t.markerKey())
+			a.Del(table.Meta, t.markerKey())
 			n++
 		}
 		return n < maxDeletedRows

@@ -6,11 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
-)
-
-var (
-	metaTier       = []byte(TierRow)
-	metaTierReport = []byte("tier_report")
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -41,8 +38,8 @@ func TierTarget(t *command.Tier, number uint32) *command.TierTarget {
 }
 
 // loadTier returns the tier's configuration, which is empty if the tier was never enabled.
-func loadTier(r reader) (*command.Tier, error) {
-	t, err := loadOptional[command.Tier](r, meta, metaTier)
+func loadTier(r db.Reader) (*command.Tier, error) {
+	t, err := db.LoadOptional[command.Tier](r, table.Meta, table.MetaTier)
 	return cmp.Or(t, &command.Tier{}), err
 }
 
@@ -57,7 +54,7 @@ func (a *applier) setTier(p *command.SetTier) error {
 		if err := a.selectTierTarget(t, p.Target, p.AfterNs); err != nil {
 			return err
 		}
-		a.del(meta, metaTierReport) // so that any leader starts a scrub
+		a.Del(table.Meta, table.MetaTierReport) // so that any leader starts a scrub
 	case p.Target == nil && p.Disable && p.Forget == 0 && t.Current != 0:
 		t.Current = 0
 	case p.Target == nil && !p.Disable && p.Forget != t.Current && TierTarget(t, p.Forget) != nil:
@@ -101,12 +98,12 @@ func (a *applier) selectTierTarget(t *command.Tier, to *command.TierTarget, afte
 // saveTier stores the configuration without the former targets that are empty.
 func (a *applier) saveTier(t *command.Tier) error {
 	t.Targets = slices.DeleteFunc(t.Targets, func(one *command.TierTarget) bool {
-		return one.Number != t.Current && a.get(meta, tierUsageKey(one.Number)) == nil
+		return one.Number != t.Current && a.Get(table.Meta, tierUsageKey(one.Number)) == nil
 	})
 	if len(t.Targets) == 0 {
-		a.del(meta, metaTierReport)
+		a.Del(table.Meta, table.MetaTierReport)
 	}
-	return a.store(meta, metaTier, t)
+	return a.Store(table.Meta, table.MetaTier, t)
 }
 
 // detachTier keeps a trial copy from ever changing the targets of the cluster that it was copied from.
@@ -118,8 +115,8 @@ func (a *applier) detachTier(reason string) error {
 	for _, one := range t.Targets {
 		one.Detached = true
 	}
-	a.del(meta, metaTierReport)
-	return a.store(meta, metaTier, t)
+	a.Del(table.Meta, table.MetaTierReport)
+	return a.Store(table.Meta, table.MetaTier, t)
 }
 
 // checkTierNeedsNoBackup refuses to disable the last backup while pictures are in the tier. The proposer's own check can
@@ -144,20 +141,20 @@ func (a *applier) reportTier(p *command.TierReport) error {
 	if len(t.Targets) == 0 { // the last target was dropped meanwhile
 		return nil
 	}
-	return a.store(meta, metaTierReport, p)
+	return a.Store(table.Meta, table.MetaTierReport, p)
 }
 
 // mergeTier takes the newest marks and deletions, because they describe what the targets hold now. Pictures
 // that the restored state does not have are queued for deletion.
 func (m *restoreMerger) mergeTier() error {
-	if err := errors.Join(m.replaceTable(tiered), m.replaceTable(tierDeletions)); err != nil {
+	if err := errors.Join(m.replaceTable(table.Tiered), m.replaceTable(table.TierDeletions)); err != nil {
 		return err
 	}
-	return m.eachRestoredRow(tiered, func(k, _ []byte) error {
-		if m.rows.get(blobs, k) != nil {
+	return m.eachRestoredRow(table.Tiered, func(k, _ []byte) error {
+		if m.rows.Get(table.Blobs, k) != nil {
 			return nil
 		}
 		a := m.newApplier("")
-		return errors.Join(a.unmarkTiered(string(k)), m.flushWrites(&a.tx))
+		return errors.Join(a.unmarkTiered(string(k)), m.flushWrites(&a.Tx))
 	})
 }

@@ -6,41 +6,42 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // checkTier checks that marks and deletions belong to known targets, and add up to their usage.
 func (c *checker) checkTier() error {
-	t := loadOrNil[command.Tier](c, meta, TierRow)
+	t := loadOrNil[command.Tier](c, table.Meta, table.TierRow)
 	counted := map[uint32]*command.TierUsage{}
 	for _, one := range t.GetTargets() {
 		counted[one.Number] = &command.TierUsage{}
 	}
-	if err := c.expect(t.GetCurrent() == 0 || counted[t.Current] != nil, "tier", TierRow, "the current target is unknown"); err != nil {
+	if err := c.expect(t.GetCurrent() == 0 || counted[t.Current] != nil, "tier", table.TierRow, "the current target is unknown"); err != nil {
 		return err
 	}
-	err := c.eachRow(tiered, nil, func(k, v []byte) error {
+	err := c.eachRow(table.Tiered, nil, func(k, v []byte) error {
 		mark := &command.TieredBlob{}
-		if ok, err := c.decode(tiered, k, v, mark); !ok {
+		if ok, err := c.decode(table.Tiered, k, v, mark); !ok {
 			return err
 		}
 		u := counted[mark.Target]
 		if u != nil {
 			u.Pictures, u.Bytes = u.Pictures+1, u.Bytes+mark.Stored
 		}
-		return c.expect(u != nil && c.get(blobs, k) != nil && c.get(tierDeletions, tierDeletionKey(mark.Target, string(k))) == nil,
-			"tier", describeRow(tiered, k), "the picture is unreferenced, in an unknown target, or about to be deleted from it")
+		return c.expect(u != nil && c.Get(table.Blobs, k) != nil && c.Get(table.TierDeletions, tierDeletionKey(mark.Target, string(k))) == nil,
+			"tier", table.DescribeRow(table.Tiered, k), "the picture is unreferenced, in an unknown target, or about to be deleted from it")
 	})
 	if err != nil {
 		return err
 	}
-	err = c.eachRow(tierDeletions, nil, func(k, _ []byte) error {
+	err = c.eachRow(table.TierDeletions, nil, func(k, _ []byte) error {
 		if len(k) > 8 {
 			if u := counted[uint32(binary.BigEndian.Uint64(k))]; u != nil {
 				u.Deletions++
 				return nil
 			}
 		}
-		return c.addFinding("tier", describeRow(tierDeletions, k), "the deletion belongs to an unknown target")
+		return c.addFinding("tier", table.DescribeRow(table.TierDeletions, k), "the deletion belongs to an unknown target")
 	})
 	for _, one := range t.GetTargets() {
 		if err == nil {

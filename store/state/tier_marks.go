@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // A picture in the storage tier keeps its row in blobs, so backups treat it like any other. Its row in tiered, the
@@ -14,16 +16,17 @@ import (
 // MaxTierBatch limits the pictures of one entry. Each costs one or two rows to read and three to write.
 const MaxTierBatch = 256
 
-// tierUsageRow begins the keys of the meta rows that count what a target holds.
-const tierUsageRow = "tier_usage"
+func tierUsageKey(target uint32) []byte {
+	return table.Key(table.TierUsageRow, table.Uint64Key(uint64(target)))
+}
 
-func tierUsageKey(target uint32) []byte { return key(tierUsageRow, uint64Key(uint64(target))) }
-
-func tierDeletionKey(target uint32, blob string) []byte { return key(uint64Key(uint64(target)) + blob) }
+func tierDeletionKey(target uint32, blob string) []byte {
+	return table.Key(table.Uint64Key(uint64(target)) + blob)
+}
 
 // releaseBlob drops the reference to a blob, wherever it is stored.
 func (a *applier) releaseBlob(name string) error {
-	a.del(blobs, key(name))
+	a.Del(table.Blobs, table.Key(name))
 	a.answer.Blobs = append(a.answer.Blobs, name)
 	return a.unmarkTiered(name)
 }
@@ -45,7 +48,7 @@ func (a *applier) applyTierBatch(p *command.TierBatch) error {
 			err = a.settleTierDeletion(p.Target, name)
 		case p.Target != 0:
 			err = a.markTiered(t, p.Target, name)
-		case t.Current == 0 && a.get(tiered, key(name)) != nil:
+		case t.Current == 0 && a.Get(table.Tiered, table.Key(name)) != nil:
 			a.answer.Named = append(a.answer.Named, name)
 			err = a.unmarkTiered(name)
 		}
@@ -62,8 +65,8 @@ func (a *applier) applyTierBatch(p *command.TierBatch) error {
 // markTiered records that a target holds a picture. If the picture may no longer move there, because it was
 // erased or its case reopened while it was being copied, the copy is queued for deletion instead.
 func (a *applier) markTiered(t *command.Tier, target uint32, name string) error {
-	mark, err := loadOptional[command.TieredBlob](a, tiered, key(name))
-	if err != nil || mark.GetTarget() == target || a.get(tierDeletions, tierDeletionKey(target, name)) != nil {
+	mark, err := db.LoadOptional[command.TieredBlob](a, table.Tiered, table.Key(name))
+	if err != nil || mark.GetTarget() == target || a.Get(table.TierDeletions, tierDeletionKey(target, name)) != nil {
 		return err
 	}
 	both, err := loadBackups(a)
@@ -82,18 +85,18 @@ func (a *applier) markTiered(t *command.Tier, target uint32, name string) error 
 		return a.queueTierDeletion(target, name)
 	}
 	a.answer.Blobs = append(a.answer.Blobs, name)
-	return errors.Join(a.unmarkTiered(name), a.store(tiered, key(name), &command.TieredBlob{Target: target, Stored: stored}),
+	return errors.Join(a.unmarkTiered(name), a.Store(table.Tiered, table.Key(name), &command.TieredBlob{Target: target, Stored: stored}),
 		a.countTierUsage(target, 1, stored, 0))
 }
 
 // coldEvidence returns the evidence that a blob holds if it has been at rest since the given time, and otherwise nil.
-func coldEvidence(r reader, name string, endedBy int64) (*command.Evidence, error) {
-	owner := r.get(blobs, key(name))
+func coldEvidence(r db.Reader, name string, endedBy int64) (*command.Evidence, error) {
+	owner := r.Get(table.Blobs, table.Key(name))
 	if owner == nil {
 		return nil, nil
 	}
-	movesAll := metaUint64(r, metaVersion) >= sinceTierForAll
-	s, err := loadOptional[command.Session](r, sessions, owner)
+	movesAll := db.MetaUint64(r, table.MetaVersion) >= sinceTierForAll
+	s, err := db.LoadOptional[command.Session](r, table.Sessions, owner)
 	if err == nil && s == nil && movesAll {
 		return coldBlockedPicture(r, owner, endedBy)
 	}
@@ -105,7 +108,7 @@ func coldEvidence(r reader, name string, endedBy int64) (*command.Evidence, erro
 	if err != nil || !slices.Contains(atRest, s.GetState()) {
 		return nil, err
 	}
-	c, err := loadOptional[command.Case](r, cases, owner)
+	c, err := db.LoadOptional[command.Case](r, table.Cases, owner)
 	if err != nil || c != nil && c.State != CaseDecided {
 		return nil, err
 	}
@@ -123,8 +126,8 @@ func coldEvidence(r reader, name string, endedBy int64) (*command.Evidence, erro
 }
 
 // coldBlockedPicture returns the picture of the blocklist entry with a key if the entry existed at the given time, and otherwise nil.
-func coldBlockedPicture(r reader, k []byte, createdBy int64) (*command.Evidence, error) {
-	b, err := loadOptional[command.Blocked](r, blocked, k)
+func coldBlockedPicture(r db.Reader, k []byte, createdBy int64) (*command.Evidence, error) {
+	b, err := db.LoadOptional[command.Blocked](r, table.Blocked, k)
 	if b == nil || b.CreatedNs > createdBy {
 		return nil, err
 	}
@@ -133,30 +136,30 @@ func coldBlockedPicture(r reader, k []byte, createdBy int64) (*command.Evidence,
 
 // unmarkTiered removes a picture's mark, if it has one.
 func (a *applier) unmarkTiered(name string) error {
-	mark, err := loadOptional[command.TieredBlob](a, tiered, key(name))
+	mark, err := db.LoadOptional[command.TieredBlob](a, table.Tiered, table.Key(name))
 	if mark == nil {
 		return err
 	}
-	a.del(tiered, key(name))
+	a.Del(table.Tiered, table.Key(name))
 	return errors.Join(a.countTierUsage(mark.Target, -1, -mark.Stored, 0), a.queueTierDeletion(mark.Target, name))
 }
 
 // queueTierDeletion queues a picture that is neither marked nor queued for that target.
 func (a *applier) queueTierDeletion(target uint32, name string) error {
-	a.put(tierDeletions, tierDeletionKey(target, name), nil)
+	a.Put(table.TierDeletions, tierDeletionKey(target, name), nil)
 	return a.countTierUsage(target, 0, 0, 1)
 }
 
 func (a *applier) settleTierDeletion(target uint32, name string) error {
-	if a.get(tierDeletions, tierDeletionKey(target, name)) == nil {
+	if a.Get(table.TierDeletions, tierDeletionKey(target, name)) == nil {
 		return nil
 	}
-	a.del(tierDeletions, tierDeletionKey(target, name))
+	a.Del(table.TierDeletions, tierDeletionKey(target, name))
 	return a.countTierUsage(target, 0, 0, -1)
 }
 
-func loadTierUsage(r reader, target uint32) (*command.TierUsage, error) {
-	u, err := loadOptional[command.TierUsage](r, meta, tierUsageKey(target))
+func loadTierUsage(r db.Reader, target uint32) (*command.TierUsage, error) {
+	u, err := db.LoadOptional[command.TierUsage](r, table.Meta, tierUsageKey(target))
 	return cmp.Or(u, &command.TierUsage{}), err
 }
 
@@ -172,8 +175,8 @@ func (a *applier) countTierUsage(target uint32, pictures, bytes, deletions int64
 	}
 	u.Pictures, u.Bytes, u.Deletions = u.Pictures+pictures, u.Bytes+bytes, u.Deletions+deletions
 	if u.Pictures == 0 && u.Deletions == 0 {
-		a.del(meta, tierUsageKey(target))
+		a.Del(table.Meta, tierUsageKey(target))
 		return nil
 	}
-	return a.store(meta, tierUsageKey(target), u)
+	return a.Store(table.Meta, tierUsageKey(target), u)
 }

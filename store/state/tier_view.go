@@ -7,6 +7,8 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/id"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // SupportsTier reports whether the active version allows a storage tier.
@@ -24,7 +26,7 @@ func (v *View) TierUsage(target uint32) (*command.TierUsage, error) { return loa
 // TieredPictures returns the number of pictures in all targets.
 func (v *View) TieredPictures() (int64, error) { return countTieredPictures(v) }
 
-func countTieredPictures(r reader) (n int64, _ error) {
+func countTieredPictures(r db.Reader) (n int64, _ error) {
 	t, err := loadTier(r)
 	if err != nil {
 		return 0, err
@@ -41,18 +43,18 @@ func countTieredPictures(r reader) (n int64, _ error) {
 
 // TierReport returns the leader's last report on the tier, which is empty if there is none.
 func (v *View) TierReport() (*command.TierReport, error) {
-	r, err := loadOptional[command.TierReport](v, meta, metaTierReport)
+	r, err := db.LoadOptional[command.TierReport](v, table.Meta, table.MetaTierReport)
 	return cmp.Or(r, &command.TierReport{}), err
 }
 
 // TieredBlob returns the mark of a picture that has left the nodes, and nil for any other blob.
 func (v *View) TieredBlob(name string) (*command.TieredBlob, error) {
-	return loadOptional[command.TieredBlob](v, tiered, key(name))
+	return db.LoadOptional[command.TieredBlob](v, table.Tiered, table.Key(name))
 }
 
 // IsLocalBlob reports whether the nodes must keep a blob: it is referenced, and not in the storage tier.
 func (v *View) IsLocalBlob(name string) bool {
-	return v.HasBlob(name) && v.get(tiered, key(name)) == nil
+	return v.HasBlob(name) && v.Get(table.Tiered, table.Key(name)) == nil
 }
 
 // ColdEvidence returns the evidence that a blob holds if it has been at rest since the given time and has no open
@@ -64,7 +66,7 @@ func (v *View) ColdEvidence(name string, endedBy time.Time) (*command.Evidence, 
 // TierDeletions returns up to limit pictures that wait to be deleted from a target, after the given name.
 func (v *View) TierDeletions(target uint32, after string, limit int) (names []string) {
 	prefix := tierDeletionKey(target, "")
-	v.scan(tierDeletions, prefix, append(tierDeletionKey(target, after), 0), func(k, _ []byte) bool {
+	v.Scan(table.TierDeletions, prefix, append(tierDeletionKey(target, after), 0), func(k, _ []byte) bool {
 		names = append(names, string(k[len(prefix):]))
 		return len(names) < limit
 	})
@@ -73,7 +75,7 @@ func (v *View) TierDeletions(target uint32, after string, limit int) (names []st
 
 // TieredBlobNames is like BlobNames, for the pictures in the storage tier.
 func (s *State) TieredBlobNames(after string, limit int) (names []string, err error) {
-	err = s.ViewCommitted(func(v *View) error { names = v.keysAfter(tiered, after, limit); return nil })
+	err = s.ViewCommitted(func(v *View) error { names = v.keysAfter(table.Tiered, after, limit); return nil })
 	return names, err
 }
 
@@ -102,7 +104,7 @@ func (s *State) OldLocalBlobs(after string, limit int, createdBy time.Time) (nam
 		return nil, "", err
 	}
 	return s.localBlobs(after, limit, func(owner []byte) bool {
-		parts := splitKey(owner, 2)
+		parts := table.SplitKey(owner, 2)
 		at, err := id.Time(parts[1])
 		return err != nil || !at.After(cmp.Or(newest[parts[0]], createdBy))
 	})
@@ -110,10 +112,12 @@ func (s *State) OldLocalBlobs(after string, limit int, createdBy time.Time) (nam
 
 func (s *State) localBlobs(after string, limit int, wanted func(owner []byte) bool) (names []string, next string, err error) {
 	err = s.ViewCommitted(func(v *View) error {
-		if names = v.keysAfter(blobs, after, limit); len(names) == limit {
+		if names = v.keysAfter(table.Blobs, after, limit); len(names) == limit {
 			next = names[limit-1]
 		}
-		names = slices.DeleteFunc(names, func(name string) bool { return v.get(tiered, key(name)) != nil || !wanted(v.get(blobs, key(name))) })
+		names = slices.DeleteFunc(names, func(name string) bool {
+			return v.Get(table.Tiered, table.Key(name)) != nil || !wanted(v.Get(table.Blobs, table.Key(name)))
+		})
 		return nil
 	})
 	return names, next, err

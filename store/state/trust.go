@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // A version of a trust store is kept like one of a screening list: as a blob, under the key of a subject of its own.
@@ -55,7 +57,7 @@ func (a *applier) checkTrustVersion(p *command.ProposeTrust) error {
 	case !isValidName(v.GetId()) || !isValidName(v.Blob) || len(v.StaleItem) > maxName || !isValidName(u.GetId()),
 		u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "":
 		return refuse(Malformed)
-	case a.get(subjects, key(a.Tenant, u.Id)) != nil || a.get(blobs, key(v.Blob)) != nil:
+	case a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil || a.Get(table.Blobs, table.Key(v.Blob)) != nil:
 		return refuse(Exists)
 	case !a.hasCurrentKeyEpoch(u):
 		return refuse(KeyEnded)
@@ -69,9 +71,9 @@ func (a *applier) replaceTrustVersion(t *command.Tenant, place **command.TrustVe
 	a.deleteTrustVersion(*place)
 	v.Subject, v.By, v.AtNs, v.ApprovedBy, v.ApprovedNs = u.Id, a.Actor, a.ProposedAtNs, nil, 0
 	*place, u.List = v, trustOwner
-	a.put(blobs, key(v.Blob), key(a.Tenant, trustOwner))
+	a.Put(table.Blobs, table.Key(v.Blob), table.Key(a.Tenant, trustOwner))
 	a.answer.Id, a.answer.Named = v.Id, append(a.answer.Named, v.Blob)
-	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(tenants, key(a.Tenant), t))
+	return errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Tenants, table.Key(a.Tenant), t))
 }
 
 // settleTrust activates the pending version, subject to the four-eyes check, or drops it.
@@ -98,14 +100,14 @@ func (a *applier) settleTrust(p *command.SettleTrust) error {
 	a.deleteTrustVersion(dropped)
 	addFact(a.Events[0], "proposed_by", v.By.GetId())
 	t.TrustWaiting, a.answer.Id = nil, v.Id
-	return a.store(tenants, key(a.Tenant), t)
+	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 // deleteTrustVersion deletes the blob and the key of a version. v may be nil.
 func (a *applier) deleteTrustVersion(v *command.TrustVersion) {
 	if v != nil {
-		a.del(subjects, key(a.Tenant, v.Subject))
-		a.del(blobs, key(v.Blob))
+		a.Del(table.Subjects, table.Key(a.Tenant, v.Subject))
+		a.Del(table.Blobs, table.Key(v.Blob))
 		a.answer.Blobs = append(a.answer.Blobs, v.Blob)
 	}
 }
@@ -140,8 +142,8 @@ func (v *View) DescribeStaleTrust(ns int64) (string, error) {
 // mergeTrust keeps the newest trust stores, so that a restore neither brings back a removed CSCA nor drops a CRL.
 // It must run before mergeClients copies the newest tenant rows, which name the versions.
 func (m *restoreMerger) mergeTrust() error {
-	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
+	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
+		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
 		if err != nil || len(TrustVersions(then))+len(TrustVersions(now)) == 0 {
 			return err
 		}
@@ -156,21 +158,21 @@ func (m *restoreMerger) mergeTrust() error {
 			a.deleteTrustVersion(v)
 		}
 		for _, v := range TrustVersions(now) {
-			a.put(subjects, key(now.Id, v.Subject), m.newestRows.get(subjects, key(now.Id, v.Subject)))
-			a.put(blobs, key(v.Blob), key(now.Id, trustOwner))
-			if old := m.rows.get(subjects, key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.get(subjects, key(now.Id, v.Subject))) {
+			a.Put(table.Subjects, table.Key(now.Id, v.Subject), m.newestRows.Get(table.Subjects, table.Key(now.Id, v.Subject)))
+			a.Put(table.Blobs, table.Key(v.Blob), table.Key(now.Id, trustOwner))
+			if old := m.rows.Get(table.Subjects, table.Key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.Get(table.Subjects, table.Key(now.Id, v.Subject))) {
 				m.reportKeys()
 			}
 		}
-		return m.flushWrites(&a.tx)
+		return m.flushWrites(&a.Tx)
 	})
 }
 
 // dropTrustProposals drops the pending versions. Their proposer may be gone from the restored state, and with it
 // what the four-eyes check knows about who issued the credential.
 func (m *restoreMerger) dropTrustProposals() error {
-	return m.eachRestoredRow(tenants, func(k, _ []byte) error {
-		t, err := load[command.Tenant](m.rows, tenants, k)
+	return m.eachRestoredRow(table.Tenants, func(k, _ []byte) error {
+		t, err := db.Load[command.Tenant](m.rows, table.Tenants, k)
 		if err != nil || t.TrustWaiting == nil {
 			return err
 		}
@@ -178,16 +180,16 @@ func (m *restoreMerger) dropTrustProposals() error {
 		a := m.newApplier(t.Id)
 		a.deleteTrustVersion(t.TrustWaiting)
 		t.TrustWaiting = nil
-		return errors.Join(a.store(tenants, k, t), m.flushWrites(&a.tx))
+		return errors.Join(a.Store(table.Tenants, k, t), m.flushWrites(&a.Tx))
 	})
 }
 
 // checkTrust checks that each version of the trust store has its key and its blob.
 func (c *checker) checkTrust(tenant string) error {
-	at := describeRow(tenants, key(tenant))
-	for _, v := range TrustVersions(loadOrNil[command.Tenant](c, tenants, tenant)) {
-		u := loadOrNil[command.Subject](c, subjects, tenant, v.Subject)
-		err := c.expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.get(blobs, key(v.Blob))) == string(key(tenant, trustOwner)),
+	at := table.DescribeRow(table.Tenants, table.Key(tenant))
+	for _, v := range TrustVersions(loadOrNil[command.Tenant](c, table.Tenants, tenant)) {
+		u := loadOrNil[command.Subject](c, table.Subjects, tenant, v.Subject)
+		err := c.expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.Get(table.Blobs, table.Key(v.Blob))) == string(table.Key(tenant, trustOwner)),
 			"trust store", at, "the subject or the file of version %s is missing or belongs to another owner", v.Id)
 		if err == nil && c.blob != nil {
 			damage := c.blob(v.Blob)
@@ -202,6 +204,6 @@ func (c *checker) checkTrust(tenant string) error {
 
 // isTrustPart reports whether name is the blob or the subject of a version of the tenant's trust store.
 func (c *checker) isTrustPart(tenant, name string) bool {
-	return slices.ContainsFunc(TrustVersions(loadOrNil[command.Tenant](c, tenants, tenant)),
+	return slices.ContainsFunc(TrustVersions(loadOrNil[command.Tenant](c, table.Tenants, tenant)),
 		func(v *command.TrustVersion) bool { return v.Blob == name || v.Subject == name })
 }

@@ -11,6 +11,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 const (
@@ -51,8 +53,8 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		!isHashOrEmpty(u.Link) || (p.Login != nil) != (len(p.Secret) == sha256.Size) || !isValidBranch(u.Branch, u.OwnBranch) {
 		return refuse(Malformed)
 	}
-	k := key(a.Tenant, u.Id)
-	old, err := load[command.User](a, users, k)
+	k := table.Key(a.Tenant, u.Id)
+	old, err := db.Load[command.User](a, table.Users, k)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if p.Before != 0 {
@@ -93,10 +95,10 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	a.answer.Id = u.Id
 	u.LapsedNs, u.SignedOutNs, u.DeletedNs = old.GetLapsedNs(), old.GetSignedOutNs(), 0
 	if !a.isVersionActive(sinceProposalLife) || !losesAuthority(old, u) {
-		return a.store(users, k, u)
+		return a.Store(table.Users, k, u)
 	}
 	u.LapsedNs = a.monotonicTime()
-	save := func() error { return errors.Join(a.store(users, k, u), a.dropLapsedProposals()) }
+	save := func() error { return errors.Join(a.Store(table.Users, k, u), a.dropLapsedProposals()) }
 	if p.Login != nil { // the identity provider has taken the role away, which cannot be refused
 		return save()
 	}
@@ -115,23 +117,23 @@ func (a *applier) updateNameIndex(user string, old, now []byte) error {
 		return nil
 	}
 	if len(now) > 0 {
-		k := key(a.Tenant, string(now))
-		if a.get(userNames, k) != nil {
+		k := table.Key(a.Tenant, string(now))
+		if a.Get(table.UserNames, k) != nil {
 			return refuse(NameTaken)
 		}
-		a.put(userNames, k, []byte(user))
+		a.Put(table.UserNames, k, []byte(user))
 	}
 	if len(old) > 0 {
-		a.del(userNames, key(a.Tenant, string(old)))
+		a.Del(table.UserNames, table.Key(a.Tenant, string(old)))
 	}
 	return nil
 }
 
 // logIn creates or updates a login. Confirming a login that has ended is refused.
 func (a *applier) logIn(user string, p *command.SaveUser) error {
-	k, l := key(a.Tenant, user, string(p.Secret)), p.Login
+	k, l := table.Key(a.Tenant, user, string(p.Secret)), p.Login
 	if l.Authn == AuthnOIDC {
-		by, err := load[command.Provider](a, providers, key(a.Tenant))
+		by, err := db.Load[command.Provider](a, table.Providers, table.Key(a.Tenant))
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return err
 		}
@@ -139,7 +141,7 @@ func (a *applier) logIn(user string, p *command.SaveUser) error {
 			return refuse(ProviderChanged)
 		}
 	}
-	old, err := load[command.Login](a, logins, k)
+	old, err := db.Load[command.Login](a, table.Logins, k)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if p.Confirm {
@@ -149,13 +151,13 @@ func (a *applier) logIn(user string, p *command.SaveUser) error {
 			return err
 		}
 		l.DueNs = LoginExpiry(l)
-		a.put(deadlines, loginDeadlineKey(k, l), nil)
+		a.Put(table.Deadlines, loginDeadlineKey(k, l), nil)
 	case err != nil:
 		return err
 	default:
 		l.DueNs, l.SeenNs = old.DueNs, max(l.SeenNs, old.SeenNs)
 	}
-	return a.store(logins, k, l)
+	return a.Store(table.Logins, k, l)
 }
 
 // evictOldestLogin ends a user's oldest login if the user has MaxLogins.
@@ -176,12 +178,12 @@ type loginRow struct {
 
 // userLogins returns the logins of a user of the command's tenant, except those that this entry has ended.
 func (a *applier) userLogins(user string) (all []loginRow, err error) {
-	a.scan(logins, append(key(a.Tenant, user), 0), nil, func(k, _ []byte) bool {
-		if a.get(logins, k) == nil {
+	a.Scan(table.Logins, append(table.Key(a.Tenant, user), 0), nil, func(k, _ []byte) bool {
+		if a.Get(table.Logins, k) == nil {
 			return true
 		}
 		var l *command.Login
-		if l, err = load[command.Login](a, logins, k); err == nil {
+		if l, err = db.Load[command.Login](a, table.Logins, k); err == nil {
 			all = append(all, loginRow{slices.Clone(k), l})
 		}
 		return err == nil
@@ -190,12 +192,12 @@ func (a *applier) userLogins(user string) (all []loginRow, err error) {
 }
 
 func loginDeadlineKey(row []byte, l *command.Login) []byte {
-	return key(uint64Key(uint64(l.DueNs))+deadlineLogin, string(row))
+	return table.Key(table.Uint64Key(uint64(l.DueNs))+deadlineLogin, string(row))
 }
 
 func (a *applier) endLogin(l loginRow) {
-	a.del(logins, l.key)
-	a.del(deadlines, loginDeadlineKey(l.key, l.Login))
+	a.Del(table.Logins, l.key)
+	a.Del(table.Deadlines, loginDeadlineKey(l.key, l.Login))
 }
 
 // endUserLogins ends the user's logins for which the filter meant returns true, or all logins if meant is
@@ -214,22 +216,22 @@ func (a *applier) endLogins(p *command.EndLogins) error {
 	if !isValidName(p.User) || !isHashOrEmpty(p.Secret) {
 		return refuse(Malformed)
 	}
-	u, err := loadOptional[command.User](a, users, key(a.Tenant, p.User))
+	u, err := db.LoadOptional[command.User](a, table.Users, table.Key(a.Tenant, p.User))
 	if err != nil || u == nil {
 		return cmp.Or(err, refuse(NoUser))
 	}
 	a.answer.Id = p.User
 	if len(u.External) > 0 && a.isVersionActive(sinceSignOut) {
 		u.SignedOutNs = a.monotonicTime()
-		if err := a.store(users, key(a.Tenant, u.Id), u); err != nil {
+		if err := a.Store(table.Users, table.Key(a.Tenant, u.Id), u); err != nil {
 			return err
 		}
 	}
 	if len(p.Secret) == 0 {
 		return a.endUserLogins(p.User, nil)
 	}
-	k := key(a.Tenant, p.User, string(p.Secret))
-	l, err := load[command.Login](a, logins, k)
+	k := table.Key(a.Tenant, p.User, string(p.Secret))
+	l, err := db.Load[command.Login](a, table.Logins, k)
 	if errors.Is(err, ErrNotFound) {
 		a.Events = nil // already ended
 		return nil
@@ -243,8 +245,8 @@ func (a *applier) endLogins(p *command.EndLogins) error {
 // extendLogins extends the logins that are in use. It does not revive one that has ended.
 func (a *applier) extendLogins(p *command.NoteLogins) error {
 	for _, s := range p.Seen {
-		k := key(s.Tenant, s.User, string(s.Secret))
-		l, err := load[command.Login](a, logins, k)
+		k := table.Key(s.Tenant, s.User, string(s.Secret))
+		l, err := db.Load[command.Login](a, table.Logins, k)
 		if errors.Is(err, ErrNotFound) {
 			continue
 		}
@@ -253,7 +255,7 @@ func (a *applier) extendLogins(p *command.NoteLogins) error {
 		}
 		if at := min(s.AtNs, a.ProposedAtNs); at > l.SeenNs {
 			l.SeenNs = at
-			if err := a.store(logins, k, l); err != nil {
+			if err := a.Store(table.Logins, k, l); err != nil {
 				return err
 			}
 		}
@@ -264,8 +266,8 @@ func (a *applier) extendLogins(p *command.NoteLogins) error {
 // expireLogin ends a login that has timed out. If the login was used in the meantime, it sets a later
 // deadline instead, so that each use need not rewrite the deadline row.
 func (a *applier) expireLogin(tenant, rest string, n uint64) error {
-	k := key(tenant, rest)
-	l, err := load[command.Login](a, logins, k)
+	k := table.Key(tenant, rest)
+	l, err := db.Load[command.Login](a, table.Logins, k)
 	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
@@ -274,12 +276,12 @@ func (a *applier) expireLogin(tenant, rest string, n uint64) error {
 	}
 	if ends := LoginExpiry(l); ends > a.ProposedAtNs {
 		l.DueNs = ends
-		a.put(deadlines, loginDeadlineKey(k, l), nil)
-		return a.store(logins, k, l)
+		a.Put(table.Deadlines, loginDeadlineKey(k, l), nil)
+		return a.Store(table.Logins, k, l)
 	}
-	a.del(logins, k)
+	a.Del(table.Logins, k)
 	_, err = a.appendEvent(tenant, &command.Event{Id: a.deriveEventID(n), Action: string(audit.AuthSignout), ObjectType: "user",
-		ObjectId: splitKey([]byte(rest), 2)[0],
+		ObjectId: table.SplitKey([]byte(rest), 2)[0],
 		Result:   string(audit.OK), Reason: "time_over"})
 	return err
 }
@@ -293,18 +295,18 @@ func (a *applier) setSigninBackoff(p *command.SlowSignin) error {
 	if len(p.Name) != sha256.Size || p.UntilNs <= 0 {
 		return refuse(Malformed)
 	}
-	k := key(a.Tenant, string(p.Name))
-	if until := a.get(signinBackoffs, k); until != nil {
-		a.del(deadlines, backoffDeadlineKey(k, until))
+	k := table.Key(a.Tenant, string(p.Name))
+	if until := a.Get(table.SigninBackoffs, k); until != nil {
+		a.Del(table.Deadlines, backoffDeadlineKey(k, until))
 	}
 	until := binary.BigEndian.AppendUint64(nil, uint64(p.UntilNs))
-	a.put(signinBackoffs, k, until)
-	a.put(deadlines, backoffDeadlineKey(k, until), nil)
+	a.Put(table.SigninBackoffs, k, until)
+	a.Put(table.Deadlines, backoffDeadlineKey(k, until), nil)
 	return nil
 }
 
 func backoffDeadlineKey(row, until []byte) []byte {
-	return key(string(until)+deadlineBackoff, string(row))
+	return table.Key(string(until)+deadlineBackoff, string(row))
 }
 
 func (a *applier) setProvider(p *command.SetProvider) error {
@@ -317,17 +319,17 @@ func (a *applier) storeProvider(p *command.SetProvider) error {
 	if _, err := a.loadTenant(); err != nil {
 		return err
 	}
-	k := key(a.Tenant)
+	k := table.Key(a.Tenant)
 	switch {
 	case p.Provider != nil && (p.Provider.Tenant != a.Tenant || p.Provider.Issuer == "" || p.Provider.Client == ""):
 		return refuse(Malformed)
-	case p.Provider == nil && a.get(providers, k) == nil:
+	case p.Provider == nil && a.Get(table.Providers, k) == nil:
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
 	var of []string
-	a.scan(users, tenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
-		of = append(of, splitKey(k, 2)[1])
+	a.Scan(table.Users, table.TenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
+		of = append(of, table.SplitKey(k, 2)[1])
 		return true
 	})
 	for _, user := range of {
@@ -336,8 +338,8 @@ func (a *applier) storeProvider(p *command.SetProvider) error {
 		}
 	}
 	if p.Provider == nil {
-		a.del(providers, k)
+		a.Del(table.Providers, k)
 		return nil
 	}
-	return a.store(providers, k, p.Provider)
+	return a.Store(table.Providers, k, p.Provider)
 }

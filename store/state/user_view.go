@@ -5,16 +5,18 @@ import (
 	"encoding/binary"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 func (v *View) User(tenant, id string) (*command.User, error) {
-	return load[command.User](v, users, key(tenant, id))
+	return db.Load[command.User](v, table.Users, table.Key(tenant, id))
 }
 
 // UserByName finds a user by the blind index of the login name, or of the identity provider's name for the
 // user.
 func (v *View) UserByName(tenant string, index []byte) (*command.User, error) {
-	id := v.get(userNames, key(tenant, string(index)))
+	id := v.Get(table.UserNames, table.Key(tenant, string(index)))
 	if id == nil {
 		return nil, ErrNotFound
 	}
@@ -22,19 +24,19 @@ func (v *View) UserByName(tenant string, index []byte) (*command.User, error) {
 }
 
 func (v *View) Users(tenant, after string, limit int) ([]*command.User, error) {
-	return loadPage[command.User](v, users, tenant, after, limit)
+	return loadPage[command.User](v, table.Users, tenant, after, limit)
 }
 
 // Login returns a user's login by the SHA-256 of its cookie.
 func (v *View) Login(tenant, user string, secret [32]byte) (*command.Login, error) {
-	return load[command.Login](v, logins, key(tenant, user, string(secret[:])))
+	return db.Load[command.Login](v, table.Logins, table.Key(tenant, user, string(secret[:])))
 }
 
 // Logins returns all logins of a user.
 func (v *View) Logins(tenant, user string) (all []*command.Login, err error) {
-	v.scan(logins, append(key(tenant, user), 0), nil, func(k, _ []byte) bool {
+	v.Scan(table.Logins, append(table.Key(tenant, user), 0), nil, func(k, _ []byte) bool {
 		var l *command.Login
-		if l, err = load[command.Login](v, logins, k); err == nil {
+		if l, err = db.Load[command.Login](v, table.Logins, k); err == nil {
 			all = append(all, l)
 		}
 		return err == nil
@@ -44,10 +46,10 @@ func (v *View) Logins(tenant, user string) (all []*command.Login, err error) {
 
 // ProviderLogins returns a command for each of a tenant's logins that began in a session at its identity provider.
 func (v *View) ProviderLogins(tenant string, session []byte) (all []*command.EndLogins, err error) {
-	v.scan(logins, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+	v.Scan(table.Logins, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var l *command.Login
-		if l, err = load[command.Login](v, logins, k); err == nil && bytes.Equal(l.ProviderSession, session) {
-			parts := splitKey(k, 3)
+		if l, err = db.Load[command.Login](v, table.Logins, k); err == nil && bytes.Equal(l.ProviderSession, session) {
+			parts := table.SplitKey(k, 3)
 			all = append(all, &command.EndLogins{User: parts[1], Secret: []byte(parts[2])})
 		}
 		return err == nil
@@ -57,7 +59,7 @@ func (v *View) ProviderLogins(tenant string, session []byte) (all []*command.End
 
 // BackoffUntil returns when the next password may be tried for a name, given by its blind index.
 func (v *View) BackoffUntil(tenant string, name []byte) int64 {
-	if b := v.get(signinBackoffs, key(tenant, string(name))); len(b) == 8 {
+	if b := v.Get(table.SigninBackoffs, table.Key(tenant, string(name))); len(b) == 8 {
 		return int64(binary.BigEndian.Uint64(b))
 	}
 	return 0
@@ -65,5 +67,5 @@ func (v *View) BackoffUntil(tenant string, name []byte) int64 {
 
 // Provider returns the identity provider for a tenant's staff.
 func (v *View) Provider(tenant string) (*command.Provider, error) {
-	return load[command.Provider](v, providers, key(tenant))
+	return db.Load[command.Provider](v, table.Providers, table.Key(tenant))
 }

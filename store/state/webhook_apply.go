@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // sinceWebhooks is the command version that introduced webhooks. No events are queued before it.
@@ -27,7 +29,7 @@ func (a *applier) addWebhook(p *command.AddWebhook) error {
 	if !a.isValidWebhook(w) {
 		return refuse(Malformed)
 	}
-	if a.get(webhooks, key(a.Tenant, w.Id)) != nil {
+	if a.Get(table.Webhooks, table.Key(a.Tenant, w.Id)) != nil {
 		return refuse(Exists)
 	}
 	all, err := a.loadWebhooks()
@@ -39,7 +41,7 @@ func (a *applier) addWebhook(p *command.AddWebhook) error {
 	}
 	w.Secrets[0].CreatedNs = a.ProposedAtNs
 	a.answer.Id = w.Id
-	return a.store(webhooks, key(a.Tenant, w.Id), w)
+	return a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w)
 }
 
 // isValidWebhook reports whether w is complete and may be added.
@@ -49,9 +51,9 @@ func (a *applier) isValidWebhook(w *command.Webhook) bool {
 
 // loadWebhooks returns the webhooks of the command's tenant.
 func (a *applier) loadWebhooks() (all []*command.Webhook, err error) {
-	a.scan(webhooks, tenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
+	a.Scan(table.Webhooks, table.TenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
 		var w *command.Webhook
-		if w, err = load[command.Webhook](a, webhooks, k); err == nil {
+		if w, err = db.Load[command.Webhook](a, table.Webhooks, k); err == nil {
 			all = append(all, w)
 		}
 		return err == nil
@@ -66,7 +68,7 @@ func enabledWebhooks(all []*command.Webhook) []*command.Webhook {
 
 // loadWebhook returns a webhook of the command's tenant.
 func (a *applier) loadWebhook(id string) (*command.Webhook, error) {
-	w, err := load[command.Webhook](a, webhooks, key(a.Tenant, id))
+	w, err := db.Load[command.Webhook](a, table.Webhooks, table.Key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return nil, refuse(NoWebhook)
 	}
@@ -101,7 +103,7 @@ func (a *applier) changeWebhook(p *command.ChangeWebhook) error {
 	default:
 		w.Secrets = append(w.Secrets, &command.Secret{Sealed: p.Secret, CreatedNs: a.ProposedAtNs})
 	}
-	return a.store(webhooks, key(a.Tenant, w.Id), w)
+	return a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w)
 }
 
 func (a *applier) removeWebhook(p *command.RemoveWebhook) error {
@@ -109,12 +111,12 @@ func (a *applier) removeWebhook(p *command.RemoveWebhook) error {
 	if err != nil {
 		return err
 	}
-	webhook := string(key(a.Tenant, w.Id))
+	webhook := string(table.Key(a.Tenant, w.Id))
 	b, err := a.loadBacklog(webhook)
 	if err != nil {
 		return err
 	}
-	a.del(webhooks, []byte(webhook))
+	a.Del(table.Webhooks, []byte(webhook))
 	more, err := a.clearBacklog(webhook, b)
 	a.scheduleBacklogBatch(a.Tenant, w.Id, more)
 	return err

@@ -11,6 +11,8 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // MaxWebhookEvents limits the events kept per webhook, including abandoned events. Beyond the limit the
@@ -104,9 +106,9 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) error {
 	if n.Detached = s.DetachedNs != 0; what == EventDecided {
 		n.Outcome, n.Assurance, n.Presence, n.CloningExcluded = s.State, s.Assurance, s.Presence, s.CloningExcluded
 	}
-	if a.get(cases, key(s.Tenant, s.Id)) != nil {
+	if a.Get(table.Cases, table.Key(s.Tenant, s.Id)) != nil {
 		n.Case = CaseID(s.Id)
-		if c, err := load[command.Case](a, cases, key(s.Tenant, s.Id)); err == nil {
+		if c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id)); err == nil {
 			n.Case = DecidingCaseID(c)
 		}
 	}
@@ -120,9 +122,9 @@ func (a *applier) notifyOfSubject(subject, what string, due []byte) error {
 }
 
 func (a *applier) enqueueForSubscribers(tenant string, n *command.Notice, kind string) (err error) {
-	a.scan(webhooks, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+	a.Scan(table.Webhooks, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var w *command.Webhook
-		if w, err = load[command.Webhook](a, webhooks, k); err == nil && Receives(w, n.Type, kind) {
+		if w, err = db.Load[command.Webhook](a, table.Webhooks, k); err == nil && Receives(w, n.Type, kind) {
 			err = a.enqueueWebhookEvent(string(k), n)
 		}
 		return err == nil
@@ -132,12 +134,12 @@ func (a *applier) enqueueForSubscribers(tenant string, n *command.Notice, kind s
 
 // webhookEventID returns the event id for one change of one session. All webhooks get the same id.
 func (a *applier) webhookEventID(session string) string {
-	sum := sha256.Sum256([]byte(a.Id + uint64Key(a.entry.Index) + session))
+	sum := sha256.Sum256([]byte(a.Id + table.Uint64Key(a.entry.Index) + session))
 	return fmt.Sprintf("msg_%x", sum[:16])
 }
 
 func (a *applier) loadBacklog(webhook string) (*command.Backlog, error) {
-	b, err := load[command.Backlog](a, backlogs, []byte(webhook))
+	b, err := db.Load[command.Backlog](a, table.Backlogs, []byte(webhook))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Backlog{}, nil
 	}
@@ -153,27 +155,27 @@ func (a *applier) enqueueWebhookEvent(webhook string, n *command.Notice) error {
 	if b.Waiting+b.GivenUp >= MaxWebhookEvents {
 		b.Dropped++
 		if !a.dropOldestWebhookEvent(webhook, b) { // all queued events come from this entry
-			return a.store(backlogs, []byte(webhook), b)
+			return a.Store(table.Backlogs, []byte(webhook), b)
 		}
 	}
-	if err := a.store(outbox, key(webhook, uint64Key(b.Next)), n); err != nil {
+	if err := a.Store(table.Outbox, table.Key(webhook, table.Uint64Key(b.Next)), n); err != nil {
 		return err
 	}
 	b.Next++
 	b.Waiting++
-	return a.store(backlogs, []byte(webhook), b)
+	return a.Store(table.Backlogs, []byte(webhook), b)
 }
 
 // dropOldestWebhookEvent deletes a webhook's oldest event, preferring abandoned ones. It reports whether it
 // found one.
 func (a *applier) dropOldestWebhookEvent(webhook string, b *command.Backlog) bool {
-	from, count := outbox, &b.Waiting
+	from, count := table.Outbox, &b.Waiting
 	if b.GivenUp > 0 {
-		from, count = abandonedEvents, &b.GivenUp
+		from, count = table.AbandonedEvents, &b.GivenUp
 	}
 	var oldest []byte
-	a.scan(from, append([]byte(webhook), 0), nil, func(k, _ []byte) bool {
-		if a.get(from, k) != nil { // skip rows that this entry has deleted
+	a.Scan(from, append([]byte(webhook), 0), nil, func(k, _ []byte) bool {
+		if a.Get(from, k) != nil { // skip rows that this entry has deleted
 			oldest = slices.Clone(k)
 		}
 		return oldest == nil
@@ -181,7 +183,7 @@ func (a *applier) dropOldestWebhookEvent(webhook string, b *command.Backlog) boo
 	if oldest == nil {
 		return false
 	}
-	a.del(from, oldest)
+	a.Del(from, oldest)
 	*count--
 	b.Again = min(b.Again, b.GivenUp)
 	return true
@@ -196,9 +198,9 @@ func (a *applier) recordDeliveries(p *command.SettleNotices) error {
 	}
 	var all []failed
 	for _, s := range p.Settled {
-		webhook := key(s.Tenant, s.Webhook)
-		k := key(string(webhook), uint64Key(s.Number))
-		n, err := load[command.Notice](a, outbox, k)
+		webhook := table.Key(s.Tenant, s.Webhook)
+		k := table.Key(string(webhook), table.Uint64Key(s.Number))
+		n, err := db.Load[command.Notice](a, table.Outbox, k)
 		if errors.Is(err, ErrNotFound) {
 			continue
 		}
@@ -209,12 +211,12 @@ func (a *applier) recordDeliveries(p *command.SettleNotices) error {
 		if err != nil {
 			return err
 		}
-		a.del(outbox, k)
+		a.Del(table.Outbox, k)
 		b.Waiting--
 		if s.Failure != "" {
 			n.GivenUpNs, n.Failure, n.Status = a.ProposedAtNs, s.Failure, s.Status
 			b.GivenUp++
-			if err := a.store(abandonedEvents, k, n); err != nil {
+			if err := a.Store(table.AbandonedEvents, k, n); err != nil {
 				return err
 			}
 			i := slices.IndexFunc(all, func(f failed) bool { return f.tenant == s.Tenant && f.webhook == s.Webhook })
@@ -224,7 +226,7 @@ func (a *applier) recordDeliveries(p *command.SettleNotices) error {
 			all[i].n++
 			all[i].why = s.Failure
 		}
-		if err := a.store(backlogs, webhook, b); err != nil {
+		if err := a.Store(table.Backlogs, webhook, b); err != nil {
 			return err
 		}
 	}
@@ -251,7 +253,7 @@ func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 	if len(p.Notices) > maxBacklogBatch {
 		return refuse(Malformed)
 	}
-	webhook := string(key(a.Tenant, w.Id))
+	webhook := string(table.Key(a.Tenant, w.Id))
 	b, err := a.loadBacklog(webhook)
 	if err != nil {
 		return err
@@ -289,14 +291,14 @@ func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 	for _, e := range a.Events {
 		e.Facts = map[string]string{"notifications": strconv.FormatUint(count, 10)}
 	}
-	return a.store(backlogs, []byte(webhook), b)
+	return a.Store(table.Backlogs, []byte(webhook), b)
 }
 
 // eachAbandonedEvent calls do for each abandoned event of a webhook, oldest first.
 func (a *applier) eachAbandonedEvent(webhook string, do func(k []byte, n *command.Notice) (more bool, err error)) (err error) {
-	a.scan(abandonedEvents, append([]byte(webhook), 0), nil, func(k, _ []byte) bool {
+	a.Scan(table.AbandonedEvents, append([]byte(webhook), 0), nil, func(k, _ []byte) bool {
 		var n *command.Notice
-		if n, err = load[command.Notice](a, abandonedEvents, k); errors.Is(err, ErrNotFound) { // deleted by this entry
+		if n, err = db.Load[command.Notice](a, table.AbandonedEvents, k); errors.Is(err, ErrNotFound) { // deleted by this entry
 			err = nil
 			return true
 		}
@@ -311,9 +313,9 @@ func (a *applier) eachAbandonedEvent(webhook string, do func(k []byte, n *comman
 
 // requeueWebhookEvent moves an abandoned event back to the outbox.
 func (a *applier) requeueWebhookEvent(webhook string, b *command.Backlog, k []byte, n *command.Notice) error {
-	a.del(abandonedEvents, k)
+	a.Del(table.AbandonedEvents, k)
 	n.SinceNs, n.GivenUpNs, n.Failure, n.Status = a.ProposedAtNs, 0, "", 0
-	err := a.store(outbox, key(webhook, uint64Key(b.Next)), n)
+	err := a.Store(table.Outbox, table.Key(webhook, table.Uint64Key(b.Next)), n)
 	b.Next++
 	b.Waiting++
 	b.GivenUp--
@@ -338,14 +340,14 @@ func (a *applier) requeueBatch(webhook string, b *command.Backlog) error {
 func (a *applier) dropWebhookEvents(webhook string, b *command.Backlog) {
 	moved := 0
 	for _, t := range []struct {
-		table
+		table.Table
 		count *uint64
-	}{{outbox, &b.Waiting}, {abandonedEvents, &b.GivenUp}} {
-		a.scan(t.table, append([]byte(webhook), 0), nil, func(k, _ []byte) bool {
+	}{{table.Outbox, &b.Waiting}, {table.AbandonedEvents, &b.GivenUp}} {
+		a.Scan(t.Table, append([]byte(webhook), 0), nil, func(k, _ []byte) bool {
 			if moved == maxBacklogBatch {
 				return false
 			}
-			a.del(t.table, slices.Clone(k))
+			a.Del(t.Table, slices.Clone(k))
 			*t.count--
 			moved++
 			return true
@@ -356,32 +358,32 @@ func (a *applier) dropWebhookEvents(webhook string, b *command.Backlog) {
 // scheduleBacklogBatch schedules the next batch of a webhook's events to requeue or delete, if more is true.
 func (a *applier) scheduleBacklogBatch(tenant, webhook string, more bool) {
 	if more {
-		a.put(deadlines, deadlineKey(a.ProposedAtNs, deadlineBacklogBatch, &command.Session{Tenant: tenant, Id: webhook}), nil)
+		a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs, deadlineBacklogBatch, &command.Session{Tenant: tenant, Id: webhook}), nil)
 	}
 }
 
 // runBacklogBatch continues a RESEND_NOTICES or REMOVE_WEBHOOK that had too many events for one entry.
 func (a *applier) runBacklogBatch(tenant, id string) (more bool, err error) {
-	webhook := string(key(tenant, id))
+	webhook := string(table.Key(tenant, id))
 	b, err := a.loadBacklog(webhook)
 	if err != nil {
 		return false, err
 	}
-	if a.get(webhooks, []byte(webhook)) == nil {
+	if a.Get(table.Webhooks, []byte(webhook)) == nil {
 		return a.clearBacklog(webhook, b)
 	}
 	if err := a.requeueBatch(webhook, b); err != nil {
 		return false, err
 	}
-	return b.Again > 0, a.store(backlogs, []byte(webhook), b)
+	return b.Again > 0, a.Store(table.Backlogs, []byte(webhook), b)
 }
 
 // clearBacklog deletes a batch of a removed webhook's events, and its backlog row once none are left.
 func (a *applier) clearBacklog(webhook string, b *command.Backlog) (more bool, err error) {
 	a.dropWebhookEvents(webhook, b)
 	if b.Waiting+b.GivenUp > 0 {
-		return true, a.store(backlogs, []byte(webhook), b)
+		return true, a.Store(table.Backlogs, []byte(webhook), b)
 	}
-	a.del(backlogs, []byte(webhook))
+	a.Del(table.Backlogs, []byte(webhook))
 	return false, nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 // reconcileWebhooks makes the tenant's webhooks match newly activated settings: unlisted webhooks are
@@ -27,14 +28,14 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 		case !w.Off && (!slices.Equal(w.Types, types) || !slices.Equal(w.Kinds, kinds)):
 			a.logWebhookChange(w, "changed")
 		}
-		if err := a.store(webhooks, key(a.Tenant, w.Id), w); err != nil {
+		if err := a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w); err != nil {
 			return err
 		}
 	}
 	for _, w := range missing {
 		w.Settled, w.OffBefore, w.Before, w.KindsBefore, w.Secrets[0].CreatedNs = true, true, w.Types, w.Kinds, a.ProposedAtNs
 		a.logWebhookChange(w, "added")
-		if err := a.store(webhooks, key(a.Tenant, w.Id), w); err != nil {
+		if err := a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w); err != nil {
 			return err
 		}
 	}

@@ -6,22 +6,24 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
 )
 
 // Webhooks returns the webhooks of a tenant, or of all tenants if tenant is "".
 func (v *View) Webhooks(tenant string) ([]*command.Webhook, error) {
 	var prefix []byte
 	if tenant != "" {
-		prefix = tenantPrefix(tenant)
+		prefix = table.TenantPrefix(tenant)
 	}
 	var all []*command.Webhook
 	var err error
-	v.scan(webhooks, prefix, nil, func(k, _ []byte) bool {
-		if isImporting(v, firstPart(k)) {
+	v.Scan(table.Webhooks, prefix, nil, func(k, _ []byte) bool {
+		if isImporting(v, table.FirstPart(k)) {
 			return true
 		}
 		var w *command.Webhook
-		if w, err = load[command.Webhook](v, webhooks, k); err == nil {
+		if w, err = db.Load[command.Webhook](v, table.Webhooks, k); err == nil {
 			all = append(all, w)
 		}
 		return err == nil
@@ -30,13 +32,13 @@ func (v *View) Webhooks(tenant string) ([]*command.Webhook, error) {
 }
 
 func (v *View) Webhook(tenant, id string) (*command.Webhook, error) {
-	return load[command.Webhook](v, webhooks, key(tenant, id))
+	return db.Load[command.Webhook](v, table.Webhooks, table.Key(tenant, id))
 }
 
 // Backlog returns a webhook's queue counters, which are zero if it has never had an event. Events that later
 // entries will requeue already count as waiting.
 func (v *View) Backlog(tenant, webhook string) (*command.Backlog, error) {
-	b, err := load[command.Backlog](v, backlogs, key(tenant, webhook))
+	b, err := db.Load[command.Backlog](v, table.Backlogs, table.Key(tenant, webhook))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Backlog{}, nil
 	}
@@ -54,26 +56,26 @@ type QueuedWebhookEvent struct {
 
 // Outbox returns up to limit pending events of a webhook, starting at number from.
 func (v *View) Outbox(tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
-	return v.listWebhookEvents(outbox, tenant, webhook, from, limit)
+	return v.listWebhookEvents(table.Outbox, tenant, webhook, from, limit)
 }
 
 // AbandonedEvents returns up to limit abandoned events of a webhook, oldest first.
 func (v *View) AbandonedEvents(tenant, webhook string, limit int) ([]QueuedWebhookEvent, error) {
-	return v.listWebhookEvents(abandonedEvents, tenant, webhook, 0, limit)
+	return v.listWebhookEvents(table.AbandonedEvents, tenant, webhook, 0, limit)
 }
 
-func (v *View) listWebhookEvents(t table, tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
-	prefix := append(key(tenant, webhook), 0)
+func (v *View) listWebhookEvents(t table.Table, tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
+	prefix := append(table.Key(tenant, webhook), 0)
 	var all []QueuedWebhookEvent
 	var err error
-	v.scan(t, prefix, append(prefix[:len(prefix):len(prefix)], uint64Key(from)...), func(k, _ []byte) bool {
-		at, ok := parseKeyNumber(k, len(prefix))
+	v.Scan(t, prefix, append(prefix[:len(prefix):len(prefix)], table.Uint64Key(from)...), func(k, _ []byte) bool {
+		at, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok {
-			err = corruptRowError(t, k, errNoEntryIndex)
+			err = db.CorruptRowError(t, k, errNoEntryIndex)
 			return false
 		}
 		var n *command.Notice
-		if n, err = load[command.Notice](v, t, k); err == nil {
+		if n, err = db.Load[command.Notice](v, t, k); err == nil {
 			all = append(all, QueuedWebhookEvent{at, n})
 		}
 		return err == nil && len(all) < limit
@@ -83,7 +85,7 @@ func (v *View) listWebhookEvents(t table, tenant, webhook string, from uint64, l
 
 // WebhookEvent returns a webhook's pending event by its number.
 func (v *View) WebhookEvent(tenant, webhook string, at uint64) (*command.Notice, error) {
-	return load[command.Notice](v, outbox, key(tenant, webhook, uint64Key(at)))
+	return db.Load[command.Notice](v, table.Outbox, table.Key(tenant, webhook, table.Uint64Key(at)))
 }
 
 // MixedWebhooks returns the tenant's webhooks that name no kinds, if it has had document checks in the 30 days before

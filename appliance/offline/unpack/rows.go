@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/table"
 	"gatehouse/store/tenantfile"
 )
 
@@ -28,15 +29,15 @@ type record struct {
 
 // reportTables names the tables whose rows are not written, so that nothing is missing without notice.
 func (u *unpacker) reportTables() error {
-	for _, table := range u.manifest.Tables {
+	for _, listed := range u.manifest.Tables {
 		var err error
-		rule, known := u.rules[table.Name]
+		rule, known := u.rules[listed.Name]
 		switch {
 		case !known:
 			cause := fmt.Errorf("this release does not know the table; unpack the export with release %s or later", u.manifest.Release)
-			err = u.reportUnreadable("rows/"+table.Name, cause)
-		case rule.Form == state.ExportOmitted && u.only == "":
-			err = u.out.appendJSON(omittedFile, map[string]any{"table": table.Name, "rows": table.Rows, "reason": rule.Reason})
+			err = u.reportUnreadable("rows/"+listed.Name, cause)
+		case rule.Form == table.ExportOmitted && u.only == "":
+			err = u.out.appendJSON(omittedFile, map[string]any{"table": listed.Name, "rows": listed.Rows, "reason": rule.Reason})
 		}
 		if err != nil {
 			return err
@@ -56,7 +57,7 @@ func (u *unpacker) addRow(row tenantfile.Row) error {
 	defer clear(row.SubjectKey)
 
 	rule := u.rules[row.Table]
-	if rule.Form == state.ExportOpenings {
+	if rule.Form == table.ExportOpenings {
 		return u.index.put(openings, keyParts(row.Key, 2)[1], string(row.Value))
 	}
 	m := rule.NewMessage()
@@ -99,7 +100,7 @@ func (u *unpacker) awaitsErasure(r *record) bool {
 }
 
 // locate decides whose a row is, and which file takes it.
-func (u *unpacker) locate(rule state.ExportRule, key []byte, message proto.Message) *record {
+func (u *unpacker) locate(rule table.ExportRule, key []byte, message proto.Message) *record {
 	r := &record{message: message, extra: map[string]any{}}
 	parts := keyParts(key, len(rule.Key)+1)
 	for i, name := range rule.Key {
@@ -116,15 +117,15 @@ func (u *unpacker) locate(rule state.ExportRule, key []byte, message proto.Messa
 
 	var dir string
 	switch rule.Form {
-	case state.ExportPerSubject:
+	case table.ExportPerSubject:
 		r.subject = u.ownerOf(r)
 		dir = path.Join("subjects", safeName(r.subject))
-	case state.ExportPerSession:
+	case table.ExportPerSession:
 		r.subject = u.ownerOf(r)
 		dir = path.Join("subjects", safeName(r.subject), safeName(r.object))
-	case state.ExportPerList:
+	case table.ExportPerList:
 		dir = path.Join("lists", safeName(rest))
-	case state.ExportPerLog:
+	case table.ExportPerLog:
 		log, _, _ := strings.Cut(string(key), "\x00")
 		dir = u.logDir(log)
 	}

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"gatehouse/store/command"
-	"gatehouse/store/state"
+	"gatehouse/store/state/table"
 	"gatehouse/store/tenantfile"
 )
 
@@ -43,7 +43,7 @@ func TestEveryFieldOfBytesIsDeclared(t *testing.T) {
 		}
 	}
 
-	for _, rule := range state.ExportRules() {
+	for _, rule := range table.ExportRules() {
 		if message := rule.NewMessage(); message != nil {
 			check(proto.MessageName(message))
 		}
@@ -65,7 +65,7 @@ func unpackRows(t *testing.T, rows ...tenantfile.Row) (string, Result) {
 	out, err := newOutput(dir)
 	require.NoError(t, err)
 
-	u := &unpacker{manifest: manifest, rules: state.ExportRules(), index: index, out: out}
+	u := &unpacker{manifest: manifest, rules: table.ExportRules(), index: index, out: out}
 	require.NoError(t, u.reportTables())
 	for _, row := range rows {
 		require.NoError(t, u.addRow(row))

@@ -16,7 +16,7 @@ import (
 
 	"gatehouse/store/blob"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
+	"gatehouse/store/state/table"
 	"gatehouse/store/tenantfile"
 )
 
@@ -41,7 +41,7 @@ type Result struct {
 type unpacker struct {
 	Result
 	manifest *tenantfile.Manifest
-	rules    map[string]state.ExportRule
+	rules    map[string]table.ExportRule
 	only     string // the one subject to write, if any
 	tenant   *keys.Tenant
 	out      *output
@@ -61,7 +61,7 @@ func Unpack(r *tenantfile.Reader, dir, subject string) (_ *Result, err error) {
 			err = errors.Join(err, os.RemoveAll(partial))
 		}
 	}()
-	u := &unpacker{manifest: &r.Manifest, rules: state.ExportRules(), only: subject}
+	u := &unpacker{manifest: &r.Manifest, rules: table.ExportRules(), only: subject}
 	if err := u.run(r, partial); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/table"
 )
 
 // Targets holds the locations of a backup's data and key copies.
@@ -38,7 +39,7 @@ type storeAccess struct {
 
 // sealedField returns the keys.FieldLocation of a sealed field in a backup's row.
 func sealedField(name string) keys.FieldLocation {
-	return keys.FieldLocation{Table: "meta", Field: name, Row: state.BackupRow, Version: 1}
+	return keys.FieldLocation{Table: "meta", Field: name, Row: table.BackupRow, Version: 1}
 }
 
 // addressRow returns a row with the targets' addresses and credentials, but without the archive's keys.

@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/table"
 )
 
 // Every key is replaced when it is a year old, or on request: everything that it wraps is rewrapped with its
@@ -165,7 +166,7 @@ func (r *Rotator) resealRing(ctx context.Context) (int, error) {
 		*sealed, err = r.Keys.ResealField(place, *sealed)
 		return true, err
 	}
-	tierKeys, tierRows, err := r.sealedRows("meta", state.TierRow)
+	tierKeys, tierRows, err := r.sealedRows("meta", table.TierRow)
 	if err != nil {
 		return 0, err
 	}
@@ -178,7 +179,7 @@ func (r *Rotator) resealRing(ctx context.Context) (int, error) {
 			return changed, err
 		})
 	}
-	for _, name := range []string{state.AuthorityRow, state.APIAuthorityRow, state.BackupRow, state.SecondBackupRow} {
+	for _, name := range []string{table.AuthorityRow, table.APIAuthorityRow, table.BackupRow, table.SecondBackupRow} {
 		ks, rows, err := r.sealedRows("meta", name)
 		if err != nil {
 			return 0, err
@@ -186,7 +187,7 @@ func (r *Rotator) resealRing(ctx context.Context) (int, error) {
 		if len(ks) == 0 {
 			continue
 		}
-		if name == state.BackupRow || name == state.SecondBackupRow {
+		if name == table.BackupRow || name == table.SecondBackupRow {
 			addResealed(of, "meta", ks[0], rows[0], &command.Backup{}, func(b *command.Backup) (bool, error) {
 				one, err := field(backupPlace("key"), &b.Key)
 				two, also := field(backupPlace("access"), &b.Access)

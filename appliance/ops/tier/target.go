@@ -14,6 +14,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/table"
 )
 
 var (
@@ -23,7 +24,7 @@ var (
 
 // AccessPlace returns the location of a target's sealed credentials, which key rotation needs too.
 func AccessPlace() keys.FieldLocation {
-	return keys.FieldLocation{Table: "meta", Field: "access", Row: state.TierRow, Version: 1}
+	return keys.FieldLocation{Table: "meta", Field: "access", Row: table.TierRow, Version: 1}
 }
 
 // storeAccess is what a target's row holds, sealed, to reach an object store.

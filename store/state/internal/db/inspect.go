@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"encoding/binary"
@@ -135,7 +135,7 @@ func (f *File) InspectNow() error {
 // InspectIfSmall is InspectNow for a file that its receiver checks in full before using it. The sender thus learns of
 // damage that would make every transfer fail.
 func (f *File) InspectIfSmall() error {
-	if size, _ := f.Size(); size > lazyInspectSize {
+	if size, _ := f.Size(); size > LazyInspectSize {
 		return nil
 	}
 	return f.InspectNow()
@@ -177,15 +177,15 @@ func (f *File) recoverBoltPanic(err *error) func() {
 		if p == nil {
 			return
 		}
-		if !isDamagePanic(p) {
+		if !IsDamagePanic(p) {
 			panic(p)
 		}
 		*err = f.fail(wrapDamaged(f.path, p))
 	}
 }
 
-// isDamagePanic reports whether a panic comes from a checksum, from bbolt or from a memory fault.
-func isDamagePanic(p any) bool {
+// IsDamagePanic reports whether a panic comes from a checksum, from bbolt or from a memory fault.
+func IsDamagePanic(p any) bool {
 	switch p.(type) {
 	case damagedTable, interface{ Addr() uintptr }:
 		return true

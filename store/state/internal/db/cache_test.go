@@ -1,10 +1,11 @@
-package state
+package db
 
 import (
 	"errors"
 	"testing"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/table"
 )
 
 func TestRowCacheSeesOnlyFlushedWrites(t *testing.T) {
@@ -12,11 +13,11 @@ func TestRowCacheSeesOnlyFlushedWrites(t *testing.T) {
 	if err := s.begin(); err != nil {
 		t.Fatal(err)
 	}
-	k, stored := key("ten_a"), ""
-	expect := func(x *tx, want string) {
+	k, stored := table.Key("ten_a"), ""
+	expect := func(x *Tx, want string) {
 		t.Helper()
-		shared, err := loadShared[command.Tenant](x, tenants, k)
-		own, _ := load[command.Tenant](x, tenants, k)
+		shared, err := LoadShared[command.Tenant](x, table.Tenants, k)
+		own, _ := Load[command.Tenant](x, table.Tenants, k)
 		if shared.GetName() != want || own.GetName() != want || errors.Is(err, ErrNotFound) != (want == "") {
 			t.Errorf("shared %q, own %q, %v; want %q", shared.GetName(), own.GetName(), err, want)
 		}
@@ -28,11 +29,11 @@ func TestRowCacheSeesOnlyFlushedWrites(t *testing.T) {
 		name    string // empty for a deletion
 		refused bool
 	}{{"a", true}, {"b", false}, {"c", true}, {"d", false}, {"", true}, {"", false}, {"e", false}} {
-		x := &tx{tableReader: s.rows}
+		x := &Tx{Tables: s.rows}
 		expect(x, stored)
 		if step.name == "" {
-			x.del(tenants, k)
-		} else if err := x.store(tenants, k, &command.Tenant{Name: step.name}); err != nil {
+			x.Del(table.Tenants, k)
+		} else if err := x.Store(table.Tenants, k, &command.Tenant{Name: step.name}); err != nil {
 			t.Fatal(err)
 		}
 		expect(x, step.name)
@@ -42,6 +43,6 @@ func TestRowCacheSeesOnlyFlushedWrites(t *testing.T) {
 			}
 			stored = step.name
 		}
-		expect(&tx{tableReader: s.rows}, stored)
+		expect(&Tx{Tables: s.rows}, stored)
 	}
 }

@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ func (f *File) checkChangedPages() error {
 		if len(t.written) == 0 {
 			continue
 		}
-		names = append(names, []byte(t.table.name()))
+		names = append(names, []byte(t.table.Name()))
 		if root := uint64(t.bucket.RootPage()); root != 0 { // a small table is stored inline
 			slices.SortFunc(t.written, bytes.Compare)
 			if err := p.walkTo(root, false, nil, t.written, t.shrunk); err != nil {

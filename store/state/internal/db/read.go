@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"encoding/binary"
@@ -7,10 +7,12 @@ import (
 	"runtime/debug"
 
 	bolt "go.etcd.io/bbolt"
+
+	"gatehouse/store/state/table"
 )
 
 // A ReadFunc reads the tables as of the entry with the given index. It must not retain them or their memory.
-type ReadFunc func(r *tableReader, index uint64) error
+type ReadFunc func(r *Tables, index uint64) error
 
 // ReadTables calls read with the tables as of the last applied entry. It holds the lock, so read must be quick.
 func (f *File) ReadTables(read ReadFunc) (err error) {
@@ -43,22 +45,22 @@ func (f *File) readTx(tx *bolt.Tx, read ReadFunc) (err error) {
 	defer func() {
 		switch p := recover(); {
 		case p == nil:
-		case isDamagePanic(p):
+		case IsDamagePanic(p):
 			err = wrapDamaged(f.path, p)
 		default:
 			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
-	r, err := newRows(tx)
+	r, err := newTables(tx)
 	if err != nil {
 		return err
 	}
-	return read(r, binary.BigEndian.Uint64(r.get(meta, metaApplied)))
+	return read(r, binary.BigEndian.Uint64(r.Get(table.Meta, table.MetaApplied)))
 }
 
 // ReadChecked commits, passes each fault that bbolt finds in the file's structure to found, and then calls read unless found
 // has failed. It holds the lock throughout.
-func (f *File) ReadChecked(found func(error) error, read func(*tableReader) error) (err error) {
+func (f *File) ReadChecked(found func(error) error, read func(*Tables) error) (err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	defer f.recoverBoltPanic(&err)()
@@ -83,7 +85,7 @@ func (f *File) ReadChecked(found func(error) error, read func(*tableReader) erro
 			return err
 		}
 
-		r, err := newRows(tx)
+		r, err := newTables(tx)
 		if err != nil {
 			return err
 		}

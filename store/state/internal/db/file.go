@@ -1,4 +1,6 @@
-package state
+// Package db keeps the state's tables in one bbolt file: transactions, the checksums of rows, the state hash, snapshots and
+// the inspection of pages. It must never know a command or a rule, and never return a damaged row as a missing one.
+package db
 
 import (
 	"bytes"
@@ -18,6 +20,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
+	"gatehouse/store/state/table"
 )
 
 // Format is the version of the file format.
@@ -47,16 +50,6 @@ func mappingSize(path string) int {
 	return int(size)
 }
 
-var (
-	metaFormat  = []byte("format")
-	metaApplied = []byte("applied") // index, term, state hash
-	metaFound   = []byte("found")
-	metaSetup   = []byte("setup_code")
-	metaVersion = []byte("active_version")
-	metaEpoch   = []byte("epoch")
-	metaTime    = []byte("time") // the newest proposed_at
-)
-
 // File is the state's file, with its open transaction. It is safe for concurrent use.
 type File struct {
 	path        string
@@ -67,11 +60,11 @@ type File struct {
 	version     atomic.Uint64             // active version after that entry; 0 if ActiveVersion must read it
 	damage      atomic.Pointer[error]     // failed, if that is ErrDamaged
 	snapshots   atomic.Int64              // number of open Snapshots
-	loaded      func(*tableReader)        // see Options
+	loaded      func(*Tables)             // see Options
 
 	mu            sync.Mutex
 	open          *bolt.Tx // the open write transaction, nil between commits
-	rows          *tableReader
+	rows          *Tables
 	lastTx        int // id of the last committed transaction
 	pending       int
 	freelistLimit int // longest freelist that every commit writes
@@ -90,9 +83,9 @@ type File struct {
 	deferred, inspecting *inspection // the pending and the running background inspection
 }
 
-// lazyInspectSize is the largest file that is read in full before a node serves. It is five seconds of
+// LazyInspectSize is the largest file that is read in full before a node serves. It is five seconds of
 // reading at 400 MB/s.
-const lazyInspectSize = 2 << 30
+const LazyInspectSize = 2 << 30
 
 // Options say how to open a File.
 type Options struct {
@@ -102,11 +95,11 @@ type Options struct {
 	// file is read.
 	LazySize int64
 	// Loaded, if not nil, sees the rows of the file and of each replacement before anybody else.
-	Loaded func(*tableReader)
+	Loaded func(*Tables)
 }
 
-// openDB opens the file at path. It returns ErrUnusable if the file is damaged or has another format.
-func openDB(path string, o Options) (*File, error) {
+// Open opens the file at path. It returns ErrUnusable if the file is damaged or has another format.
+func Open(path string, o Options) (*File, error) {
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
 		if !o.Create {
 			return nil, fmt.Errorf("%w: %s is missing", ErrUnusable, path)
@@ -193,10 +186,10 @@ func openFile(path string) (db *bolt.DB, err error) {
 // addTables creates the tables that were introduced after the file was made. They affect the hash only once
 // they have a row.
 func addTables(db *bolt.DB) error {
-	var missing []table
+	var missing []table.Table
 	err := db.View(func(tx *bolt.Tx) error {
-		for t := firstAddableTable(tx); t < tableCount; t++ {
-			if tx.Bucket([]byte(t.name())) == nil {
+		for t := firstAddableTable(tx); t < table.Count; t++ {
+			if tx.Bucket([]byte(t.Name())) == nil {
 				missing = append(missing, t)
 			}
 		}
@@ -219,25 +212,25 @@ func addTables(db *bolt.DB) error {
 	})
 }
 
-// firstAddableTable returns the first table that a file may lack without being damaged, or tableCount.
-func firstAddableTable(tx *bolt.Tx) table {
-	m := tx.Bucket([]byte(meta.name()))
+// firstAddableTable returns the first table that a file may lack without being damaged, or Count.
+func firstAddableTable(tx *bolt.Tx) table.Table {
+	m := tx.Bucket([]byte(table.Meta.Name()))
 	switch {
 	case m == nil: // the file is new or damaged, which load reports
-		return tableCount
-	case bytes.Equal(m.Get(metaFormat), []byte{Format}): // it has no checksums
-		return members
+		return table.Count
+	case bytes.Equal(m.Get(table.MetaFormat), []byte{Format}): // it has no checksums
+		return table.Members
 	}
 
-	if _, err := newRows(tx); err != nil {
-		return tableCount
+	if _, err := newTables(tx); err != nil {
+		return table.Count
 	}
-	return firstLateTable
+	return table.FirstLate
 }
 
-func createTable(tx *bolt.Tx, t table) error {
-	b, err := tx.CreateBucket([]byte(t.name()))
-	if err != nil || t < firstLateTable {
+func createTable(tx *bolt.Tx, t table.Table) error {
+	b, err := tx.CreateBucket([]byte(t.Name()))
+	if err != nil || t < table.FirstLate {
 		return err
 	}
 	return (&storedTable{table: t, bucket: b}).storeHeader(allRows, nil)
@@ -253,13 +246,13 @@ func makeFile(path string) error {
 		return err
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
-		for t := range tableCount {
+		for t := range table.Count {
 			if err := createTable(tx, t); err != nil {
 				return err
 			}
 		}
-		m := tx.Bucket([]byte(meta.name()))
-		return errors.Join(m.Put(metaFormat, []byte{Format}), m.Put(metaApplied, make([]byte, 48)))
+		m := tx.Bucket([]byte(table.Meta.Name()))
+		return errors.Join(m.Put(table.MetaFormat, []byte{Format}), m.Put(table.MetaApplied, make([]byte, 48)))
 	})
 	if err = errors.Join(err, db.Close()); err != nil {
 		return err
@@ -273,14 +266,14 @@ func makeFile(path string) error {
 func (f *File) load() (err error) {
 	defer recoverAsDamage(&err)()
 	return f.db.View(func(tx *bolt.Tx) error {
-		r, err := newRows(tx)
+		r, err := newTables(tx)
 		if err != nil {
 			return err
 		}
-		if format := r.get(meta, metaFormat); len(format) != 1 || format[0] != Format {
+		if format := r.Get(table.Meta, table.MetaFormat); len(format) != 1 || format[0] != Format {
 			return fmt.Errorf("%w: unsupported file format %v (this release reads format %d)", ErrUnusable, format, Format)
 		}
-		a := r.get(meta, metaApplied)
+		a := r.Get(table.Meta, table.MetaApplied)
 		if len(a) != 48 {
 			return fmt.Errorf("%w: the applied index is damaged", ErrUnusable)
 		}
@@ -308,7 +301,7 @@ func (f *File) begin() error {
 		return f.fail(err)
 	}
 	f.open = tx // Close rolls it back, even after a panic
-	if f.rows, err = newRows(tx); err != nil {
+	if f.rows, err = newTables(tx); err != nil {
 		return f.fail(err)
 	}
 	f.rows.journal = &f.journal
@@ -389,7 +382,7 @@ func (f *File) Applied() (index uint64, hash [32]byte) {
 // proposal can enter the log while the state is being committed.
 func (f *File) ActiveVersion() (version uint64, err error) {
 	if version = f.version.Load(); version == 0 {
-		err = f.ReadTables(func(r *tableReader, _ uint64) error { version = metaUint64(r, metaVersion); return nil })
+		err = f.ReadTables(func(r *Tables, _ uint64) error { version = MetaUint64(r, table.MetaVersion); return nil })
 	}
 	return version, err
 }

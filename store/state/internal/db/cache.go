@@ -1,20 +1,24 @@
-package state
+package db
 
-import "google.golang.org/protobuf/proto"
+import (
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/state/table"
+)
 
 // rowCache holds the rows that nearly every command reads, so that they are looked up and decoded once per
 // bbolt transaction instead of once per entry. Only commands fill it, and the next commit drops it. It mirrors
-// the transaction exactly: flush updates both, and no command reads metaApplied or metaChecksums through it.
-type rowCache [tableCount]map[string]*cachedRow
+// the transaction exactly: flush updates both, and no command reads MetaApplied or MetaChecksums through it.
+type rowCache [table.Count]map[string]*cachedRow
 
 type cachedRow struct {
 	value   []byte        // nil if the row does not exist
-	decoded proto.Message // nil until loadShared has decoded the value
+	decoded proto.Message // nil until LoadShared has decoded the value
 }
 
 // cachedRow returns a row from the cache, reading it first if necessary, or nil if its table is not cached.
-func (r *tableReader) cachedRow(t table, k []byte) *cachedRow {
-	if t != meta && t != tenants && t != heads {
+func (r *Tables) cachedRow(t table.Table, k []byte) *cachedRow {
+	if t != table.Meta && t != table.Tenants && t != table.Heads {
 		return nil
 	}
 	row := r.cache[t][string(k)]
@@ -22,7 +26,7 @@ func (r *tableReader) cachedRow(t table, k []byte) *cachedRow {
 		if r.cache[t] == nil {
 			r.cache[t] = map[string]*cachedRow{}
 		}
-		row = &cachedRow{value: r.get(t, k)}
+		row = &cachedRow{value: r.Get(t, k)}
 		r.cache[t][string(k)] = row
 	}
 	return row
@@ -35,19 +39,19 @@ func (c *rowCache) update(w *pendingWrite) {
 	}
 }
 
-// loadShared is like load, but may return the same message to later commands. The caller must not change it.
-func loadShared[T any, P interface {
+// LoadShared is like Load, but may return the same message to later commands. The caller must not change it.
+func LoadShared[T any, P interface {
 	*T
 	proto.Message
-}](t *tx, tb table, k []byte) (P, error) {
+}](t *Tx, tb table.Table, k []byte) (P, error) {
 	row := t.cachedRow(tb, k)
 	if row == nil || t.lastWrite(tb, k) != nil {
-		return load[T, P](t, tb, k)
+		return Load[T, P](t, tb, k)
 	}
 	if m, ok := row.decoded.(P); ok {
 		return m, nil
 	}
-	m, err := load[T, P](t, tb, k)
+	m, err := Load[T, P](t, tb, k)
 	if err == nil {
 		row.decoded = m
 	}

@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"bytes"
@@ -9,10 +9,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"gatehouse/store/state/table"
 )
 
 func newFile(t *testing.T) *File {
-	f, err := openDB(filepath.Join(t.TempDir(), "state.db"), Options{Create: true})
+	f, err := Open(filepath.Join(t.TempDir(), "state.db"), Options{Create: true})
 	require.NoError(t, err, "creating the file")
 	t.Cleanup(func() { assert.NoError(t, f.Close(), "closing the file") })
 	return f
@@ -24,8 +26,8 @@ func replaceRow(t *testing.T, f *File, size int) {
 		if err := w.Begin(); err != nil {
 			return err
 		}
-		change := &tx{tableReader: w.Tables()}
-		change.put(openings, key("ten_a"), make([]byte, size))
+		change := &Tx{Tables: w.Tables()}
+		change.Put(table.Openings, table.Key("ten_a"), make([]byte, size))
 		w.AddPending(1)
 		return w.Flush(change)
 	})
@@ -36,7 +38,7 @@ func replaceRow(t *testing.T, f *File, size int) {
 func isLeftForLater(t *testing.T, content []byte) bool {
 	path := filepath.Join(t.TempDir(), "state.db")
 	require.NoError(t, os.WriteFile(path, content, 0o600), "copying the file")
-	f, err := openDB(path, Options{LazySize: 1})
+	f, err := Open(path, Options{LazySize: 1})
 	require.NoError(t, err, "opening the copy")
 	defer f.Close()
 

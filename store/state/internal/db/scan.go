@@ -1,27 +1,29 @@
-package state
+package db
 
 import (
 	"bytes"
 	"slices"
+
+	"gatehouse/store/state/table"
 )
 
-// scan is like tableReader.scan, but runs within a command. Under the corrected rules it sees the command's
-// own writes, as get does. Under the old rules it sees only the writes of earlier commands.
-func (t *tx) scan(tb table, prefix, from []byte, do func(k, v []byte) bool) {
+// Scan is like Tables.Scan, but runs within a command. Under the corrected rules it sees the command's
+// own writes, as Get does. Under the old rules it sees only the writes of earlier commands.
+func (t *Tx) Scan(tb table.Table, prefix, from []byte, do func(k, v []byte) bool) {
 	own := t.writtenKeys(tb, prefix, func(k []byte) bool { return bytes.Compare(k, from) >= 0 })
-	t.mergeScan(tb, own, bytes.Compare, func(do func(k, v []byte) bool) { t.tableReader.scan(tb, prefix, from, do) }, do)
+	t.mergeScan(tb, own, bytes.Compare, func(do func(k, v []byte) bool) { t.Tables.Scan(tb, prefix, from, do) }, do)
 }
 
-// scanReverse is like tableReader.scanReverse, but runs within a command. It sees the same writes as scan.
-func (t *tx) scanReverse(tb table, prefix, to []byte, do func(k, v []byte) bool) {
+// ScanReverse is like Tables.ScanReverse, but runs within a command. It sees the same writes as scan.
+func (t *Tx) ScanReverse(tb table.Table, prefix, to []byte, do func(k, v []byte) bool) {
 	own := t.writtenKeys(tb, prefix, func(k []byte) bool { return bytes.Compare(k, to) < 0 })
 	descending := func(a, b []byte) int { return bytes.Compare(b, a) }
-	t.mergeScan(tb, own, descending, func(do func(k, v []byte) bool) { t.tableReader.scanReverse(tb, prefix, to, do) }, do)
+	t.mergeScan(tb, own, descending, func(do func(k, v []byte) bool) { t.Tables.ScanReverse(tb, prefix, to, do) }, do)
 }
 
 // writtenKeys returns the keys in a range that the command has written or deleted.
-func (t *tx) writtenKeys(tb table, prefix []byte, inRange func(k []byte) bool) (keys [][]byte) {
-	if !t.corrected {
+func (t *Tx) writtenKeys(tb table.Table, prefix []byte, inRange func(k []byte) bool) (keys [][]byte) {
+	if !t.Corrected {
 		return nil
 	}
 	for i := range t.writes {
@@ -34,8 +36,8 @@ func (t *tx) writtenKeys(tb table, prefix []byte, inRange func(k []byte) bool) (
 
 // mergeScan calls do, in key order, for the stored rows merged with the command's own writes. The scan sees
 // deletions and changes that do makes, but does not visit rows that do adds.
-func (t *tx) mergeScan(tb table, own [][]byte, order func(a, b []byte) int, stored func(func(k, v []byte) bool), do func(k, v []byte) bool) {
-	if !t.corrected {
+func (t *Tx) mergeScan(tb table.Table, own [][]byte, order func(a, b []byte) int, stored func(func(k, v []byte) bool), do func(k, v []byte) bool) {
+	if !t.Corrected {
 		stored(do)
 		return
 	}

@@ -1,4 +1,4 @@
-package state
+package db
 
 // Writer changes a File whose lock Update holds.
 type Writer struct{ file *File }
@@ -15,13 +15,13 @@ func (f *File) Update(do func(Writer) error) (err error) {
 func (w Writer) Begin() error { return w.file.begin() }
 
 // Tables returns the tables of the open transaction. They are valid until the next commit.
-func (w Writer) Tables() *tableReader { return w.file.rows }
+func (w Writer) Tables() *Tables { return w.file.rows }
 
 // Position returns the index and the term of the last applied entry.
 func (w Writer) Position() (index, term uint64) { return w.file.index, w.file.term }
 
 // Flush writes the changes of t to the open transaction, and extends the state hash by them.
-func (w Writer) Flush(t *tx) error {
+func (w Writer) Flush(t *Tx) error {
 	hash, err := t.flush(w.file.hash, &w.file.scratch)
 	if err == nil {
 		w.file.hash = hash
@@ -30,7 +30,7 @@ func (w Writer) Flush(t *tx) error {
 }
 
 // Digest returns the state hash that Flush would produce, without writing anything.
-func (w Writer) Digest(t *tx) [32]byte { return t.digest(w.file.hash) }
+func (w Writer) Digest(t *Tx) [32]byte { return t.digest(w.file.hash) }
 
 // Advance records that an entry is applied, and which command version is active after it.
 func (w Writer) Advance(index, term, version uint64) {

@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"errors"
@@ -12,9 +12,9 @@ import (
 	"gatehouse/store/disk"
 )
 
-// fileSnapshot is a snapshot of the state at one entry, for another node. The state stays writable, but reuses no
+// Snapshot is a snapshot of the state at one entry, for another node. The state stays writable, but reuses no
 // pages until the Snapshot is closed, and File.Close and File.Replace wait for that. Close it promptly.
-type fileSnapshot struct {
+type Snapshot struct {
 	Index, Term uint64
 	Hash        [32]byte
 	Size        int64 // file size in bytes
@@ -25,7 +25,7 @@ type fileSnapshot struct {
 
 // Snapshot commits and returns a snapshot. The snapshot includes the freelist, so that the receiver need not
 // rebuild it.
-func (f *File) Snapshot() (*fileSnapshot, error) {
+func (f *File) Snapshot() (*Snapshot, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.commit(); err != nil {
@@ -41,12 +41,12 @@ func (f *File) Snapshot() (*fileSnapshot, error) {
 		return nil, err
 	}
 	f.snapshots.Add(1)
-	return &fileSnapshot{Index: f.index, Term: f.term, Hash: f.hash, Size: tx.Size(), tx: tx, file: f}, nil
+	return &Snapshot{Index: f.index, Term: f.term, Hash: f.hash, Size: tx.Size(), tx: tx, file: f}, nil
 }
 
 // WriteTo writes the snapshot's file to w. It bypasses the page cache if possible, to avoid evicting pages
 // that are in use.
-func (c *fileSnapshot) WriteTo(w io.Writer) (n int64, err error) {
+func (c *Snapshot) WriteTo(w io.Writer) (n int64, err error) {
 	c.tx.WriteFlag = unix.O_DIRECT
 	if n, err = c.tx.WriteTo(&snapshotWriter{Writer: w}); errors.Is(err, unix.EINVAL) {
 		c.tx.WriteFlag = 0
@@ -56,7 +56,7 @@ func (c *fileSnapshot) WriteTo(w io.Writer) (n int64, err error) {
 }
 
 // Close releases the snapshot's pages, and fails the state if Read has found damage.
-func (c *fileSnapshot) Close() error {
+func (c *Snapshot) Close() error {
 	db := c.tx.DB()
 	if err := c.tx.Rollback(); err != nil { // a second Close fails
 		return err
@@ -186,7 +186,7 @@ func syncFile(path string) error {
 
 // ReadTables calls read with the tables of the snapshot. It holds no lock, so it may take long. read must not use the File, whose
 // Close and Replace hold the lock while they wait for the snapshot.
-func (c *fileSnapshot) ReadTables(read ReadFunc) error {
+func (c *Snapshot) ReadTables(read ReadFunc) error {
 	err := c.file.readTx(c.tx, read)
 	if errors.Is(err, ErrDamaged) {
 		c.damage = err

@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/state/table"
 )
 
 // Layout of a bbolt page (see its package internal/common): a header with id, flags, element count and
@@ -22,7 +24,7 @@ const (
 	bucketLeaf  = 1 // flag of a leaf element whose value is a table
 	bucketSize  = 16
 	// Four rows of the largest size may share a page.
-	maxPage = 8 * maxValue
+	maxPage = 8 * table.MaxValue
 )
 
 // Inspect reads and validates every page of a bbolt file. bbolt panics on a damaged page, and when it opens a
@@ -38,13 +40,13 @@ func Verify(path string) error {
 // verifyRows reads every row if the file has checksums, and panics at damage. It calls may for each chunk of rows.
 func verifyRows(tx *bolt.Tx, may func(bytes int) error) error {
 	const chunk = 64 << 10
-	if b := tx.Bucket([]byte(meta.name())); b != nil && b.Sequence() == 0 {
+	if b := tx.Bucket([]byte(table.Meta.Name())); b != nil && b.Sequence() == 0 {
 		return nil // an earlier release's file, which may lack tables
 	}
-	r, err := newRows(tx)
+	r, err := newTables(tx)
 	read := 0
-	for t := meta; t < tableCount && err == nil && r.tables[t].bucket != nil; t++ {
-		r.scan(t, nil, nil, func(k, v []byte) bool {
+	for t := table.Meta; t < table.Count && err == nil && r.tables[t].bucket != nil; t++ {
+		r.Scan(t, nil, nil, func(k, v []byte) bool {
 			for read += len(k) + len(v); read >= chunk && err == nil; read -= chunk {
 				err = may(chunk)
 			}

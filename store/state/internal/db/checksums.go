@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"bytes"
@@ -6,6 +6,8 @@ import (
 	"hash/crc32"
 
 	bolt "go.etcd.io/bbolt"
+
+	"gatehouse/store/state/table"
 )
 
 // A row's checksum covers its table, key and value, and the key of the next row. Each row thus also proves that
@@ -22,15 +24,15 @@ const (
 
 // damagedTable is the value of the panic that reports a wrong checksum. It takes the same way as bbolt's panic
 // about a damaged page, so no reader can mistake it for a missing row.
-type damagedTable table
+type damagedTable table.Table
 
 func (t damagedTable) String() string {
-	return "a row of table " + table(t).name() + " is altered or missing"
+	return "a row of table " + table.Table(t).Name() + " is altered or missing"
 }
 
 // storedTable reads and writes a bucket within one transaction, and maintains and verifies its checksums.
 type storedTable struct {
-	table     table
+	table     table.Table
 	bucket    *bolt.Bucket
 	boundary  []byte       // with someRows, the first key that has no checksum
 	finder    *bolt.Cursor // reused by get and write

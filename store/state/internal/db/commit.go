@@ -1,6 +1,10 @@
-package state
+package db
 
-import bolt "go.etcd.io/bbolt"
+import (
+	bolt "go.etcd.io/bbolt"
+
+	"gatehouse/store/state/table"
+)
 
 const (
 	// maxFreelistPages is the longest freelist (512 KiB) that every commit writes, so that a start need not
@@ -56,7 +60,7 @@ func (f *File) commit() (err error) {
 	if f.open == nil || f.pending == 0 {
 		return nil
 	}
-	if err := f.rows.tables[meta].write(metaApplied, f.encodeApplied()); err != nil {
+	if err := f.rows.tables[table.Meta].write(table.MetaApplied, f.encodeApplied()); err != nil {
 		return f.fail(err)
 	}
 	if err := f.checkChangedPages(); err != nil {

@@ -1,6 +1,10 @@
-package state
+package table
 
-import "google.golang.org/protobuf/proto"
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+)
 
 // ExportForm says what becomes of a table's rows in a tenant's export, and when that is unpacked.
 type ExportForm int
@@ -49,14 +53,14 @@ func (r ExportRule) NewMessage() proto.Message { return proto.Clone(r.message) }
 // ExportRules returns the rules of all tables that an export can have, by their names.
 func ExportRules() map[string]ExportRule {
 	rules := map[string]ExportRule{}
-	for _, t := range exportOrder() {
-		rules[t.name()] = tableSpecs[t].onExport
+	for _, t := range ExportOrder() {
+		rules[t.Name()] = specs[t].onExport
 	}
 	return rules
 }
 
-func (t table) isExported() bool {
-	form := tableSpecs[t].onExport.Form
+func (t Table) isExported() bool {
+	form := specs[t].onExport.Form
 	return form != exportNothing && form != exportEvents
 }
 
@@ -82,4 +86,16 @@ func perList(message proto.Message, file string) ExportRule {
 
 func perLog(message proto.Message, file string) ExportRule {
 	return ExportRule{Form: ExportPerLog, File: file, message: message}
+}
+
+// ExportOrder returns the tables whose rows are exported. Subjects and sessions come early, so that a reader knows the
+// owner of every later row.
+func ExportOrder() []Table {
+	all := []Table{Tenants, Subjects, Sessions}
+	for _, t := range OfTenants() {
+		if t.isExported() && !slices.Contains(all, t) {
+			all = append(all, t)
+		}
+	}
+	return all
 }

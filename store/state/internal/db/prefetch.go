@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"sync"
+
+	"gatehouse/store/state/table"
 )
 
 // prefetchers is the number of concurrent reads. A disk serves that many random reads in about the time of
@@ -16,7 +18,7 @@ const prefetchers = 16
 
 // Prefetch loads a table into the page cache before a full scan. It reads without
 // holding the lock. Reporting damage is left to the scan.
-func (f *File) Prefetch(ctx context.Context, t table) (err error) {
+func (f *File) Prefetch(ctx context.Context, t table.Table) (err error) {
 	defer recoverAsDamage(&err)()
 	f.mu.Lock()
 	if f.failed != nil {
@@ -37,7 +39,7 @@ func (f *File) Prefetch(ctx context.Context, t table) (err error) {
 	defer func() { err = errors.Join(err, tx.Rollback()) }()
 	p := newPageReader(file, tx)
 	p.seen = make([]bool, p.pages)
-	b := tx.Bucket([]byte(t.name()))
+	b := tx.Bucket([]byte(t.Name()))
 	if b == nil || b.RootPage() == 0 {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"errors"
@@ -31,14 +31,14 @@ func TestLimitOnTheAddressSpace(t *testing.T) {
 	}
 	defer unix.Setrlimit(unix.RLIMIT_AS, &was)
 	path := filepath.Join(t.TempDir(), "state.db")
-	s, err := openDB(path, Options{Create: true})
+	s, err := Open(path, Options{Create: true})
 	if err != nil {
 		t.Fatalf("a small file: %v", err)
 	}
 	if err := errors.Join(s.Close(), os.Truncate(path, 32<<30)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openDB(path, Options{}); err == nil || errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "LimitAS") {
+	if _, err := Open(path, Options{}); err == nil || errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "LimitAS") {
 		t.Errorf("a file beyond the limit: %v", err)
 	}
 }

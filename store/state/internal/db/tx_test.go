@@ -1,4 +1,4 @@
-package state
+package db
 
 import (
 	"bytes"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+
+	"gatehouse/store/state/table"
 )
 
 // last sees the command's own writes and deletions, for this tenant only. No command depends on that yet, so
@@ -23,17 +25,17 @@ func TestLastSeesPendingWrites(t *testing.T) {
 	}
 	defer db.Close()
 	err = db.Update(func(btx *bolt.Tx) error {
-		r, err := newRows(btx)
+		r, err := newTables(btx)
 		if err != nil {
 			return err
 		}
 		random := rand.New(rand.NewPCG(1, 2))
 		for round := range 200 {
-			x, there := &tx{tableReader: r}, map[string]map[uint64]bool{}
+			x, there := &Tx{Tables: r}, map[string]map[uint64]bool{}
 			for _, tenant := range []string{"ten_a", "ten_b"} {
 				there[tenant] = map[uint64]bool{}
 				for n := range uint64(8) {
-					if r.get(enrolments, key(tenant, uint64Key(n))) != nil {
+					if r.Get(table.Enrolments, table.Key(tenant, table.Uint64Key(n))) != nil {
 						there[tenant][n] = true
 					}
 				}
@@ -41,19 +43,19 @@ func TestLastSeesPendingWrites(t *testing.T) {
 			for step := range random.IntN(12) {
 				tenant, n := []string{"ten_a", "ten_b"}[random.IntN(2)], random.Uint64N(8)
 				if random.IntN(2) == 0 {
-					x.put(enrolments, key(tenant, uint64Key(n)), nil)
+					x.Put(table.Enrolments, table.Key(tenant, table.Uint64Key(n)), nil)
 					there[tenant][n] = true
 				} else {
-					x.del(enrolments, key(tenant, uint64Key(n)))
+					x.Del(table.Enrolments, table.Key(tenant, table.Uint64Key(n)))
 					delete(there[tenant], n)
 				}
-				x.put(removals, key(tenant, uint64Key(9)), nil) // another table's
+				x.Put(table.Removals, table.Key(tenant, table.Uint64Key(9)), nil) // another table's
 				for tenant, has := range there {
 					want := ""
 					for n := range has {
-						want = max(want, string(key(tenant, uint64Key(n))))
+						want = max(want, string(table.Key(tenant, table.Uint64Key(n))))
 					}
-					if got := string(x.lastKey(enrolments, tenant)); got != want {
+					if got := string(x.LastKey(table.Enrolments, tenant)); got != want {
 						return fmt.Errorf("round %d, step %d: the last of %s is %q, want %q", round, step, tenant, got, want)
 					}
 				}
@@ -71,7 +73,7 @@ func TestLastSeesPendingWrites(t *testing.T) {
 	}
 }
 
-// getNearby finds what get finds, whichever way the keys move: past either end, to missing rows, and across the
+// GetNearby finds what get finds, whichever way the keys move: past either end, to missing rows, and across the
 // pages that uncommitted deletions have emptied.
 func TestGetNearbyAgreesWithGet(t *testing.T) {
 	const rows = 2000
@@ -84,10 +86,10 @@ func TestGetNearbyAgreesWithGet(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	update := func(do func(r *tableReader) error) {
+	update := func(do func(r *Tables) error) {
 		t.Helper()
 		err := db.Update(func(btx *bolt.Tx) error {
-			r, err := newRows(btx)
+			r, err := newTables(btx)
 			if err != nil {
 				return err
 			}
@@ -98,26 +100,26 @@ func TestGetNearbyAgreesWithGet(t *testing.T) {
 		}
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	rowKey := func(n int) []byte { return key("ten_a", uint64Key(uint64(n))) }
-	update(func(r *tableReader) error {
+	rowKey := func(n int) []byte { return table.Key("ten_a", table.Uint64Key(uint64(n))) }
+	update(func(r *Tables) error {
 		for n := 10; n < rows-10; n += 1 + random.IntN(3) {
-			if err := r.tables[cases].bucket.Put(rowKey(n), fmt.Appendf(nil, "%100d", n)); err != nil {
+			if err := r.tables[table.Cases].bucket.Put(rowKey(n), fmt.Appendf(nil, "%100d", n)); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-	update(func(r *tableReader) error {
+	update(func(r *Tables) error {
 		for n := rows / 4; n < rows/2; n++ {
-			if err := r.tables[cases].bucket.Delete(rowKey(n)); err != nil {
+			if err := r.tables[table.Cases].bucket.Delete(rowKey(n)); err != nil {
 				return err
 			}
 		}
-		get, n := r.getNearby(cases), 0
+		get, n := r.GetNearby(table.Cases), 0
 		for range 20 * rows {
 			previous := n
 			n = (n + rows + []int{0, 1, 1, 2, 5, 30, -1, -30, random.IntN(rows)}[random.IntN(9)]) % rows
-			if got, want := get(rowKey(n)), r.get(cases, rowKey(n)); !bytes.Equal(got, want) {
+			if got, want := get(rowKey(n)), r.Get(table.Cases, rowKey(n)); !bytes.Equal(got, want) {
 				return fmt.Errorf("row %d after row %d is %q, want %q", n, previous, got, want)
 			}
 		}

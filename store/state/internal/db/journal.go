@@ -1,6 +1,10 @@
-package state
+package db
 
-import "iter"
+import (
+	"iter"
+
+	"gatehouse/store/state/table"
+)
 
 // journalSize is the number of changes that a reader may fall behind: several seconds of the fastest import.
 const journalSize = 1 << 16
@@ -14,16 +18,16 @@ type journal struct {
 }
 
 type journalEntry struct {
-	table table
+	table table.Table
 	key   []byte
 }
 
-func (j *journal) note(t table, k []byte) {
+func (j *journal) note(t table.Table, k []byte) {
 	if j == nil || j.ring == nil {
 		return
 	}
 	switch t {
-	case subjects, sessionsBySubject, results, identities, cases, judgements, revisions:
+	case table.Subjects, table.SessionsBySubject, table.Results, table.Identities, table.Cases, table.Judgements, table.Revisions:
 		j.ring[j.next%journalSize] = journalEntry{t, k}
 		j.next++
 	}
@@ -35,9 +39,9 @@ func (j *journal) reset() {
 	j.first = j.next
 }
 
-// changes returns the tables and keys of the journal's writes since the position that an earlier call returned as next. It
+// Changes returns the tables and keys of the journal's writes since the position that an earlier call returned as next. It
 // returns nil if some are missing, which is always so for position 0.
-func (r *tableReader) changes(since uint64) (writes iter.Seq2[table, []byte], next uint64) {
+func (r *Tables) Changes(since uint64) (writes iter.Seq2[table.Table, []byte], next uint64) {
 	j := r.journal
 	if j.ring == nil {
 		j.ring = make([]journalEntry, journalSize)
@@ -47,7 +51,7 @@ func (r *tableReader) changes(since uint64) (writes iter.Seq2[table, []byte], ne
 		return nil, j.next
 	}
 
-	return func(yield func(table, []byte) bool) {
+	return func(yield func(table.Table, []byte) bool) {
 		for at := since; at < j.next; at++ {
 			if e := j.ring[at%journalSize]; !yield(e.table, e.key) {
 				return
