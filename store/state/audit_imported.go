@@ -72,7 +72,8 @@ func (a *applier) continueImportedLogs(t *command.Tenant) error {
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return err
 		}
-		if table.RowTenant(table.Heads, table.Key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 || head.Size > audit.MaxSize ||
+		if table.RowTenant(table.Heads, table.Key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 ||
+			head.Size > audit.MaxSize ||
 			head.Anchored+head.Sealed != 0 {
 			return refuse(Malformed)
 		}

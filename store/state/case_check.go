@@ -30,7 +30,7 @@ func (c *checker) checkCases(tenant string) error {
 			{r.Follows == "" || r.State == CaseJoined || r.State == CaseDecided, "the case follows another, and is reviewed on its own"},
 			{open == row(table.Queue, queueKey(r)), "the case is open but not queued, or queued but not open"},
 			{(open && !r.Late) == row(table.Deadlines, caseDeadlineKey(r)), "the case is open without a deadline, or has a deadline but is not open"},
-			{r.Holder == nil || open && string(c.Get(table.Claims, claimKey(r))) == r.Holder.Id, "the case's holder has no matching claim"},
+			{r.Holder == nil || (open && string(c.Get(table.Claims, claimKey(r))) == r.Holder.Id), "the case's holder has no matching claim"},
 		} {
 			if err := c.expect(e.ok, "case", at, "%s", e.what); err != nil {
 				return err
@@ -80,7 +80,8 @@ func (c *checker) checkQueues(tenant string) error {
 		if is == nil {
 			is = &command.Desk{}
 		}
-		return c.expect(proto.Equal(d, is), "case", table.DescribeRow(table.QueueCounts, k), "the counters show %d open and %d late cases, but the queue has %d and %d",
+		return c.expect(proto.Equal(d, is), "case", table.DescribeRow(table.QueueCounts, k),
+			"the counters show %d open and %d late cases, but the queue has %d and %d",
 			d.Open, d.Late, is.Open, is.Late)
 	})
 }

@@ -136,10 +136,14 @@ func (c *checker) checkEmpty() error {
 
 // checkRowOwners checks that every row belongs to an existing tenant.
 func (c *checker) checkRowOwners() error {
-	for _, t := range []table.Table{table.Clients, table.Subjects, table.References, table.Sessions, table.SessionsBySubject, table.Results, table.Templates, table.Enrolments, table.Applicants, table.Links, table.Metadata, table.Removals,
-		table.Blocked, table.Openings, table.Heads, table.Leaves, table.Hashes, table.Cosignatures, table.Webhooks, table.Outbox, table.AbandonedEvents, table.Backlogs, table.Cases, table.Queue, table.Claims, table.QueueCounts, table.Users,
-		table.UserNames, table.Logins, table.SigninBackoffs, table.Providers, table.Retentions, table.Holds, table.Policies, table.PolicyStatuses, table.Quotas, table.Usages, table.Lists,
-		table.Judgements, table.Identities, table.RaisedHits, table.ScreeningRecords, table.Shards, table.Statistics, table.Findings, table.Sharers, table.Revisions, table.FollowUps, table.CustomerImports, table.ErasedReferences,
+	for _, t := range []table.Table{table.Clients, table.Subjects, table.References, table.Sessions,
+		table.SessionsBySubject, table.Results, table.Templates, table.Enrolments, table.Applicants, table.Links, table.Metadata, table.Removals,
+		table.Blocked, table.Openings, table.Heads, table.Leaves, table.Hashes, table.Cosignatures,
+		table.Webhooks, table.Outbox, table.AbandonedEvents, table.Backlogs, table.Cases, table.Queue, table.Claims, table.QueueCounts, table.Users,
+		table.UserNames, table.Logins, table.SigninBackoffs, table.Providers, table.Retentions,
+		table.Holds, table.Policies, table.PolicyStatuses, table.Quotas, table.Usages, table.Lists,
+		table.Judgements, table.Identities, table.RaisedHits, table.ScreeningRecords, table.Shards,
+		table.Statistics, table.Findings, table.Sharers, table.Revisions, table.FollowUps, table.CustomerImports, table.ErasedReferences,
 		table.Persons} {
 		for k := c.UncheckedKey(t, nil); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})

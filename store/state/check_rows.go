@@ -106,17 +106,21 @@ func (c *checker) checkSessions(tenant string) error {
 			{string(table.Key(s.Tenant, s.Id)) == string(k), "the session's key does not match its content"},
 			{u != nil, "the session's subject is missing"},
 			{IsPerson(u), "the session's subject belongs to a blocklist entry or a list"},
-			{u == nil || (u.ErasedNs != 0) == (s.State == Erased) || row(table.Deadlines, erasureDeadlineKey(u)) || s.DetachedNs != 0 && s.State == Erased,
+			{u == nil || (u.ErasedNs != 0) == (s.State == Erased) || row(table.Deadlines, erasureDeadlineKey(u)) || (s.DetachedNs != 0 && s.State == Erased),
 				"only one of the session and its subject is erased"},
-			{row(table.SessionsBySubject, table.Key(tenant, s.Subject, s.Id)) == (s.DetachedNs == 0), "the session is missing from its subject's session index"},
+			{row(table.SessionsBySubject, table.Key(tenant, s.Subject, s.Id)) == (s.DetachedNs == 0),
+				"the session is missing from its subject's session index"},
 			{has&created != 0, "the audit log has no creation event for the session"},
 			{!isDecided || has&decided != 0, "the audit log has no decision for the session"},
 			{isDecided == row(table.Results, table.Key(tenant, s.Id)), "the session has a result and no decision, or a decision and no result"},
 			{isDecided || IsMonitoring(s) || !row(table.Templates, table.Key(tenant, s.Id)), "the session has a template and no decision"},
-			{!IsMonitoring(s) || s.State == Erased || s.State != Approved && row(table.Identities, k), "the monitoring record is approved or has no identity"},
-			{s.State != InReview || row(table.Cases, table.Key(tenant, s.Id)) || !isBackfillDone(c, table.MetaCasesMigrated), "the session is in review and has no case"},
+			{!IsMonitoring(s) || s.State == Erased || (s.State != Approved && row(table.Identities, k)),
+				"the monitoring record is approved or has no identity"},
+			{s.State != InReview || row(table.Cases, table.Key(tenant, s.Id)) || !isBackfillDone(c, table.MetaCasesMigrated),
+				"the session is in review and has no case"},
 			{(s.State == Submitted) == row(table.Jobs, table.Key(tenant, s.Id)), "the session is submitted but has no job, or has a job but is not submitted"},
-			{(SimulatedOutcome(s) != "") == row(table.SimulatedReviews, table.Key(tenant, s.Id)), "the session's state does not match the table of simulated reviews"},
+			{(SimulatedOutcome(s) != "") == row(table.SimulatedReviews, table.Key(tenant, s.Id)),
+				"the session's state does not match the table of simulated reviews"},
 			{isCollecting(s) == row(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s)),
 				"the session is collecting evidence without a deadline, or has a deadline but is not collecting"},
 			{s.State != Expired || len(s.Evidence) == 0 || row(table.Deadlines, purgeDeadlineKey(s)) || mayLackDeadline(c, u, s.Id),
@@ -186,7 +190,8 @@ func (c *checker) checkResults(tenant string) error {
 		if earlier && c.Get(table.Results, table.Key(tenant, string(session))) == nil {
 			return c.addFinding("session", table.DescribeRow(table.Results, k), "the session has an earlier result but no current result")
 		}
-		return c.expect(c.Get(table.Sessions, table.Key(tenant, string(session))) != nil, "session", table.DescribeRow(table.Results, k), "there is no such session")
+		return c.expect(c.Get(table.Sessions, table.Key(tenant, string(session))) != nil, "session",
+			table.DescribeRow(table.Results, k), "there is no such session")
 	})
 }
 
@@ -199,7 +204,8 @@ func (c *checker) checkOpenings(tenant string) error {
 			return err
 		}
 		sealed := parts[3] < table.Uint64Key(loadOrNil[command.Head](c, table.Heads, parts[2]).GetSealed())
-		return c.expect(sealed || c.Get(table.Leaves, table.Key(parts[2], parts[3])) != nil, "log", table.DescribeRow(table.Openings, k), "the opening's audit leaf is missing")
+		return c.expect(sealed || c.Get(table.Leaves, table.Key(parts[2], parts[3])) != nil, "log",
+			table.DescribeRow(table.Openings, k), "the opening's audit leaf is missing")
 	})
 }
 
@@ -213,7 +219,8 @@ func (c *checker) checkJobs() error {
 func (c *checker) checkBlobs() error {
 	return c.eachRow(table.Blobs, nil, func(k, v []byte) error {
 		all := slices.Concat(loadOrNil[command.Session](c, table.Sessions, table.SplitKey(v, 2)...).GetEvidence(),
-			loadOrNil[command.Case](c, table.Cases, table.SplitKey(v, 2)...).GetEarlier(), BlockedEvidence(loadOrNil[command.Blocked](c, table.Blocked, table.SplitKey(v, 2)...)))
+			loadOrNil[command.Case](c, table.Cases, table.SplitKey(v, 2)...).GetEarlier(),
+			BlockedEvidence(loadOrNil[command.Blocked](c, table.Blocked, table.SplitKey(v, 2)...)))
 		named := slices.ContainsFunc(all, func(e *command.Evidence) bool { return e.Blob == string(k) })
 		if l := loadOrNil[command.List](c, table.Lists, table.SplitKey(v, 2)...); l != nil {
 			named = slices.ContainsFunc(listFiles(l), func(f *command.ListFile) bool { return f.Blob == string(k) })
@@ -235,7 +242,8 @@ func (c *checker) checkDeadlines() error {
 		case parts[0] == deadlineBacklogBatch:
 			ok = c.Get(table.Backlogs, table.Key(parts[1], parts[2])) != nil
 		case parts[0] == deadlineRetention, parts[0] == deadlineReschedule: // a load test's subject may be deleted before its deadline
-			ok = c.Get(table.Subjects, table.Key(parts[1], parts[2])) != nil || loadOrNil[command.Tenant](c, table.Tenants, parts[1]).GetTest() == LoadTestTenant
+			ok = c.Get(table.Subjects, table.Key(parts[1], parts[2])) != nil ||
+				loadOrNil[command.Tenant](c, table.Tenants, parts[1]).GetTest() == LoadTestTenant
 		case parts[0] == deadlineErase:
 			ok = loadOrNil[command.Subject](c, table.Subjects, parts[1], parts[2]) != nil
 		case parts[0] == deadlineShorten:

@@ -104,7 +104,8 @@ func (c *checker) checkRemovals(tenant string) error {
 		if err := c.expect(earliest <= binary.BigEndian.Uint64(k[len(prefix):]), "enrolment", at, "the face was removed before it was enrolled"); err != nil {
 			return err
 		}
-		return c.expect(c.Get(enrolmentTable(enrolled), table.Key(tenant, table.Uint64Key(enrolled))) == nil, "enrolment", at, "the removed enrolment is still there")
+		return c.expect(c.Get(enrolmentTable(enrolled), table.Key(tenant, table.Uint64Key(enrolled))) == nil,
+			"enrolment", at, "the removed enrolment is still there")
 	})
 }
 

@@ -136,7 +136,7 @@ func openAlerts(r db.Reader, tenant string, judged []Judged, history []*command.
 		if err != nil {
 			return nil, err
 		}
-		if s != nil && (hasUndecidedCase(s) || s.State == Rejected && db.MetaUint64(r, table.MetaVersion) >= sinceFindings) {
+		if s != nil && (hasUndecidedCase(s) || (s.State == Rejected && db.MetaUint64(r, table.MetaVersion) >= sinceFindings)) {
 			open = append(open, h)
 		}
 	}

@@ -178,7 +178,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 		}
 	}
 	f.Session, f.Origin = s.Id, cmp.Or(f.Origin, s.Id)
-	if f.State == FindingConfirmed || Stands(f) && f.Face && a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil {
+	if f.State == FindingConfirmed || (Stands(f) && f.Face && a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil) {
 		a.requestFollowUp(s.Tenant, s.Subject)
 	}
 	return a.Store(table.Findings, findingKey(s), f)

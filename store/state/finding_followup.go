@@ -102,7 +102,7 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 		return err
 	}
 	s, err := a.loadLiveSession(t.Session)
-	if s == nil || hasCustomerFace(s) || s.Outcome == "" && !IsMonitoring(s) || a.Get(table.Templates, table.Key(s.Tenant, s.Id)) != nil {
+	if s == nil || hasCustomerFace(s) || (s.Outcome == "" && !IsMonitoring(s)) || a.Get(table.Templates, table.Key(s.Tenant, s.Id)) != nil {
 		return err
 	}
 	u, err1 := db.Load[command.Subject](a, table.Subjects, table.Key(s.Tenant, s.Subject))

@@ -161,7 +161,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 	})
 	// One entry can erase several people. If only some of them are covered, until may have the same value as
 	// in the last rotation, whose row must not be replaced.
-	if n == 0 || a.Corrected && until <= lastRotatedErasure(a.Tables) {
+	if n == 0 || (a.Corrected && until <= lastRotatedErasure(a.Tables)) {
 		until = 0
 	}
 	return until, err

@@ -45,10 +45,10 @@ func (a *applier) resealRows(p *command.Reseal) error {
 	for _, r := range p.Rows {
 		t, ok := resealableTable(r.Table)
 		sealed := bytes.Equal(r.Key, table.MetaAuthority) || bytes.Equal(r.Key, table.MetaBackup) ||
-			a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup) ||
-			a.isVersionActive(sinceTier) && bytes.Equal(r.Key, table.MetaTier) ||
-			a.isVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority)
-		if !ok || len(r.Row) == 0 || t == table.Meta && !sealed {
+			(a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup)) ||
+			(a.isVersionActive(sinceTier) && bytes.Equal(r.Key, table.MetaTier)) ||
+			(a.isVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority))
+		if !ok || len(r.Row) == 0 || (t == table.Meta && !sealed) {
 			return refuse(Malformed)
 		}
 		if sum := sha256.Sum256(a.Get(t, r.Key)); bytes.Equal(sum[:], r.Before) {

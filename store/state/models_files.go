@@ -55,7 +55,8 @@ func (c *checker) isPackBlob(name string) bool {
 func (c *checker) checkPackFiles() error {
 	for _, name := range PackBlobs(loadOrNil[command.Models](c, table.Meta, string(table.MetaModels))) {
 		at := table.DescribeRow(table.Blobs, table.Key(name))
-		if err := c.expect(string(c.Get(table.Blobs, table.Key(name))) == packOwner, "model pack", at, "the part is unknown or belongs to another owner"); err != nil {
+		if err := c.expect(string(c.Get(table.Blobs, table.Key(name))) == packOwner, "model pack",
+			at, "the part is unknown or belongs to another owner"); err != nil {
 			return err
 		}
 		if c.blob == nil {

@@ -231,7 +231,8 @@ func (c *checker) checkMigration(tenant string) error {
 			countFace(want, m, c.Get(table.Blocked, k) != nil, t, 1)
 		}
 		if m.Retired != "" && (!m.Sweeping || bytes.Compare(k, m.Swept) <= 0) {
-			err = c.expect(t.Second == nil && t.Model != m.Retired, "enrolment", table.DescribeRow(table.Templates, k), "the template of a retired model is still there")
+			err = c.expect(t.Second == nil && t.Model != m.Retired, "enrolment",
+				table.DescribeRow(table.Templates, k), "the template of a retired model is still there")
 		}
 		cursor := stored.Enrolled
 		if enrolmentTable(t.Enrolled) == table.Applicants {

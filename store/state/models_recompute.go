@@ -56,7 +56,9 @@ func (v *View) WaitingFaces(tenant string) ([]WaitingFace, *command.RecomputeTem
 // waitingFaces returns the waiting faces among a bounded number of enrolments, after one number and up to another.
 // It also returns the last number that it has looked at.
 func waitingFaces(r db.Scanner, m *command.Migration, tenant string, after, until uint64) (faces []WaitingFace, last uint64, err error) {
-	of, prefix, looked := enrolmentTable(after), table.TenantPrefix(tenant), 0
+	of := enrolmentTable(after)
+	prefix := table.TenantPrefix(tenant)
+	looked := 0
 	last = after
 	r.Scan(of, prefix, table.Key(tenant, table.Uint64Key(after+1)), func(k, _ []byte) bool {
 		n, ok := table.ParseKeyNumber(k, len(prefix))

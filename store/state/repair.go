@@ -17,7 +17,8 @@ const sinceRuleFixes = 5
 // isRepairPending reports whether the repair can run and is not finished. It follows the migrations of
 // version 4, so that it finds every face and case in its final place.
 func isRepairPending(r db.Reader) bool {
-	return db.MetaUint64(r, table.MetaVersion) >= sinceRuleFixes && isFaceMigrationDone(r) && isBackfillDone(r, table.MetaCasesMigrated) && !isBackfillDone(r, table.MetaRepaired)
+	return db.MetaUint64(r, table.MetaVersion) >= sinceRuleFixes && isFaceMigrationDone(r) && isBackfillDone(r, table.MetaCasesMigrated) &&
+		!isBackfillDone(r, table.MetaRepaired)
 }
 
 // repairSessions visits every session once, a bounded number with each TICK, and corrects what the defects of

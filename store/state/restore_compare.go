@@ -46,7 +46,8 @@ func (m *restoreMerger) reportCluster() error {
 	var err error
 	for _, r := range []*db.Tables{m.rows, m.newestRows} {
 		r.Scan(table.Meta, nil, nil, func(k, _ []byte) bool {
-			if !isRolledBack(k) && !isTenantDeleted(m.newestRows, table.MetaKeyTenant(k)) && !bytes.Equal(m.rows.Get(table.Meta, k), m.newestRows.Get(table.Meta, k)) {
+			if !isRolledBack(k) && !isTenantDeleted(m.newestRows, table.MetaKeyTenant(k)) &&
+				!bytes.Equal(m.rows.Get(table.Meta, k), m.newestRows.Get(table.Meta, k)) {
 				err = errors.Join(err, m.reportMeta(k))
 			}
 			return true
@@ -99,7 +100,8 @@ func (m *restoreMerger) reportMeta(k []byte) error {
 	case string(table.MetaTime), string(table.MetaTicks), string(table.MetaClock), string(table.MetaErasureBackfill), "parked", "fault", "removals_gone",
 		table.MetaProbed, table.MetaOutage, table.MetaDecided: // internal bookkeeping
 	case string(table.MetaStatisticsSince): // reported with the version
-	case string(table.MetaRing), string(table.MetaRotate), string(table.MetaRenewal), string(table.MetaFinal), string(table.MetaAuthority), table.APIAuthorityRow:
+	case string(table.MetaRing), string(table.MetaRotate), string(table.MetaRenewal), string(table.MetaFinal),
+		string(table.MetaAuthority), table.APIAuthorityRow:
 		m.reportKeys()
 	case string(table.MetaVersion):
 		m.report.add(clusterKept, "", name,

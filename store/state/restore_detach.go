@@ -70,7 +70,8 @@ func (m *restoreMerger) keepSuccessor(a *applier, now *command.Session) error {
 	u.Person = "" // the person whom it was linked to since may be gone
 	s := &command.Session{Id: now.Id, Tenant: now.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: now.AlertsOf,
 		CreatedBy: now.CreatedBy, CreatedNs: now.CreatedNs, ExpiresNs: now.ExpiresNs}
-	return errors.Join(err, caseErr, a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u), a.saveSession(s), m.keepFinding(a, now, s), a.raiseOnce(s.Id, alerts))
+	return errors.Join(err, caseErr, a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u),
+		a.saveSession(s), m.keepFinding(a, now, s), a.raiseOnce(s.Id, alerts))
 }
 
 // keepFinding copies the finding, documents and face of the successor now to its restored row s.

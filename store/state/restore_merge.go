@@ -16,12 +16,14 @@ import (
 
 // rolledBackMetaKeys lists the meta rows that a restore rolls back along with the tables they describe.
 var rolledBackMetaKeys = [][]byte{
-	table.MetaFormat, table.MetaApplied, table.MetaChecksums, table.MetaFacesMigrated, table.MetaCasesMigrated, table.MetaUsage, table.MetaRepaired, table.MetaModels, table.MetaMigration,
+	table.MetaFormat, table.MetaApplied, table.MetaChecksums, table.MetaFacesMigrated, table.MetaCasesMigrated,
+	table.MetaUsage, table.MetaRepaired, table.MetaModels, table.MetaMigration,
 	table.MetaRollback, // the restore's new epoch removes it
 }
 
 func isRolledBack(metaKey []byte) bool {
-	return bytes.HasPrefix(metaKey, table.RecomputationKey("")) || bytes.HasPrefix(metaKey, table.TrialKey("")) || bytes.HasPrefix(metaKey, table.FullRescreeningKey("")) ||
+	return bytes.HasPrefix(metaKey, table.RecomputationKey("")) || bytes.HasPrefix(metaKey, table.TrialKey("")) ||
+		bytes.HasPrefix(metaKey, table.FullRescreeningKey("")) ||
 		bytes.HasPrefix(metaKey, table.FilingKey("")) || bytes.HasPrefix(metaKey, table.RecordingKey("")) ||
 		slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
 }
@@ -133,9 +135,14 @@ func (m *restoreMerger) isTransientSubject(subject []byte) bool {
 // follows the corrected rules regardless of the active version.
 func (m *restoreMerger) newApplier(tenant string) *applier {
 	index, term := m.file.Position()
-	return &applier{Tx: db.Tx{Tables: m.rows, Corrected: true}, entry: Entry{Index: index, Term: term}, answer: &command.Answer{},
-		segments: m.state.segments, entryCounters: entryCounters{rowBudget: math.MaxInt},
-		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(db.MetaUint64(m.newestRows, table.MetaTime))}}
+	return &applier{
+		Tx:            db.Tx{Tables: m.rows, Corrected: true},
+		entry:         Entry{Index: index, Term: term},
+		answer:        &command.Answer{},
+		segments:      m.state.segments,
+		entryCounters: entryCounters{rowBudget: math.MaxInt},
+		Command:       &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(db.MetaUint64(m.newestRows, table.MetaTime))},
+	}
 }
 
 func (m *restoreMerger) flushWrites(t *db.Tx) error {
@@ -177,7 +184,7 @@ func (m *restoreMerger) eachRestoredRow(t table.Table, do func(k, v []byte) erro
 func (m *restoreMerger) copyNewestRows(t table.Table, wanted func(k []byte) bool) (err error) {
 	a := m.newApplier("")
 	m.newestRows.Scan(t, nil, nil, func(k, v []byte) bool {
-		if old := m.rows.Get(t, k); old != nil && bytes.Equal(old, v) || !wanted(k) {
+		if old := m.rows.Get(t, k); (old != nil && bytes.Equal(old, v)) || !wanted(k) {
 			return true
 		}
 		a.Put(t, k, v)
@@ -303,7 +310,8 @@ func (m *restoreMerger) mergeClients() error {
 		if c, err = db.Load[command.Client](m.newestRows, table.Clients, k); err != nil {
 			return false
 		}
-		if m.rows.Get(table.Clients, k) == nil && c.RevokedNs == 0 && (m.rows.Get(table.Tenants, table.Key(c.Tenant)) == nil || !led && slices.Contains(c.Roles, PlatformAdmin)) {
+		if m.rows.Get(table.Clients, k) == nil && c.RevokedNs == 0 &&
+			(m.rows.Get(table.Tenants, table.Key(c.Tenant)) == nil || (!led && slices.Contains(c.Roles, PlatformAdmin))) {
 			more = append(more, c)
 		}
 		return true
@@ -320,7 +328,8 @@ func (m *restoreMerger) keepTenantAdmins() (err error) {
 	m.newestRows.Scan(table.Clients, nil, nil, func(k, _ []byte) bool {
 		var c *command.Client
 		c, err = db.Load[command.Client](m.newestRows, table.Clients, k)
-		if err != nil || m.rows.Get(table.Clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) || isTenantDeleted(m.rows, c.Tenant) {
+		if err != nil || m.rows.Get(table.Clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) ||
+			isTenantDeleted(m.rows, c.Tenant) {
 			return err == nil
 		}
 		var led bool

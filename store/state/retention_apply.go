@@ -180,6 +180,7 @@ func (c *checker) checkRetention(tenant string) error {
 		}
 		ok := (r.Periods == nil || areValidPeriods(r.Periods)) && (r.Next == nil || areValidPeriods(r.Next)) &&
 			(r.FromNs != 0) == (c.Get(table.Deadlines, periodsDeadlineKey(tenant, r)) != nil)
-		return c.expect(ok, "retention", table.DescribeRow(table.Retentions, k), "the retention periods are invalid, or their activation deadline does not match")
+		return c.expect(ok, "retention", table.DescribeRow(table.Retentions, k),
+			"the retention periods are invalid, or their activation deadline does not match")
 	})
 }

@@ -317,7 +317,8 @@ func eachRetentionCandidate(r db.Scanner, tenant string, is *command.Retention, 
 // hasRetentionCandidate reports whether scheduleRetention has work to do at time ns.
 func hasRetentionCandidate(r db.Scanner, ns int64) (is bool) {
 	r.Scan(table.Retentions, nil, nil, func(k, _ []byte) bool {
-		if t, err := db.Load[command.Retention](r, table.Retentions, k); err == nil && !(task{table.Retentions, k}).isParked(r, ns) && !isImporting(r, string(k)) {
+		if t, err := db.Load[command.Retention](r, table.Retentions, k); err == nil && !(task{table.Retentions, k}).isParked(r, ns) &&
+			!isImporting(r, string(k)) {
 			err = eachRetentionCandidate(r, string(k), t, ns, func(*command.Subject) bool { is = true; return false })
 			is = is && err == nil
 		}

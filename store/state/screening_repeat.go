@@ -273,7 +273,8 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 		return true, err
 	}
 	if c.State == CaseJoined {
-		if leader, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, c.Follows)); err != nil || leader == nil || hasReviewStarted(leader) {
+		if leader, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, c.Follows)); err != nil || leader == nil ||
+			hasReviewStarted(leader) {
 			return true, err
 		}
 	}

@@ -40,7 +40,8 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	if !hasValidMetadata(s) {
 		return refuse(Malformed)
 	}
-	if a.Get(table.Sessions, table.Key(a.Tenant, s.Id)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, s.Id)) != nil { // sessions and blocklist entries share the templates table
+	// sessions and blocklist entries share the templates table
+	if a.Get(table.Sessions, table.Key(a.Tenant, s.Id)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, s.Id)) != nil {
 		return refuse(Exists)
 	}
 	if len(u.Reference) > 0 {

@@ -276,7 +276,8 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 	switch {
 	case !isValidName(m.Session) || !isValidName(u.Id) || len(u.Key) == 0 || len(m.Identity) == 0:
 		return nil, refuse(Malformed)
-	case a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil || a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil:
+	case a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil || a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) != nil ||
+		a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil:
 		return nil, refuse(Exists)
 	case !a.hasCurrentKeyEpoch(u):
 		return nil, refuse(KeyEnded)
@@ -294,7 +295,8 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 		Reason:     reason,
 		Facts:      map[string]string{"session": of.Id},
 	})
-	return s, errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
+	return s, errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u),
+		a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
 		a.saveSession(s))
 }
 

@@ -113,7 +113,9 @@ func (a *applier) continueErasure(u *command.Subject) error {
 			return nil
 		}},
 	}
-	stage, after, before := 0, "", a.Get(table.Deadlines, row)
+	stage := 0
+	after := ""
+	before := a.Get(table.Deadlines, row)
 	if len(before) > 0 {
 		stage, after = int(before[0]), string(before[1:])
 	}

@@ -125,6 +125,7 @@ func (c *checker) checkHSMKey(t *command.Tenant) error {
 		return nil
 	}
 	owner, err := tenantOfHSMKey(c, t.HsmKey.Label)
-	return c.expect(isValidHSMKey(t.HsmKey) && t.HsmKey.SinceNs > 0 && (err != nil || owner == t.Id), "tenant", table.DescribeRow(table.Tenants, table.Key(t.Id)),
+	return c.expect(isValidHSMKey(t.HsmKey) && t.HsmKey.SinceNs > 0 && (err != nil || owner == t.Id),
+		"tenant", table.DescribeRow(table.Tenants, table.Key(t.Id)),
 		"the tenant's key in the HSM is incomplete, or is another tenant's")
 }

@@ -255,7 +255,9 @@ func (a *applier) anyTenantHas(t table.Table, id string) (taken bool) {
 		more = false
 		a.Tables.Scan(t, nil, from, func(k, _ []byte) bool {
 			owner := table.FirstPart(k)
-			from, more, taken = append(table.Key(owner), 1), true, a.Get(t, table.Key(owner, id)) != nil
+			from = append(table.Key(owner), 1)
+			more = true
+			taken = a.Get(t, table.Key(owner, id)) != nil
 			return false
 		})
 	}

@@ -34,7 +34,8 @@ func importedShape(t table.Table) (rowShape, bool) {
 	switch t {
 	case table.Blobs, table.Deadlines:
 		return rowShape{parts: 1}, true
-	case table.Meta, table.Credentials, table.References, table.Metadata, table.Jobs, table.SimulatedReviews, table.UserNames, table.Leaves, table.Hashes, table.Sharers, table.Revisions, table.FollowUps, table.ErasedReferences:
+	case table.Meta, table.Credentials, table.References, table.Metadata, table.Jobs, table.SimulatedReviews,
+		table.UserNames, table.Leaves, table.Hashes, table.Sharers, table.Revisions, table.FollowUps, table.ErasedReferences:
 		return rowShape{parts: 2}, true
 	case table.SessionsBySubject, table.Links, table.Queue, table.Claims, table.Statistics:
 		return rowShape{parts: 3}, true
@@ -46,17 +47,38 @@ func importedShape(t table.Table) (rowShape, bool) {
 }
 
 var importedMessages = map[table.Table]rowShape{
-	table.Clients: {2, &command.Client{}}, table.Quotas: {1, &command.Quota{}}, table.Usages: {1, &command.Usage{}},
-	table.Subjects: {2, &command.Subject{}}, table.Sessions: {2, &command.Session{}}, table.Results: {2, &command.Result{}},
-	table.Templates: {2, &command.Template{}}, table.Enrolments: {2, &command.Enrolment{}}, table.Applicants: {2, &command.Enrolment{}}, table.Blocked: {2, &command.Blocked{}},
-	table.Heads: {1, &command.Head{}}, table.Cosignatures: {2, &command.Cosignature{}},
-	table.Webhooks: {2, &command.Webhook{}}, table.Outbox: {3, &command.Notice{}}, table.AbandonedEvents: {3, &command.Notice{}}, table.Backlogs: {2, &command.Backlog{}},
-	table.Cases: {2, &command.Case{}}, table.QueueCounts: {2, &command.Desk{}},
-	table.Users: {2, &command.User{}}, table.Providers: {1, &command.Provider{}},
-	table.Retentions: {1, &command.Retention{}}, table.Holds: {3, &command.Hold{}}, table.Policies: {3, &command.Policy{}}, table.PolicyStatuses: {2, &command.Standing{}},
-	table.Lists: {2, &command.List{}}, table.Judgements: {4, &command.Judgement{}}, table.Identities: {2, &command.Identity{}}, table.RaisedHits: {4, &command.Raised{}},
-	table.ScreeningRecords: {3, &command.ScreeningRecord{}}, table.Findings: {3, &command.Finding{}}, table.CustomerImports: {2, &command.CustomerImport{}},
-	table.Persons: {2, &command.Person{}},
+	table.Clients:          {2, &command.Client{}},
+	table.Quotas:           {1, &command.Quota{}},
+	table.Usages:           {1, &command.Usage{}},
+	table.Subjects:         {2, &command.Subject{}},
+	table.Sessions:         {2, &command.Session{}},
+	table.Results:          {2, &command.Result{}},
+	table.Templates:        {2, &command.Template{}},
+	table.Enrolments:       {2, &command.Enrolment{}},
+	table.Applicants:       {2, &command.Enrolment{}},
+	table.Blocked:          {2, &command.Blocked{}},
+	table.Heads:            {1, &command.Head{}},
+	table.Cosignatures:     {2, &command.Cosignature{}},
+	table.Webhooks:         {2, &command.Webhook{}},
+	table.Outbox:           {3, &command.Notice{}},
+	table.AbandonedEvents:  {3, &command.Notice{}},
+	table.Backlogs:         {2, &command.Backlog{}},
+	table.Cases:            {2, &command.Case{}},
+	table.QueueCounts:      {2, &command.Desk{}},
+	table.Users:            {2, &command.User{}},
+	table.Providers:        {1, &command.Provider{}},
+	table.Retentions:       {1, &command.Retention{}},
+	table.Holds:            {3, &command.Hold{}},
+	table.Policies:         {3, &command.Policy{}},
+	table.PolicyStatuses:   {2, &command.Standing{}},
+	table.Lists:            {2, &command.List{}},
+	table.Judgements:       {4, &command.Judgement{}},
+	table.Identities:       {2, &command.Identity{}},
+	table.RaisedHits:       {4, &command.Raised{}},
+	table.ScreeningRecords: {3, &command.ScreeningRecord{}},
+	table.Findings:         {3, &command.Finding{}},
+	table.CustomerImports:  {2, &command.CustomerImport{}},
+	table.Persons:          {2, &command.Person{}},
 }
 
 // staysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
@@ -82,7 +104,7 @@ func checkImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64,
 	if err != nil {
 		return 0, err
 	}
-	if t.Ownership() == table.OwnedByLog && !isImportedLog(table.FirstPart(k)) || t == table.Openings && !isImportedLog(table.SplitKey(k, 4)[2]) {
+	if (t.Ownership() == table.OwnedByLog && !isImportedLog(table.FirstPart(k))) || (t == table.Openings && !isImportedLog(table.SplitKey(k, 4)[2])) {
 		return 0, errors.New("it names an audit log of this cluster")
 	}
 	if m != nil {

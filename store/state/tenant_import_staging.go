@@ -287,7 +287,8 @@ func (s *Staging) Check(ctx context.Context) error {
 		return notImportable("it has no tenant")
 	}
 	err := s.write(func(a *applier) error {
-		if s.usage.Bytes = uint64(max(0, s.stored)); s.stored > 0 || a.Get(table.Usages, table.Key(s.Tenant)) != nil {
+		s.usage.Bytes = uint64(max(0, s.stored))
+		if s.stored > 0 || a.Get(table.Usages, table.Key(s.Tenant)) != nil {
 			if err := a.Store(table.Usages, table.Key(s.Tenant), s.usage); err != nil {
 				return err
 			}

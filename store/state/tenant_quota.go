@@ -107,7 +107,8 @@ func (a *applier) countSubmission() error {
 // countStoredBytes adds a change in a session's evidence size to the tenant's usage. It skips sessions that
 // backfillUsage has yet to count.
 func (a *applier) countStoredBytes(tenant, session string, bytes int64) error {
-	if !a.isVersionActive(sinceUsage) || !isBackfillDone(a, table.MetaUsage) && string(table.Key(tenant, session)) > string(a.Get(table.Meta, table.MetaUsage)) {
+	if !a.isVersionActive(sinceUsage) ||
+		(!isBackfillDone(a, table.MetaUsage) && string(table.Key(tenant, session)) > string(a.Get(table.Meta, table.MetaUsage))) {
 		return nil
 	}
 	return a.addUsage(tenant, bytes)

@@ -230,6 +230,7 @@ func (a *applier) deleteUnusedSubject(tenant, id string) error {
 func (c *checker) checkSimulatedReviews() error {
 	return c.eachRow(table.SimulatedReviews, nil, func(k, _ []byte) error {
 		s := loadOrNil[command.Session](c, table.Sessions, table.SplitKey(k, 2)...)
-		return c.expect(s != nil && SimulatedOutcome(s) != "", "session", table.DescribeRow(table.SimulatedReviews, k), "the session does not await a simulated review")
+		return c.expect(s != nil && SimulatedOutcome(s) != "", "session", table.DescribeRow(table.SimulatedReviews, k),
+			"the session does not await a simulated review")
 	})
 }

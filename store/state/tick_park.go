@@ -85,7 +85,8 @@ func (a *applier) runTask(t task, do func() error) error {
 	case err != nil:
 		return err
 	case failed:
-		a.Put(table.Meta, t.markerKey(), []byte(table.Uint64Key(uint64(a.ProposedAtNs+int64(parkDuration)))+table.Uint64Key(db.MetaUint64(a, table.MetaVersion))))
+		a.Put(table.Meta, t.markerKey(),
+			[]byte(table.Uint64Key(uint64(a.ProposedAtNs+int64(parkDuration)))+table.Uint64Key(db.MetaUint64(a, table.MetaVersion))))
 	case a.Get(table.Meta, t.markerKey()) != nil:
 		a.Del(table.Meta, t.markerKey())
 	}
@@ -113,7 +114,10 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 
 // savepoint returns a function that rolls the entry back to this point.
 func (a *applier) savepoint() (undo func()) {
-	writes, counters, events, fault := a.WriteCount(), a.entryCounters, a.Events, a.fault
+	writes := a.WriteCount()
+	counters := a.entryCounters
+	events := a.Events
+	fault := a.fault
 	r := a.answer
 	id, log, seq, blobs, sessions, named := r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named
 	return func() {
@@ -127,8 +131,13 @@ func (a *applier) savepoint() (undo func()) {
 const failedTaskEventBase = 3 << 32
 
 func (a *applier) recordFailedTask(t Task) error {
-	e := &command.Event{Id: a.deriveEventID(failedTaskEventBase + uint64(a.WriteCount())), Action: string(audit.CommandRefused), Result: string(audit.Refused),
-		Reason: string(Faulted), Facts: map[string]string{"command": a.Type.String()}}
+	e := &command.Event{
+		Id:     a.deriveEventID(failedTaskEventBase + uint64(a.WriteCount())),
+		Action: string(audit.CommandRefused),
+		Result: string(audit.Refused),
+		Reason: string(Faulted),
+		Facts:  map[string]string{"command": a.Type.String()},
+	}
 	if a.Get(table.Tenants, table.Key(t.Tenant)) == nil {
 		t.Tenant = audit.System
 	}

@@ -160,7 +160,8 @@ func (m *restoreMerger) mergeTrust() error {
 		for _, v := range TrustVersions(now) {
 			a.Put(table.Subjects, table.Key(now.Id, v.Subject), m.newestRows.Get(table.Subjects, table.Key(now.Id, v.Subject)))
 			a.Put(table.Blobs, table.Key(v.Blob), table.Key(now.Id, trustOwner))
-			if old := m.rows.Get(table.Subjects, table.Key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.Get(table.Subjects, table.Key(now.Id, v.Subject))) {
+			if old := m.rows.Get(table.Subjects, table.Key(now.Id, v.Subject)); old != nil &&
+				!slices.Equal(old, a.Get(table.Subjects, table.Key(now.Id, v.Subject))) {
 				m.reportKeys()
 			}
 		}

@@ -63,7 +63,8 @@ func (c *checker) isValidUserDeadline(k []byte, parts []string) bool {
 
 func (c *checker) checkSigninBackoffs(tenant string) error {
 	return c.eachRow(table.SigninBackoffs, table.TenantPrefix(tenant), func(k, v []byte) error {
-		return c.expect(c.Get(table.Deadlines, backoffDeadlineKey(k, v)) != nil, "user", table.DescribeRow(table.SigninBackoffs, k), "the sign-in backoff has no expiry deadline")
+		return c.expect(c.Get(table.Deadlines, backoffDeadlineKey(k, v)) != nil, "user",
+			table.DescribeRow(table.SigninBackoffs, k), "the sign-in backoff has no expiry deadline")
 	})
 }
 

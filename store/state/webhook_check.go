@@ -40,7 +40,8 @@ func (c *checker) checkBacklogs(tenant string) error {
 			rows[t][webhook]++
 			b := loadOrNil[command.Backlog](c, table.Backlogs, webhook)
 			at, ok := table.ParseKeyNumber(k, len(webhook)+1)
-			if err := c.expect(b != nil && ok && at < b.Next, "webhook", table.DescribeRow(t, k), "the event's number is beyond the webhook's backlog"); err != nil {
+			if err := c.expect(b != nil && ok && at < b.Next, "webhook", table.DescribeRow(t, k),
+				"the event's number is beyond the webhook's backlog"); err != nil {
 				return err
 			}
 			return c.expect(brief || c.Get(table.Sessions, table.Key(tenant, n.Session)) != nil || c.Get(table.Subjects, table.Key(tenant, n.Subject)) != nil,
@@ -59,7 +60,7 @@ func (c *checker) checkBacklogs(tenant string) error {
 			"there is no such webhook"); err != nil {
 			return err
 		}
-		if err := c.expect(b.Again == 0 || b.Again <= b.GivenUp && c.hasPendingBacklogBatch(k), "webhook", table.DescribeRow(table.Backlogs, k),
+		if err := c.expect(b.Again == 0 || (b.Again <= b.GivenUp && c.hasPendingBacklogBatch(k)), "webhook", table.DescribeRow(table.Backlogs, k),
 			"no deadline exists to resend %d events", b.Again); err != nil {
 			return err
 		}

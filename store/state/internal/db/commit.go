@@ -67,9 +67,11 @@ func (f *File) commit() (err error) {
 		return f.fail(wrapDamaged(f.path, err))
 	}
 	tx := f.open
-	f.open, f.rows, f.pending = nil, nil, 0
+	f.open = nil
+	f.rows = nil
+	f.pending = 0
 	st := f.db.Stats()
-	f.db.NoFreelistSync = st.FreePageN+st.PendingPageN > f.freelistLimit || f.snapshots.Load() > 0 && st.PendingPageN > maxPinnedPages
+	f.db.NoFreelistSync = st.FreePageN+st.PendingPageN > f.freelistLimit || (f.snapshots.Load() > 0 && st.PendingPageN > maxPinnedPages)
 	f.freelistUnwritten, f.idleCommits = f.db.NoFreelistSync, 0
 	return f.commitTx(tx)
 }

@@ -142,7 +142,7 @@ func wrapUnreadable(path string, err error) error {
 	if errors.Is(err, unix.ENOMEM) {
 		return fmt.Errorf("%s does not fit into the address space: %w; raise its limit (LimitAS in the unit, or ulimit -v)", path, err)
 	}
-	if errors.As(err, new(unix.Errno)) && !errors.Is(err, unix.EIO) || errors.Is(err, bolterrors.ErrTimeout) {
+	if (errors.As(err, new(unix.Errno)) && !errors.Is(err, unix.EIO)) || errors.Is(err, bolterrors.ErrTimeout) {
 		return fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
 	}
 	return wrapDamaged(path, err)

@@ -138,7 +138,9 @@ func (f *File) Replace(path string) error {
 	f.version.Store(0)
 	if f.open != nil {
 		tx := f.open
-		f.open, f.rows, f.pending = nil, nil, 0
+		f.open = nil
+		f.rows = nil
+		f.pending = 0
 		if err := tx.Rollback(); err != nil {
 			return f.fail(err)
 		}
