@@ -18,8 +18,8 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/state"
 )
 
@@ -66,10 +66,13 @@ func BenchmarkImportBesideVerifications(b *testing.B) {
 }
 
 func (m *importBench) approve(photographs []string, second *appliancetest.Client) {
-	file := &list.CustomerFile{}
+	file := &customerfile.File{}
 	for i := range state.IndexedImport - 1 {
-		file.Customers = append(file.Customers, list.Customer{Reference: fmt.Sprint("K-", i), Names: []string{"Anna Eriksson"},
-			History: &list.History{Selfie: photographs[i%len(photographs)]}})
+		file.Customers = append(file.Customers, customerfile.Customer{
+			Reference: fmt.Sprint("K-", i),
+			Names:     []string{"Anna Eriksson"},
+			History:   &customerfile.History{Selfie: photographs[i%len(photographs)]},
+		})
 	}
 	var err error
 	m.plan, err = imports.NewPlan(m.Context(), nil, file, os.ReadFile, time.Now(), func(int, int) {})

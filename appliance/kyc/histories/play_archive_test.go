@@ -2,15 +2,17 @@ package histories
 
 import (
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/state"
 )
 
 // This file plays the imports of people who are no customers, and the withdrawal of an archive's photograph.
 
-func (f *importFile) isApplication() bool { return f.status != "" && f.status != list.StatusFormer }
+func (f *importFile) isApplication() bool {
+	return f.status != "" && f.status != customerfile.StatusFormer
+}
 
 // hasApplied reports whether a reference has had an application. The model follows only one for each.
 func (m *model) hasApplied(reference string) bool {
@@ -31,7 +33,7 @@ func (w *world) applied(f *importFile, got *api.ImportedCustomer) {
 	}
 	isActive := func(o *visit) bool { return o.before.relationship == state.RelationshipActive }
 	w.expect("H: only a customer is active", v.relationship != state.RelationshipActive || some(w.visitsOf(v), isActive), "%s is", v)
-	if f.status != list.StatusFraud && f.status != banktest.Perpetrator {
+	if f.status != customerfile.StatusFraud && f.status != banktest.Perpetrator {
 		return
 	}
 
@@ -45,7 +47,7 @@ func (w *world) applied(f *importFile, got *api.ImportedCustomer) {
 	v.shown, v.disputed = []string{v.face, v.document, passports[f.scan].Number}, f.scan != "" && passports[f.scan].Number != v.document
 	w.compareWithFile(v)
 
-	kind := map[string]string{list.StatusFraud: suspicion, banktest.Perpetrator: fraud}[f.status]
+	kind := map[string]string{customerfile.StatusFraud: suspicion, banktest.Perpetrator: fraud}[f.status]
 	if f.scan == "" || v.disputed { // a number holds later sessions, but no earlier one is found by it
 		v.document, v.disputed = "", true
 	}

@@ -12,11 +12,11 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -97,7 +97,7 @@ func (s *Service) authorise(ctx context.Context, c access.Caller, in *Submission
 	return of, in.checkProof(of)
 }
 
-func (a *attempt) run(ctx context.Context, customer *list.Customer) (err error) {
+func (a *attempt) run(ctx context.Context, customer *customerfile.Customer) (err error) {
 	isVouched := a.of.GetApprovedBy() != nil || (a.of == nil && len(a.row.Pictures) > 0) // only pictures make an import take two people
 	if a.found, err = a.Batch.Find(a.caller, customer, isVouched); err != nil {
 		return err

@@ -22,10 +22,10 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -198,8 +198,8 @@ func parseChange(in api.CustomerImportChange) (*command.ChangeCustomerImport, er
 	digest, err1 := hex.DecodeString(f.Digest)
 	file, err2 := hex.DecodeString(f.FileSha256)
 	hasDigests := errors.Join(err1, err2) == nil && len(digest) == sha256.Size && len(file) == sha256.Size
-	if !hasDigests || f.Rows < 1 || f.Rows > list.MaxCustomers || min(f.Pictures, f.Fraud) < 0 {
-		return nil, problem.New(problem.BadValue, "files must have two digests in hexadecimal, and 1 to %d rows", list.MaxCustomers).WithField("files")
+	if !hasDigests || f.Rows < 1 || f.Rows > customerfile.MaxCustomers || min(f.Pictures, f.Fraud) < 0 {
+		return nil, problem.New(problem.BadValue, "files must have two digests in hexadecimal, and 1 to %d rows", customerfile.MaxCustomers).WithField("files")
 	}
 	p.Of.Digest, p.Of.FileSha256, p.Of.Rows, p.Of.Pictures = digest, file, uint64(f.Rows), uint64(f.Pictures)
 	p.Of.Fraud = uint64(f.Fraud)

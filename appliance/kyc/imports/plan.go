@@ -17,7 +17,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -34,11 +34,11 @@ type Submission struct {
 // Plan is the sender's side of an import: the rows of a file, and their digest. It keeps no picture.
 type Plan struct {
 	Files     api.CustomerImportFiles
-	Customers []*list.Customer
+	Customers []*customerfile.Customer
 	// Joined holds the lines of a customer's further rows.
-	Joined map[*list.Customer][]int
+	Joined map[*customerfile.Customer][]int
 	// Bad holds the rows that cannot be sent, with all other rows of their customers.
-	Bad []list.BadRow
+	Bad []customerfile.BadRow
 
 	read   func(path string) ([]byte, error)
 	hashes tree
@@ -57,11 +57,11 @@ func (t tree) ReadHashes(indexes []int64) (all []tlog.Hash, _ error) {
 
 // NewPlan joins the rows of each reference in a file, which was read with its history, and reads every picture. content is the file's,
 // and may be nil if the caller sets Files.FileSha256. NewPlan calls progress after each row.
-func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read func(path string) ([]byte, error), now time.Time,
+func NewPlan(ctx context.Context, content []byte, file *customerfile.File, read func(path string) ([]byte, error), now time.Time,
 	progress func(done, total int)) (*Plan, error) {
 	n := len(file.Customers)
-	p := &Plan{Bad: slices.Clone(file.Bad), Joined: map[*list.Customer][]int{}, read: read}
-	p.Customers, p.hashes = make([]*list.Customer, 0, n), make(tree, 0, tlog.StoredHashCount(int64(n)))
+	p := &Plan{Bad: slices.Clone(file.Bad), Joined: map[*customerfile.Customer][]int{}, read: read}
+	p.Customers, p.hashes = make([]*customerfile.Customer, 0, n), make(tree, 0, tlog.StoredHashCount(int64(n)))
 	spoiled := map[string][]int{} // indexes of Bad, by reference
 	for i, b := range p.Bad {
 		for _, reference := range b.References {
@@ -77,7 +77,7 @@ func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read 
 		c := &file.Customers[i]
 		reference := norm.NFC.String(c.Reference)
 		if rows := several[reference]; rows == nil {
-			p.addCustomer([]*list.Customer{c}, spoiled[reference], now)
+			p.addCustomer([]*customerfile.Customer{c}, spoiled[reference], now)
 		} else if rows[0] == c {
 			p.addCustomer(rows, spoiled[reference], now)
 		}
@@ -90,8 +90,8 @@ func NewPlan(ctx context.Context, content []byte, file *list.CustomerFile, read 
 }
 
 // findSeveral returns the rows of each reference that has several to be joined.
-func findSeveral(all []list.Customer) map[string][]*list.Customer {
-	first, several := make(map[string]*list.Customer, len(all)), map[string][]*list.Customer{}
+func findSeveral(all []customerfile.Customer) map[string][]*customerfile.Customer {
+	first, several := make(map[string]*customerfile.Customer, len(all)), map[string][]*customerfile.Customer{}
 	for i := range all {
 		c := &all[i]
 		switch reference := norm.NFC.String(c.Reference); {
@@ -99,17 +99,17 @@ func findSeveral(all []list.Customer) map[string][]*list.Customer {
 		case first[reference] == nil:
 			first[reference] = c
 		case several[reference] == nil:
-			several[reference] = []*list.Customer{first[reference], c}
+			several[reference] = []*customerfile.Customer{first[reference], c}
 		default:
 			several[reference] = append(several[reference], c)
 		}
 	}
-	maps.DeleteFunc(several, func(_ string, rows []*list.Customer) bool { return areRepetitions(rows) })
+	maps.DeleteFunc(several, func(_ string, rows []*customerfile.Customer) bool { return areRepetitions(rows) })
 	return several
 }
 
 // addCustomer adds the rows of a reference, or else puts them into Bad. spoiled holds the indexes of those that are there already.
-func (p *Plan) addCustomer(rows []*list.Customer, spoiled []int, now time.Time) {
+func (p *Plan) addCustomer(rows []*customerfile.Customer, spoiled []int, now time.Time) {
 	problems := make([]error, len(rows))
 	var s Submission
 	for i, r := range rows {
@@ -130,25 +130,25 @@ func (p *Plan) addCustomer(rows []*list.Customer, spoiled []int, now time.Time) 
 		return
 	}
 
-	isFraud := slices.ContainsFunc(rows, func(r *list.Customer) bool { return StatusOf(r) == list.StatusFraud }) ||
+	isFraud := slices.ContainsFunc(rows, func(r *customerfile.Customer) bool { return StatusOf(r) == customerfile.StatusFraud }) ||
 		slices.ContainsFunc(spoiled, func(i int) bool { return p.Bad[i].Fraud })
 	for _, i := range spoiled {
 		p.Bad[i].Fraud = isFraud
 	}
 	for i, r := range rows {
-		p.Bad = append(p.Bad, list.BadRow{
+		p.Bad = append(p.Bad, customerfile.BadRow{
 			Line:       r.Line,
 			Problem:    cmp.Or(problems[i], shared).Error(),
 			References: []string{r.Reference},
 			Fraud:      isFraud,
-			IsOptional: len(rows) == 1 && len(spoiled) == 0 && StatusOf(r) == list.StatusRejected,
+			IsOptional: len(rows) == 1 && len(spoiled) == 0 && StatusOf(r) == customerfile.StatusRejected,
 		})
 	}
 }
 
 // addJoined adds one leaf for each group of rows, or none if one cannot be joined.
-func (p *Plan) addJoined(groups [][]*list.Customer, now time.Time) (err error) {
-	joined, loaded := make([]*list.Customer, len(groups)), make([]Submission, len(groups))
+func (p *Plan) addJoined(groups [][]*customerfile.Customer, now time.Time) (err error) {
+	joined, loaded := make([]*customerfile.Customer, len(groups)), make([]Submission, len(groups))
 	for i, rows := range groups {
 		if joined[i], err = join(rows); err != nil {
 			return err
@@ -172,7 +172,7 @@ func (p *Plan) addJoined(groups [][]*list.Customer, now time.Time) (err error) {
 func errOtherRow(line int) error { return fmt.Errorf("line %d of the same customer is bad", line) }
 
 // check loads a customer, and refuses what a node would.
-func (p *Plan) check(c *list.Customer, now time.Time) (Submission, error) {
+func (p *Plan) check(c *customerfile.Customer, now time.Time) (Submission, error) {
 	s, err := p.load(c)
 	if err == nil {
 		_, _, err = decodeRow(s.Row, now)
@@ -180,14 +180,14 @@ func (p *Plan) check(c *list.Customer, now time.Time) (Submission, error) {
 	return s, err
 }
 
-func (p *Plan) addLeaf(c *list.Customer, s Submission) error {
+func (p *Plan) addLeaf(c *customerfile.Customer, s Submission) error {
 	more, err := tlog.StoredHashes(int64(len(p.Customers)), s.Row, p.hashes)
 	if err != nil {
 		return err
 	}
 	p.hashes, p.Customers = append(p.hashes, more...), append(p.Customers, c)
 	p.Files.Pictures += len(s.Pictures)
-	if StatusOf(c) == list.StatusFraud {
+	if StatusOf(c) == customerfile.StatusFraud {
 		p.Files.Fraud++
 	}
 	if i := len(p.Customers) - 1; p.IsCustomersFraud(i) {
@@ -204,10 +204,10 @@ func (p *Plan) addLeaf(c *list.Customer, s Submission) error {
 // IsCustomersFraud reports whether the i-th of Customers is the fraud of the one before it, and so no further person.
 func (p *Plan) IsCustomersFraud(i int) bool {
 	c := p.Customers[i]
-	return i > 0 && StatusOf(c) == list.StatusFraud && norm.NFC.String(p.Customers[i-1].Reference) == norm.NFC.String(c.Reference)
+	return i > 0 && StatusOf(c) == customerfile.StatusFraud && norm.NFC.String(p.Customers[i-1].Reference) == norm.NFC.String(c.Reference)
 }
 
-func (p *Plan) load(c *list.Customer) (s Submission, err error) {
+func (p *Plan) load(c *customerfile.Customer) (s Submission, err error) {
 	s.Pictures = map[string][]byte{}
 	paths := map[string]string{state.SlotSelfie: c.History.Selfie, state.SlotFront: c.History.Front, state.SlotBack: c.History.Back}
 	var faults []string

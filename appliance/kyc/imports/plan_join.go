@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 )
 
@@ -20,9 +20,9 @@ const maxIdentities = 50
 
 // areRepetitions reports whether rows say the same of a customer. Release 0.6.0 sent each of them, and an import that it
 // began must find the same leaves.
-func areRepetitions(rows []*list.Customer) bool {
-	plain := func(c list.Customer) list.Customer {
-		return list.Customer{
+func areRepetitions(rows []*customerfile.Customer) bool {
+	plain := func(c customerfile.Customer) customerfile.Customer {
+		return customerfile.Customer{
 			Kind:          c.Kind,
 			Names:         c.Names,
 			Births:        c.Births,
@@ -33,30 +33,32 @@ func areRepetitions(rows []*list.Customer) bool {
 		}
 	}
 	first := plain(*rows[0])
-	differs := func(c *list.Customer) bool { return !reflect.DeepEqual(plain(*c), first) }
-	return StatusOf(rows[0]) == list.StatusCustomer && !slices.ContainsFunc(rows[1:], differs)
+	differs := func(c *customerfile.Customer) bool { return !reflect.DeepEqual(plain(*c), first) }
+	return StatusOf(rows[0]) == customerfile.StatusCustomer && !slices.ContainsFunc(rows[1:], differs)
 }
 
-// StatusOf returns one of list.Statuses.
-func StatusOf(c *list.Customer) string { return cmp.Or(c.History.Status, list.StatusCustomer) }
+// StatusOf returns one of customerfile.Statuses.
+func StatusOf(c *customerfile.Customer) string {
+	return cmp.Or(c.History.Status, customerfile.StatusCustomer)
+}
 
 // splitFraud returns the rows of a reference as one group or, if a customer is connected with a fraud, as the customer's and then the
 // fraud's. They may be its victim, and must stay screened. They get the pictures of an open account with a fraud only if they have no
 // others, because those may show an impostor, but a customer without a face could be taken over.
-func splitFraud(rows []*list.Customer) [][]*list.Customer {
-	var own, frauds []*list.Customer
-	hasPictures := slices.ContainsFunc(rows, func(r *list.Customer) bool {
-		return StatusOf(r) == list.StatusCustomer && r.History.Selfie+r.History.Front+r.History.Back != ""
+func splitFraud(rows []*customerfile.Customer) [][]*customerfile.Customer {
+	var own, frauds []*customerfile.Customer
+	hasPictures := slices.ContainsFunc(rows, func(r *customerfile.Customer) bool {
+		return StatusOf(r) == customerfile.StatusCustomer && r.History.Selfie+r.History.Front+r.History.Back != ""
 	})
 	for _, r := range rows {
-		if StatusOf(r) != list.StatusFraud {
+		if StatusOf(r) != customerfile.StatusFraud {
 			own = append(own, r)
 			continue
 		}
 		frauds = append(frauds, r)
 		if r.History.HasAccount {
 			account, h := *r, r.History
-			account.History = &list.History{Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Risk: h.Risk, PEP: h.PEP}
+			account.History = &customerfile.History{Onboarded: h.Onboarded, LastReview: h.LastReview, Expiry: h.Expiry, Risk: h.Risk, PEP: h.PEP}
 			if !hasPictures {
 				account.History.Front, account.History.Back = h.Front, h.Back
 				account.History.Selfie = h.Selfie
@@ -65,20 +67,20 @@ func splitFraud(rows []*list.Customer) [][]*list.Customer {
 		}
 	}
 
-	if len(frauds) == 0 || !slices.ContainsFunc(own, func(r *list.Customer) bool { return StatusOf(r) == list.StatusCustomer }) {
-		return [][]*list.Customer{rows}
+	if len(frauds) == 0 || !slices.ContainsFunc(own, func(r *customerfile.Customer) bool { return StatusOf(r) == customerfile.StatusCustomer }) {
+		return [][]*customerfile.Customer{rows}
 	}
-	return [][]*list.Customer{own, frauds}
+	return [][]*customerfile.Customer{own, frauds}
 }
 
 // join makes one customer of the rows of a reference, whatever their order. It has the line of the first.
-func join(rows []*list.Customer) (*list.Customer, error) {
+func join(rows []*customerfile.Customer) (*customerfile.Customer, error) {
 	if err := checkOnePerson(rows); err != nil {
 		return nil, err
 	}
 	line := rows[0].Line
 	rows = slices.SortedFunc(slices.Values(rows), byPrecedence)
-	c := &list.Customer{Line: line, Reference: rows[0].Reference, History: joinHistories(rows)}
+	c := &customerfile.Customer{Line: line, Reference: rows[0].Reference, History: joinHistories(rows)}
 	for _, r := range rows {
 		c.Kind, c.EarlierReference = cmp.Or(c.Kind, r.Kind), cmp.Or(c.EarlierReference, r.EarlierReference)
 		c.Names = unite(c.Names, r.Names)
@@ -106,13 +108,13 @@ func unite[T comparable](all, more []T) []T {
 }
 
 // checkOnePerson refuses rows of which any two are about wholly different people.
-func checkOnePerson(rows []*list.Customer) error {
-	var distinct []*list.Customer
-	identities := func(c *list.Customer) []person.Identity {
+func checkOnePerson(rows []*customerfile.Customer) error {
+	var distinct []*customerfile.Customer
+	identities := func(c *customerfile.Customer) []person.Identity {
 		return measurement.IdentitiesOf(match.Query{Names: c.Names, Births: c.Births})
 	}
 	for _, c := range rows {
-		if slices.ContainsFunc(distinct, func(o *list.Customer) bool {
+		if slices.ContainsFunc(distinct, func(o *customerfile.Customer) bool {
 			return o.Kind == c.Kind && slices.Equal(o.Names, c.Names) && slices.Equal(o.Births, c.Births)
 		}) {
 			continue
@@ -131,8 +133,8 @@ func checkOnePerson(rows []*list.Customer) error {
 }
 
 // standingRank is lower for the status that prevails. Among applications, the latest does.
-func standingRank(c *list.Customer) int {
-	if i := slices.Index([]string{list.StatusFraud, list.StatusCustomer, list.StatusFormer}, StatusOf(c)); i >= 0 {
+func standingRank(c *customerfile.Customer) int {
+	if i := slices.Index([]string{customerfile.StatusFraud, customerfile.StatusCustomer, customerfile.StatusFormer}, StatusOf(c)); i >= 0 {
 		return i
 	}
 	return applicationRank
@@ -141,14 +143,14 @@ func standingRank(c *list.Customer) int {
 const applicationRank = 3
 
 // byPrecedence puts first the row whose status prevails, and of those the newest. The text of the rows decides a tie, and never their lines.
-func byPrecedence(a, b *list.Customer) int {
+func byPrecedence(a, b *customerfile.Customer) int {
 	g, h := a.History, b.History
 	order := cmp.Or(cmp.Compare(standingRank(a), standingRank(b)), h.Onboarded.Compare(g.Onboarded), h.Ended.Compare(g.Ended),
 		h.LastReview.Compare(g.LastReview), cmp.Compare(h.Status, g.Status)) // a rejection before an open application
 	if order != 0 {
 		return order
 	}
-	text := func(c list.Customer) string {
+	text := func(c customerfile.Customer) string {
 		h := *c.History
 		c.Line, c.History = 0, nil
 		return fmt.Sprint(c, h)
@@ -157,9 +159,9 @@ func byPrecedence(a, b *list.Customer) int {
 }
 
 // joinHistories is given rows in the order of their precedence.
-func joinHistories(rows []*list.Customer) *list.History {
+func joinHistories(rows []*customerfile.Customer) *customerfile.History {
 	first := rows[0].History
-	h := &list.History{Status: first.Status, Outcome: first.Outcome, Onboarded: first.Onboarded}
+	h := &customerfile.History{Status: first.Status, Outcome: first.Outcome, Onboarded: first.Onboarded}
 	ratings, isOpen := []string{"", "low", "medium", "high"}, false
 	for _, c := range rows {
 		r := c.History
@@ -189,10 +191,10 @@ func joinHistories(rows []*list.Customer) *list.History {
 
 // picturedRow returns the row whose pictures stand for the person, or nil. A fraud has only its own, because the other rows may show
 // the victim. A customer has none of an application that was not approved, which somebody else may have made.
-func picturedRow(rows []*list.Customer) (found *list.History) {
-	isFraud, isApplication := StatusOf(rows[0]) == list.StatusFraud, standingRank(rows[0]) == applicationRank
+func picturedRow(rows []*customerfile.Customer) (found *customerfile.History) {
+	isFraud, isApplication := StatusOf(rows[0]) == customerfile.StatusFraud, standingRank(rows[0]) == applicationRank
 	for _, c := range rows {
-		if isFraud != (StatusOf(c) == list.StatusFraud) || isApplication != (standingRank(c) == applicationRank) {
+		if isFraud != (StatusOf(c) == customerfile.StatusFraud) || isApplication != (standingRank(c) == applicationRank) {
 			break
 		}
 		switch h := c.History; {

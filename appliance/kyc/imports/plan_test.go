@@ -10,14 +10,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 )
 
 func planOf(t *testing.T, rows ...string) *Plan {
 	t.Helper()
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	content := []byte("reference,name,dob,outcome,onboarded,closed,risk,selfie\n" + strings.Join(rows, "\n") + "\n")
-	file, err := list.ReadCustomers(t.Context(), "c.csv", content, list.CustomerOptions{History: true}, now)
+	file, err := customerfile.Read(t.Context(), "c.csv", content, customerfile.Options{History: true}, now)
 	require.NoError(t, err, "reading %q", rows)
 	read := func(path string) ([]byte, error) {
 		if path == "missing" {
@@ -92,9 +92,9 @@ func TestRowsOfPlainCustomersAreThoseOfTheEarlierRelease(t *testing.T) {
 
 func TestOpenAccountWithAFraudKeepsItsFace(t *testing.T) {
 	now, content := time.Unix(2e9, 0), []byte("reference,name,status,fraud,selfie\n1,Anna Berg,active,yes,a\n")
-	file, err := list.ReadCustomers(t.Context(), "c.csv", content, list.CustomerOptions{History: true}, now)
+	file, err := customerfile.Read(t.Context(), "c.csv", content, customerfile.Options{History: true}, now)
 	require.NoError(t, err, "reading the file")
-	groups := splitFraud([]*list.Customer{&file.Customers[0]})
+	groups := splitFraud([]*customerfile.Customer{&file.Customers[0]})
 	require.Len(t, groups, 2, "the customer and the fraud")
-	assert.Equal(t, list.History{Selfie: "a"}, *groups[0][0].History, "the customer's history")
+	assert.Equal(t, customerfile.History{Selfie: "a"}, *groups[0][0].History, "the customer's history")
 }

@@ -10,8 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/state"
 )
 
@@ -21,7 +22,7 @@ const MaxRow = 256 << 10
 // row is a customer as a node gets them. Its encoding is a leaf of the import's digest.
 type row struct {
 	Reference     string            `json:"reference"`
-	Kind          list.Kind         `json:"type,omitempty"`
+	Kind          party.Kind        `json:"type,omitempty"`
 	Names         []string          `json:"names"`
 	Births        []string          `json:"births,omitempty"`
 	Nationalities []string          `json:"nationalities,omitempty"`
@@ -41,7 +42,7 @@ type row struct {
 	PEP              bool      `json:"pep,omitempty"`
 }
 
-func encodeRow(c *list.Customer, pictures map[string][]byte) ([]byte, error) {
+func encodeRow(c *customerfile.Customer, pictures map[string][]byte) ([]byte, error) {
 	h := c.History
 	r := row{
 		Reference:        c.Reference,
@@ -60,7 +61,7 @@ func encodeRow(c *list.Customer, pictures map[string][]byte) ([]byte, error) {
 		Perpetrator:      h.Perpetrator,
 		PEP:              h.PEP,
 	}
-	if h.Status != list.StatusCustomer {
+	if h.Status != customerfile.StatusCustomer {
 		r.Status = h.Status
 	}
 	for _, d := range c.Births {
@@ -81,7 +82,7 @@ func digestsOf(pictures map[string][]byte) map[string]string {
 }
 
 // decodeRow reads a row from a client, which need not have been Plan.
-func decodeRow(encoded []byte, now time.Time) (*row, *list.Customer, error) {
+func decodeRow(encoded []byte, now time.Time) (*row, *customerfile.Customer, error) {
 	r, in := &row{}, json.NewDecoder(bytes.NewReader(encoded))
 	in.DisallowUnknownFields()
 	if in.Decode(r) != nil || in.More() { // the error may quote personal data
@@ -91,18 +92,25 @@ func decodeRow(encoded []byte, now time.Time) (*row, *list.Customer, error) {
 	return r, c, cmp.Or(err, r.check(now))
 }
 
-func (r *row) customer() (*list.Customer, error) {
-	c := &list.Customer{Reference: r.Reference, Kind: r.Kind, Names: r.Names, Nationalities: r.Nationalities, Documents: r.Documents, Parties: r.Parties}
+func (r *row) customer() (*customerfile.Customer, error) {
+	c := &customerfile.Customer{
+		Reference:     r.Reference,
+		Kind:          r.Kind,
+		Names:         r.Names,
+		Nationalities: r.Nationalities,
+		Documents:     r.Documents,
+		Parties:       r.Parties,
+	}
 	c.EarlierReference = r.EarlierReference
 	for _, text := range r.Births {
-		d, ok := list.ParseDate(text)
+		d, ok := party.ParseDate(text)
 		if !ok {
 			return nil, errors.New("a date of birth must be YYYY-MM-DD, YYYY-MM or YYYY")
 		}
 		c.Births = append(c.Births, d)
 	}
 	for _, cell := range r.Ignored {
-		c.Unread = append(c.Unread, list.Cell{Header: cell[0], Text: cell[1]})
+		c.Unread = append(c.Unread, customerfile.Cell{Header: cell[0], Text: cell[1]})
 	}
 	return c, c.Check()
 }
@@ -137,7 +145,7 @@ func (r *row) check(now time.Time) error {
 		return errors.New("a customer's relationship has no end")
 	case r.Perpetrator && r.Status != state.ImportedFraud:
 		return errors.New("only a row with the status fraud can be a perpetrator's")
-	case r.Kind == list.Organisation && len(r.Pictures) > 0:
+	case r.Kind == party.Organisation && len(r.Pictures) > 0:
 		return errors.New("an organisation has no face: remove its pictures")
 	}
 	for slot := range r.Pictures {

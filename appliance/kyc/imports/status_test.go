@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/imports"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -47,7 +47,7 @@ func (b bank) keepForFiveYears() {
 }
 
 func (b bank) former(reference string, p banktest.Person, monthsAgo int) banktest.Row {
-	row := p.Row(reference, p.Selfie()).As(list.StatusFormer)
+	row := p.Row(reference, p.Selfie()).As(customerfile.StatusFormer)
 	row.Ended = b.Cluster.Now().AddDate(0, -monthsAgo, 0).Truncate(day)
 	return row
 }
@@ -56,15 +56,15 @@ func TestOnlyACustomerIsActive(t *testing.T) {
 	b := newBank(t)
 	b.AllowImportedFaces()
 	for status, want := range map[string][2]string{
-		list.StatusCustomer:  {customers.Monitored, state.RelationshipActive},
-		list.StatusFormer:    {customers.Former, state.RelationshipEnded},
-		list.StatusApplicant: {customers.Unverified, ""},
-		list.StatusRejected:  {customers.Rejected, ""},
-		list.StatusFraud:     {customers.Rejected, ""},
+		customerfile.StatusCustomer:  {customers.Monitored, state.RelationshipActive},
+		customerfile.StatusFormer:    {customers.Former, state.RelationshipEnded},
+		customerfile.StatusApplicant: {customers.Unverified, ""},
+		customerfile.StatusRejected:  {customers.Rejected, ""},
+		customerfile.StatusFraud:     {customers.Rejected, ""},
 	} {
 		p := banktest.Person{Face: status, GivenNames: "ONE", Surname: "SPECIMEN", Birth: "1980-01-02"}
 		got := b.importOne(p.Row(status, p.Selfie()).As(status))
-		r, isCustomer := b.record(*got.Subject), status == list.StatusCustomer
+		r, isCustomer := b.record(*got.Subject), status == customerfile.StatusCustomer
 		assert.Equal(t, want, [2]string{r.Status, b.subject(*got.Subject).Relationship}, "the status and the relationship of the %s", status)
 		assert.Equal(t, "One Specimen", r.Name, "the name of the %s", status)
 		assert.Equal(t, isCustomer, !r.NextReview.IsZero(), "whether the %s is reviewed", status)
@@ -74,10 +74,10 @@ func TestOnlyACustomerIsActive(t *testing.T) {
 
 func TestApplicantOwnsNothing(t *testing.T) {
 	b := newBank(t)
-	b.importOne(emeka.Row("K-1", emeka.Passport(), rafael.Selfie()).As(list.StatusRejected))
+	b.importOne(emeka.Row("K-1", emeka.Passport(), rafael.Selfie()).As(customerfile.StatusRejected))
 	assert.Equal(t, state.Approved, b.Verify("K-1", emeka.Passport(), emeka.Selfie()).State, "the holder of a rejected application's passport")
 
-	first := b.importOne(ingrid.Row("K-2", ingrid.Selfie()).As(list.StatusApplicant))
+	first := b.importOne(ingrid.Row("K-2", ingrid.Selfie()).As(customerfile.StatusApplicant))
 	later := b.importOne(ingrid.Row("K-2", ingrid.Selfie()))
 	assert.Equal(t, first.Subject, later.Subject, "the subject of an applicant who has become a customer")
 	assert.Equal(t, customers.Monitored, b.record(*later.Subject).Status, "their status")
@@ -110,7 +110,7 @@ func TestFraudHoldsWhoeverSharesIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBank(t)
-			b.importOne(emeka.Row("K-1", c.pictures...).As(list.StatusFraud))
+			b.importOne(emeka.Row("K-1", c.pictures...).As(customerfile.StatusFraud))
 			assert.Equal(t, c.want, b.Verify(c.under, c.comes.Passport(), c.comes.Selfie()).State, "the decision")
 		})
 	}
@@ -118,12 +118,12 @@ func TestFraudHoldsWhoeverSharesIt(t *testing.T) {
 
 func TestFraudTakesTwoPeople(t *testing.T) {
 	b := newBank(t)
-	plan := b.Plan(emeka.Row("K-1").As(list.StatusFraud))
+	plan := b.Plan(emeka.Row("K-1").As(customerfile.StatusFraud))
 	m, err := b.CustomerImports.Change(t.Context(), b.Officer, api.CustomerImportChange{Step: state.StepPropose, Files: &plan.Files}, nil)
 	require.NoError(t, err, "proposing the import")
 	assert.Equal(t, state.ImportProposed, m.State, "an import with fraud and no pictures")
 
-	plan = b.Plan(emeka.Row("K-1").As(list.StatusFraud))
+	plan = b.Plan(emeka.Row("K-1").As(customerfile.StatusFraud))
 	plan.Files.Fraud = 0
 	_, err = b.SendRow(plan, b.ApproveImport(plan), 0)
 	assert.Error(t, err, "a row with fraud in an import that has announced none")
@@ -133,7 +133,7 @@ func TestOnlyAPerpetratorIsConfirmed(t *testing.T) {
 	b := newBank(t)
 	customer := b.Onboard("K-9", rafael)
 	row := emeka.Row("K-1", emeka.Passport(), rafael.Selfie())
-	_, got := b.Import(row.As(list.StatusFraud))
+	_, got := b.Import(row.As(customerfile.StatusFraud))
 	findings := func() (confirmed []bool) {
 		for _, f := range b.record(*got[0].Subject).Standing.Findings {
 			confirmed = append(confirmed, f.Confirmed)
@@ -170,7 +170,7 @@ func TestUndoEndsFraud(t *testing.T) {
 
 func TestRepeatedFileKeepsADismissal(t *testing.T) {
 	b := newBank(t)
-	row := emeka.Row("K-1").As(list.StatusFraud)
+	row := emeka.Row("K-1").As(customerfile.StatusFraud)
 	got := b.importOne(row)
 	_, err := b.Reviews.DismissFinding(t.Context(), b.Officer, b.sessionOf(got).Id, "the victim", nil)
 	require.NoError(t, err, "dismissing the finding")
@@ -180,7 +180,7 @@ func TestRepeatedFileKeepsADismissal(t *testing.T) {
 
 func TestStaffDecideAnOpenFraud(t *testing.T) {
 	b := newBank(t)
-	got := b.importOne(emeka.Row("K-1", emeka.Selfie()).As(list.StatusFraud))
+	got := b.importOne(emeka.Row("K-1", emeka.Selfie()).As(customerfile.StatusFraud))
 	application := b.sessionOf(got)
 	b.Reopen(application)
 	b.Approve(b.Officer, application, "confirmed")
@@ -223,7 +223,7 @@ func TestUndoReturnsTheRelationship(t *testing.T) {
 	b := newBank(t)
 	b.AllowImportedFaces()
 	got := b.importOne(emeka.Row("K-1", emeka.Selfie()))
-	of, _ := b.Import(emeka.Row("K-1").As(list.StatusFormer))
+	of, _ := b.Import(emeka.Row("K-1").As(customerfile.StatusFormer))
 	require.False(t, b.passes("K-1", emeka), "whether a former customer re-authenticates")
 	b.UndoImport(of)
 	assert.Equal(t, state.RelationshipActive, b.subject(*got.Subject).Relationship, "the relationship after the undo")
@@ -233,8 +233,8 @@ func TestUndoReturnsTheRelationship(t *testing.T) {
 func TestStatusesWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
 	b := bank{banktest.NewAt(t, 7), t}
-	assert.Equal(t, imports.Skipped, b.importOne(emeka.Row("K-1").As(list.StatusApplicant)).Result, "an applicant before the finalisation")
-	plan := b.Plan(emeka.Row("K-1").As(list.StatusFraud))
+	assert.Equal(t, imports.Skipped, b.importOne(emeka.Row("K-1").As(customerfile.StatusApplicant)).Result, "an applicant before the finalisation")
+	plan := b.Plan(emeka.Row("K-1").As(customerfile.StatusFraud))
 	_, err := b.CustomerImports.Change(t.Context(), b.Officer, api.CustomerImportChange{Step: state.StepPropose, Files: &plan.Files}, nil)
 	assert.ErrorContains(t, err, "finalised", "proposing a file with fraud")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	entry "gatehouse/appliance/kyc/screening/list"
@@ -88,7 +89,7 @@ func OtherHolderQueries(d *document.Document) (all []match.Query) {
 }
 
 func appendBirth(all []entry.Date, iso string) []entry.Date {
-	if b, ok := entry.ParseDate(iso); ok && !slices.Contains(all, b) {
+	if b, ok := party.ParseDate(iso); ok && !slices.Contains(all, b) {
 		return append(all, b)
 	}
 	return all

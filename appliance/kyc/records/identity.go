@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
@@ -27,7 +28,7 @@ type Identity struct {
 // Query returns the screening query for the identity.
 func (i Identity) Query() match.Query {
 	q := match.Query{Kind: list.Person, Names: []string{i.Name}, Documents: []string{i.Number}}
-	if birth, ok := list.ParseDate(i.Birth); ok {
+	if birth, ok := party.ParseDate(i.Birth); ok {
 		q.Births = []list.Date{birth}
 	}
 	return q

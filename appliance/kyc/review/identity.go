@@ -11,9 +11,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -132,7 +132,7 @@ func checkIdentity(i records.Identity, now time.Time) (records.Identity, error) 
 			maxName).WithField("name")
 	}
 	// Dates in ISO form sort as text.
-	if birth, ok := list.ParseDate(i.Birth); !ok || birth.Year < firstBirthYear || i.Birth > now.UTC().Format(time.DateOnly) {
+	if birth, ok := party.ParseDate(i.Birth); !ok || birth.Year < firstBirthYear || i.Birth > now.UTC().Format(time.DateOnly) {
 		return i, problem.New(problem.BadValue, "the date of birth must be from %d to today, like 1974-08-12; for a partial date, 1974-08 or 1974",
 			firstBirthYear).WithField("birth_date")
 	}

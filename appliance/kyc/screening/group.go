@@ -15,16 +15,16 @@ import (
 // separate groups, because one judgement covers a whole group: a hit joins a group only if it is the same
 // party as one member and contradicts none. The result does not depend on the order of the hits.
 func GroupHits(hits []Hit) {
-	parties := make([]party, len(hits))
+	parties := make([]hitParty, len(hits))
 	for i := range hits {
 		parties[i] = newParty(&hits[i])
 	}
-	slices.SortFunc(parties, func(a, b party) int { return strings.Compare(a.key, b.key) })
-	var groups [][]party
+	slices.SortFunc(parties, func(a, b hitParty) int { return strings.Compare(a.key, b.key) })
+	var groups [][]hitParty
 	for _, p := range parties {
-		joined := []party{p}
-		groups = slices.DeleteFunc(groups, func(g []party) bool {
-			joins := anyPair(joined, g, party.isSame) && !anyPair(joined, g, party.contradicts)
+		joined := []hitParty{p}
+		groups = slices.DeleteFunc(groups, func(g []hitParty) bool {
+			joins := anyPair(joined, g, hitParty.isSame) && !anyPair(joined, g, hitParty.contradicts)
 			if joins {
 				joined = append(joined, g...)
 			}
@@ -58,8 +58,8 @@ func (r *Result) Groups() (groups [][]Hit) {
 	return groups
 }
 
-// party holds what a hit says about the listed party, in comparable form.
-type party struct {
+// hitParty holds what a hit says about the listed party, in comparable form.
+type hitParty struct {
 	hit     *Hit
 	key     string   // identifies the entry and its content
 	names   []string // folded, with sorted words; the primary name comes first
@@ -67,8 +67,8 @@ type party struct {
 	numbers []string
 }
 
-func newParty(h *Hit) party {
-	p := party{hit: h, key: fmt.Sprintf("%q %q %s", h.List, h.Entry, h.Sum)}
+func newParty(h *Hit) hitParty {
+	p := hitParty{hit: h, key: fmt.Sprintf("%q %q %s", h.List, h.Entry, h.Sum)}
 	for _, name := range h.Names {
 		p.names = append(p.names, strings.Join(slices.Sorted(strings.FieldsSeq(foldWords(name))), " "))
 	}
@@ -99,7 +99,7 @@ const (
 )
 
 // isSame reports whether there is enough evidence that two entries mean one party.
-func (p party) isSame(o party) bool {
+func (p hitParty) isSame(o hitParty) bool {
 	if len(p.names) == 0 || len(o.names) == 0 {
 		return false
 	}
@@ -126,7 +126,7 @@ func (p party) isSame(o party) bool {
 }
 
 // contradicts reports whether two entries differ in a fact that both have.
-func (p party) contradicts(o party) bool {
+func (p hitParty) contradicts(o hitParty) bool {
 	a, b := p.hit.Nationalities, o.hit.Nationalities
 	return p.hit.Kind != o.hit.Kind ||
 		len(p.births) > 0 && len(o.births) > 0 && !anyPair(p.births, o.births, mayBeSameBirth) ||

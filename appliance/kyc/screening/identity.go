@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/keys"
@@ -82,7 +83,7 @@ func OpenIdentities(u *keys.Subject, session string, sealed []byte) ([]match.Que
 			q.Kind = *one.Kind
 		}
 		for _, b := range one.Births {
-			if d, ok := list.ParseDate(b); ok {
+			if d, ok := party.ParseDate(b); ok {
 				q.Births = append(q.Births, d)
 			}
 		}

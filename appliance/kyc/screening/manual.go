@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/audit"
@@ -56,7 +57,7 @@ func (q *NameRequest) query() (match.Query, error) {
 		return out, problem.New(problem.BadValue, "threshold must be a score from %g to 1, such as 0.8", MinThreshold).WithField("threshold")
 	}
 	if q.Birth != "" {
-		b, ok := list.ParseDate(q.Birth)
+		b, ok := party.ParseDate(q.Birth)
 		if !ok {
 			return out, problem.New(problem.BadValue, "birth_date must be a date like 1974-08-12, 1974-08 or 1974").WithField("birth_date")
 		}

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -49,8 +50,8 @@ func FileNames(v *command.ListVersion) []string {
 }
 
 // ParseColumns parses the parameter columns of an upload, which maps headers to some of fields.
-func ParseColumns(query string, fields []string) ([]list.Column, error) {
-	all, err := list.ParseColumns(query, fields)
+func ParseColumns(query string, fields []string) ([]table.Column, error) {
+	all, err := table.ParseColumns(query, fields)
 	if err != nil {
 		return nil, problem.New(problem.BadValue, "%v", err).WithField("columns")
 	}
@@ -127,18 +128,18 @@ func readMapping(ctx context.Context, files []list.File) (_ *list.Mapping, ignor
 	return &m.Mapping, m.Ignored, nil
 }
 
-// FileProblem converts a *list.Error to a problem of the given kind, which lists the bad rows. It returns other errors
+// FileProblem converts a *table.Error to a problem of the given kind, which lists the bad rows. It returns other errors
 // unchanged.
 func FileProblem(err error, k problem.Kind, advice string) error {
-	var wrong *list.Error
+	var wrong *table.Error
 	if !errors.As(err, &wrong) {
 		return err
 	}
 	p := problem.New(k, "%v", wrong).WithField("file").WithAdvice(advice).WithCause(err)
-	if errors.As(err, new(*list.ColumnsError)) {
+	if errors.As(err, new(*table.ColumnsError)) {
 		p.Next = "say what the columns hold, as in columns=cust_name=name or --column cust_name=name; if these are not headers, put a row above them"
 	}
-	if bad := (*list.BadRows)(nil); errors.As(err, &bad) {
+	if bad := (*table.BadRows)(nil); errors.As(err, &bad) {
 		size := 0
 		for _, row := range bad.First {
 			m := strictyaml.Mistake{Line: row.Line, Text: row.Err.Error()}

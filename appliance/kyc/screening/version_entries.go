@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -116,7 +117,7 @@ func (s *Service) ChangeEntry(ctx context.Context, c access.Caller, name string,
 		return nil, err
 	}
 	l, err = u.Import(ctx, name, nil, idem)
-	if bad := (*list.BadRows)(nil); errors.As(err, &bad) { // the caller has never seen the file's lines
+	if bad := (*table.BadRows)(nil); errors.As(err, &bad) { // the caller has never seen the file's lines
 		var texts []string
 		for _, row := range bad.First[:min(len(bad.First), len(list.EntryFields()))] {
 			texts = append(texts, row.Err.Error())

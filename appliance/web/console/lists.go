@@ -15,9 +15,11 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/walk"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -160,7 +162,7 @@ func (v *requestContext) importList() error {
 		return err
 	}
 	l, err := d.Import(v.ctx(), said["list"], nil, idem)
-	if mapped, _ := list.ParseColumns(said["columns"], list.OwnFields()); needsColumns(err, mapped) { // MapColumns has checked them
+	if mapped, _ := table.ParseColumns(said["columns"], list.OwnFields()); needsColumns(err, mapped) { // MapColumns has checked them
 		p := &ui.Columns{Action: "/console/lists", Kept: []ui.Pair{{Name: "list", Value: said["list"]}}, Submit: "Import and preview"}
 		return v.askForColumns(p, list.OwnFields(), mapped, d.Carry, err)
 	}
@@ -225,7 +227,7 @@ func (v *requestContext) screenName() error {
 	ask.Name, ask.Born = v.r.PostForm.Get("name"), strings.TrimSpace(v.r.PostForm.Get("born"))
 	ask.Document, ask.Threshold = strings.TrimSpace(v.r.PostForm.Get("document")), strings.TrimSpace(v.r.PostForm.Get("threshold"))
 	q := screening.NameRequest{Name: ask.Name, Birth: ask.Born}
-	if born, ok := list.ParseTypedDate(ask.Born); ok {
+	if born, ok := party.ParseTypedDate(ask.Born); ok {
 		q.Birth = born.String()
 	}
 	if ask.Document != "" {

@@ -11,9 +11,10 @@ import (
 	"strconv"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/ui"
 )
 
@@ -36,16 +37,16 @@ func fieldLabel(field string) string {
 
 // needsColumns reports whether a refused upload leads to the page that maps columns. Bad rows lead back to it, because
 // the mapping may be their cause, and otherwise serves for the corrected file.
-func needsColumns(refusal error, mapped []list.Column) bool {
-	return errors.As(refusal, new(*list.ColumnsError)) || len(mapped) > 0 && errors.As(refusal, new(*list.BadRows))
+func needsColumns(refusal error, mapped []table.Column) bool {
+	return errors.As(refusal, new(*table.ColumnsError)) || (len(mapped) > 0 && errors.As(refusal, new(*table.BadRows)))
 }
 
 // askForColumns shows the page that maps the columns of a refused upload to fields.
-func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []list.Column, carry func(context.Context) (string, error),
+func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []table.Column, carry func(context.Context) (string, error),
 	refusal error) (err error) {
 	p.Form, p.BadRows = newForm(), takeBadRows(refusal)
 	columns := mapped
-	var unknown *list.ColumnsError
+	var unknown *table.ColumnsError
 	if errors.As(refusal, &unknown) {
 		columns = unknown.Columns
 		if p.Carried, err = carry(v.ctx()); err != nil {
@@ -72,7 +73,7 @@ func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []
 // takeBadRows returns the bad rows of a refused file for a table, and removes them from the refusal's text.
 func takeBadRows(refusal error) *ui.BadRows {
 	var p *problem.Problem
-	var bad *list.BadRows
+	var bad *table.BadRows
 	if !errors.As(refusal, &p) || !errors.As(refusal, &bad) || bad.Count == 1 {
 		return nil
 	}
@@ -105,7 +106,7 @@ func (v *requestContext) screenFile() error {
 		if o.Semicolon {
 			p.Kept = append(p.Kept, ui.Pair{Name: "separator", Value: "semicolon"})
 		}
-		return v.askForColumns(p, list.CustomerFields(), o.Mapping.Columns, run.Carry, err)
+		return v.askForColumns(p, customerfile.Fields(), o.Mapping.Columns, run.Carry, err)
 	case err == nil && run.Rows() > maxSummarised:
 		err = v.SendScreening(v.w, v.r, v.who, run)
 	case err == nil:

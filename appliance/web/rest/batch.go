@@ -18,10 +18,10 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports/batch"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 )
 
 // stallTimeout is how long a client may leave one part of a long response unread.
@@ -105,7 +105,7 @@ func (s *Server) ReceiveCustomers(w http.ResponseWriter, r *http.Request, c acce
 		return nil, o, problem.New(problem.BadValue, "separator must be comma or semicolon").WithField("separator")
 	}
 	o.Monitor, o.Semicolon = said["monitor"] == "true", said["separator"] == "semicolon"
-	o.Mapping.Columns, err = screening.ParseColumns(said["columns"], list.CustomerFields())
+	o.Mapping.Columns, err = screening.ParseColumns(said["columns"], customerfile.Fields())
 	return run, o, err
 }
 

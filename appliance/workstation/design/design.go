@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
@@ -33,7 +33,7 @@ const (
 // Config is what Learn needs.
 type Config struct {
 	Engine *engine.Engine
-	File   *list.CustomerFile // read with History and Pilot
+	File   *customerfile.File // read with History and Pilot
 	Read   func(path string) ([]byte, error)
 	About  layout.About
 	Now    func() time.Time
@@ -169,7 +169,7 @@ func (r *Report) study(ctx context.Context, c Config) error {
 }
 
 // studyRow returns the page of a row that shows its values, or why none serves.
-func (c Config) studyRow(ctx context.Context, row list.Customer) (_ *Picture, why string, err error) {
+func (c Config) studyRow(ctx context.Context, row customerfile.Customer) (_ *Picture, why string, err error) {
 	known := knownOf(row)
 	switch {
 	case row.History.Front == "":
@@ -204,7 +204,7 @@ func (c Config) studyRow(ctx context.Context, row list.Customer) (_ *Picture, wh
 	return nil, why, nil
 }
 
-func knownOf(row list.Customer) layout.Known {
+func knownOf(row customerfile.Customer) layout.Known {
 	k := layout.Known{Name: row.Names[0], Surname: row.Surname, Numbers: row.Documents}
 	if len(row.Births) == 1 && row.Births[0].Day > 0 {
 		k.Birth = row.Births[0].String()

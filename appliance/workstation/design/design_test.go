@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
@@ -45,7 +45,7 @@ func (b *bank) add(t *testing.T, card specimen.Card, seed uint64) string {
 func (b *bank) learn(t *testing.T) (*Report, error) {
 	t.Helper()
 	text := "document_front,surname,given_name,birth_date,document_number\n" + strings.Join(b.rows, "\n")
-	file, err := list.ReadCustomers(t.Context(), "known.csv", []byte(text), list.CustomerOptions{History: true, Pilot: true}, now())
+	file, err := customerfile.Read(t.Context(), "known.csv", []byte(text), customerfile.Options{History: true, Pilot: true}, now())
 	require.NoError(t, err)
 	read := func(path string) ([]byte, error) {
 		if b.pictures[path] == nil {

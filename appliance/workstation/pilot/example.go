@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/usertext"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -93,7 +93,7 @@ func (e Example) draw(i int) (cells []string, pictures [3]*picture.Picture, err 
 		return nil, pictures, err
 	}
 	pictures = [3]*picture.Picture{d.Image, nil, e.Selfie}
-	name, outcome := d.Fields.GivenNames+" "+d.Fields.Surname, list.Approved
+	name, outcome := d.Fields.GivenNames+" "+d.Fields.Surname, customerfile.Approved
 	switch i {
 	case withCard:
 		pictures[0], pictures[1] = d.Sides()
@@ -102,7 +102,7 @@ func (e Example) draw(i int) (cells []string, pictures [3]*picture.Picture, err 
 	case withPoorSelfie:
 		pictures[2] = e.Selfie.FitWithin(60).Resize(e.Selfie.Width, e.Selfie.Height)
 	case refusedByBank:
-		outcome = list.Rejected
+		outcome = customerfile.Rejected
 	case onlyPhotograph:
 		pictures[0] = nil
 	case onlyScan:

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
 )
@@ -25,12 +25,12 @@ func TestTheExampleIsJudgedWithTheRealModels(t *testing.T) {
 	c.Read = func(path string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, path)) }
 	content, err := c.Read(ExampleFile)
 	require.NoError(t, err)
-	file, err := list.ReadCustomers(t.Context(), ExampleFile, content, list.CustomerOptions{History: true, Unique: true}, today())
+	file, err := customerfile.Read(t.Context(), ExampleFile, content, customerfile.Options{History: true, Unique: true}, today())
 	require.NoError(t, err)
 	require.Len(t, file.Customers, exampleRows)
 	require.Less(t, file.Customers[0].History.Expiry, today(), "the first passport must have expired since")
 
-	file.Customers = []list.Customer{file.Customers[0], file.Customers[expiredThen]}
+	file.Customers = []customerfile.Customer{file.Customers[0], file.Customers[expiredThen]}
 	c.Input, err = FromFile(file, today())
 	require.NoError(t, err)
 	c.Verifier = measurement.New(c.Engine, nil, today).WithSpecimenWaiver()

@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"gatehouse/appliance/base/usertext"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 )
 
 const (
@@ -48,9 +48,9 @@ func isLargeEnough(rows []*row) bool {
 // withoutStragglers leaves out a few rows that the bank neither approved nor rejected, if there are enough of both. On the page to
 // pass on, the total would give their results away, so that one of the two questions would have to go instead.
 func withoutStragglers(rows []*row) []*row {
-	isDecided := func(r *row) bool { return r.banksOutcome() == list.Approved || r.isRejected() }
+	isDecided := func(r *row) bool { return r.banksOutcome() == customerfile.Approved || r.isRejected() }
 	all := judged(rows)
-	if !isLargeEnough(withOutcome(all, list.Approved)) || !isLargeEnough(withOutcome(all, list.Rejected)) ||
+	if !isLargeEnough(withOutcome(all, customerfile.Approved)) || !isLargeEnough(withOutcome(all, customerfile.Rejected)) ||
 		isLargeEnough(filter(all, func(r *row) bool { return !isDecided(r) })) {
 		return rows
 	}

@@ -7,8 +7,10 @@ import (
 	"strconv"
 	"time"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/folder"
 )
 
@@ -24,7 +26,7 @@ const (
 // Input holds the onboardings of one run.
 type Input struct {
 	rows    []row
-	groupBy []list.Column
+	groupBy []table.Column
 }
 
 // row is an onboarding, with what the pilot has found out about it.
@@ -32,7 +34,7 @@ type row struct {
 	line      int
 	reference string
 	expected  measurement.ExpectedIdentity
-	past      *list.History
+	past      *customerfile.History
 	// skipped is the cause for which the row is not judged. detail may quote it, and so must stay off the page.
 	skipped, detail string
 
@@ -43,9 +45,9 @@ type row struct {
 
 // FromFile returns the rows of a file that was read with a History. Like the caller of a node, the
 // pilot expects the file's name and date of birth on the document.
-func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
-	if !slices.ContainsFunc(f.Columns, func(c list.Column) bool { return c.Field == "document_front" }) {
-		return nil, &list.ColumnsError{Err: errors.New("no header is known to mean document_front"), Columns: f.Columns}
+func FromFile(f *customerfile.File, now time.Time) (*Input, error) {
+	if !slices.ContainsFunc(f.Columns, func(c table.Column) bool { return c.Field == "document_front" }) {
+		return nil, &table.ColumnsError{Err: errors.New("no header is known to mean document_front"), Columns: f.Columns}
 	}
 	in := &Input{rows: make([]row, 0, len(f.Customers)+len(f.Bad)), groupBy: f.Groups}
 	seen := map[[6]string]bool{}
@@ -57,7 +59,7 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 			continue
 		}
 		seen[onboarding] = c.Reference != "" && h.Front != ""
-		if c.Kind != list.Organisation && measurement.CheckExpectedName(c.Names[0]) == nil {
+		if c.Kind != party.Organisation && measurement.CheckExpectedName(c.Names[0]) == nil {
 			r.expected.Name = c.Names[0]
 		}
 		if len(c.Births) == 1 && measurement.CheckExpectedBirth(c.Births[0].String(), now) == nil {
@@ -66,9 +68,9 @@ func FromFile(f *list.CustomerFile, now time.Time) (*Input, error) {
 		in.rows = append(in.rows, r)
 	}
 	for _, b := range f.Bad {
-		r := row{line: b.Line, past: &list.History{Outcome: b.Outcome, Groups: make([]string, len(f.Groups))}, skipped: badRow, detail: b.Problem}
+		r := row{line: b.Line, past: &customerfile.History{Outcome: b.Outcome, Groups: make([]string, len(f.Groups))}, skipped: badRow, detail: b.Problem}
 		if b.Fraud {
-			r.past.Status = list.StatusFraud
+			r.past.Status = customerfile.StatusFraud
 		}
 		if len(b.References) == 1 {
 			r.reference = b.References[0]
@@ -87,7 +89,7 @@ func FromFolder(dir string) (*Input, error) {
 	}
 	in := &Input{}
 	for i, p := range people {
-		r := row{line: i + 1, reference: p.Reference, past: &list.History{Front: p.Front, Back: p.Back, Selfie: p.Selfie}}
+		r := row{line: i + 1, reference: p.Reference, past: &customerfile.History{Front: p.Front, Back: p.Back, Selfie: p.Selfie}}
 		if errors.Is(p.Err, folder.ErrUnclear) {
 			r.skipped, r.detail = unclearFiles, p.Err.Error()
 		} else if p.Err != nil {

@@ -9,21 +9,23 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
 )
 
-// askedAgain is the outcome of a retake. The others are those of a list.History.
+// askedAgain is the outcome of a retake. The others are those of a customerfile.History.
 const askedAgain = "asked again"
 
 // noSingleDocument is the cause for which a row is not judged if its file has many pages.
 const noSingleDocument = "its pages hold no identity document, or several"
 
-func outcomes() []string { return []string{list.Approved, askedAgain, list.Review, list.Rejected} }
+func outcomes() []string {
+	return []string{customerfile.Approved, askedAgain, customerfile.Review, customerfile.Rejected}
+}
 
 // verdict is what the report needs of a verification.
 type verdict struct {
@@ -150,7 +152,7 @@ func newVerdict(r *measurement.Result, day time.Time) verdict {
 		v.IsRead = true
 		v.Sex = map[string]string{"F": "female", "M": "male"}[holder.Sex]
 	}
-	v.OnlyFace = v.Outcome == list.Review
+	v.OnlyFace = v.Outcome == customerfile.Review
 	for _, reason := range r.Reasons {
 		v.OnlyFace = v.OnlyFace && reason.Signal == ruleset.Match
 		if !slices.Contains(v.Reasons, reason.Code) {
@@ -170,13 +172,13 @@ func newVerdict(r *measurement.Result, day time.Time) verdict {
 func outcomeOf(r *measurement.Result) string {
 	switch {
 	case r.Decision == ruleset.Accepted:
-		return list.Approved
+		return customerfile.Approved
 	case r.Decision == ruleset.Rejected:
-		return list.Rejected
+		return customerfile.Rejected
 	case standing.AsksForRetake(r):
 		return askedAgain
 	}
-	return list.Review
+	return customerfile.Review
 }
 
 // ageBand returns names that sort by age.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strconv"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/evaluation"
 	"gatehouse/engine/calibrate"
 )
@@ -90,7 +90,7 @@ func (p *pilot) thresholdTable(rows []*row) evaluation.Table {
 		misses := count(mated, func(r *row) bool { return *r.Similarity < at })
 		change := func(rows []*row) int {
 			return count(rows, func(r *row) bool { return r.OnlyFace && r.isBetween(at, inUse) }) -
-				count(rows, func(r *row) bool { return r.Outcome == list.Approved && r.isBetween(inUse, at) })
+				count(rows, func(r *row) bool { return r.Outcome == customerfile.Approved && r.isBetween(inUse, at) })
 		}
 		t.Rows = append(t.Rows, []string{threshold.Name, fmt.Sprintf("%.3f", at), falseMatches, fmt.Sprintf("%d of %d", misses, len(mated)),
 			newShare("", misses, len(mated)).String(), fmt.Sprintf("%+d", change(rejected)), fmt.Sprintf("%+d", change(rows)-change(rejected))})

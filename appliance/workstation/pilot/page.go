@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/usertext"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/evaluation"
 )
 
@@ -172,14 +173,14 @@ func (p *pilot) partToPassOn(all []*row) *part {
 	}
 	byOutcome := newBreakdown(rows, func(r *row) string { return cmp.Or(r.banksOutcome(), noOutcome) }, nil)
 	shown := []breakdown{byOutcome}
-	if byOutcome.has(list.Rejected) {
-		shown = append(shown, newBreakdown(rows, func(r *row) string { return map[bool]string{true: list.StatusFraud}[r.isFraud()] }, shown))
+	if byOutcome.has(customerfile.Rejected) {
+		shown = append(shown, newBreakdown(rows, func(r *row) string { return map[bool]string{true: customerfile.StatusFraud}[r.isFraud()] }, shown))
 	}
 	for _, q := range ask(rows) {
 		switch banks := q.BanksOutcome; {
 		case slices.ContainsFunc(shown, func(b breakdown) bool { return b.has(banks) }):
 			out.Answers = append(out.Answers, newAnswer(banks, withOutcome(kept, banks)))
-		case banks != noOutcome && banks != list.Review:
+		case banks != noOutcome && banks != customerfile.Review:
 			out.Withheld = append(out.Withheld, banks)
 		}
 	}
@@ -244,7 +245,7 @@ func (p *pilot) subjects() []subject {
 		read("issuer", func(r *row) string { return r.Issuer }),
 		read("age", func(r *row) string { return r.Age }),
 	}
-	if !slices.ContainsFunc(p.Input.groupBy, func(c list.Column) bool { return sexHeader.MatchString(c.Header) }) {
+	if !slices.ContainsFunc(p.Input.groupBy, func(c table.Column) bool { return sexHeader.MatchString(c.Header) }) {
 		all = append(all, read("sex", func(r *row) string { return r.Sex }))
 	}
 	for i, c := range p.Input.groupBy {

@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
@@ -54,7 +54,7 @@ func honestRows(n int) string {
 
 // simulate returns a pilot that runs no model. A picture's path says what it shows, such as "p7 selfie.blurred".
 func simulate(t testing.TB, rows string) Config {
-	file, err := list.ReadCustomers(t.Context(), "c.csv", []byte(header+rows), list.CustomerOptions{History: true, GroupBy: []string{"branch"}}, today())
+	file, err := customerfile.Read(t.Context(), "c.csv", []byte(header+rows), customerfile.Options{History: true, GroupBy: []string{"branch"}}, today())
 	require.NoError(t, err)
 	c := Config{Engine: enginetest.Shared(t), Out: t.TempDir(), Now: today, Progress: func(string, int, int, time.Duration) {}}
 	c.Input, err = FromFile(file, today())
@@ -146,7 +146,12 @@ i,Emeka Zoltowska,,,,../p1,p1,
 
 func TestOutcomesAreThoseOfANode(t *testing.T) {
 	bank := banktest.New(t)
-	asPilot := map[string]string{state.Approved: list.Approved, state.Collecting: askedAgain, state.InReview: list.Review, state.Rejected: list.Rejected}
+	asPilot := map[string]string{
+		state.Approved:   customerfile.Approved,
+		state.Collecting: askedAgain,
+		state.InReview:   customerfile.Review,
+		state.Rejected:   customerfile.Rejected,
+	}
 	var rows string
 	var want []string
 	for _, document := range []string{"", "document.blurred", "document.expired", "document.under_age", measurement.OtherGhost} {
@@ -286,7 +291,7 @@ func TestAFolderHasOneRowPerSubfolder(t *testing.T) {
 	in, err := FromFolder(dir)
 	require.NoError(t, err)
 	require.Len(t, in.rows, 2)
-	assert.Equal(t, &list.History{Front: "a/ID_front.JPG", Back: "a/ID_back.jpg", Selfie: "a/photo.heic"}, in.rows[0].past)
+	assert.Equal(t, &customerfile.History{Front: "a/ID_front.JPG", Back: "a/ID_back.jpg", Selfie: "a/photo.heic"}, in.rows[0].past)
 
 	c := simulate(t, honestRows(1))
 	c.Input, c.Verifier = in, measurement.New(c.Engine, nil, today)

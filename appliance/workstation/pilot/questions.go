@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/workstation/evaluation"
 )
 
@@ -28,23 +28,23 @@ type Question struct {
 // isFraud leaves out a customer whom the bank approved and has kept, and does not call the perpetrator: they may be the victim.
 func (r *row) isFraud() bool {
 	h := r.past
-	isKept := h.HasAccount && h.Outcome == list.Approved && !h.Perpetrator
-	return h.Status == list.StatusFraud && !isKept
+	isKept := h.HasAccount && h.Outcome == customerfile.Approved && !h.Perpetrator
+	return h.Status == customerfile.StatusFraud && !isKept
 }
 
 // banksOutcome counts fraud as rejected even if the bank approved it at first, because that is whom Gatehouse should stop.
 func (r *row) banksOutcome() string {
 	if r.isFraud() {
-		return list.Rejected
+		return customerfile.Rejected
 	}
 	return r.past.Outcome
 }
 
-func (r *row) isRejected() bool { return r.banksOutcome() == list.Rejected }
+func (r *row) isRejected() bool { return r.banksOutcome() == customerfile.Rejected }
 
 // withOutcome returns the rows that a question is about.
 func withOutcome(rows []*row, banks string) []*row {
-	if banks == list.StatusFraud {
+	if banks == customerfile.StatusFraud {
 		return filter(rows, (*row).isFraud)
 	}
 	return filter(rows, func(r *row) bool { return cmp.Or(r.banksOutcome(), noOutcome) == banks })
@@ -53,7 +53,7 @@ func withOutcome(rows []*row, banks string) []*row {
 // ask returns a question for each outcome that the bank has given to any of the rows.
 func ask(rows []*row) []Question {
 	questions := []Question{}
-	for _, banks := range []string{list.Approved, list.Rejected, list.StatusFraud, list.Review, noOutcome} {
+	for _, banks := range []string{customerfile.Approved, customerfile.Rejected, customerfile.StatusFraud, customerfile.Review, noOutcome} {
 		if own := withOutcome(rows, banks); len(own) > 0 {
 			questions = append(questions, newQuestion(banks, own))
 		}
@@ -68,12 +68,12 @@ func newQuestion(banks string, rows []*row) Question {
 // Whom returns the question's people as a phrase.
 func (q Question) Whom() string {
 	phrases := map[string]string{
-		list.Approved:    "the %d whom you approved",
-		list.Rejected:    "the %d whom you rejected",
-		list.StatusFraud: "the %d among them whom you marked as fraud",
-		list.Review:      "the %d whom you had not decided",
-		noOutcome:        "the %d without an outcome of yours",
-		"":               "all %d",
+		customerfile.Approved:    "the %d whom you approved",
+		customerfile.Rejected:    "the %d whom you rejected",
+		customerfile.StatusFraud: "the %d among them whom you marked as fraud",
+		customerfile.Review:      "the %d whom you had not decided",
+		noOutcome:                "the %d without an outcome of yours",
+		"":                       "all %d",
 	}
 	return fmt.Sprintf(phrases[q.BanksOutcome], q.Rows)
 }
@@ -95,6 +95,6 @@ func (q Question) table(prefix string) evaluation.Table {
 // LacksRejected reports whether no row that the bank rejected was judged, so that the pilot says nothing about missed fraud.
 func (r *Report) LacksRejected() bool {
 	return !slices.ContainsFunc(slices.Concat(r.Questions, r.DocumentChecks), func(q Question) bool {
-		return q.BanksOutcome == list.Rejected && len(q.Outcomes) > 0
+		return q.BanksOutcome == customerfile.Rejected && len(q.Outcomes) > 0
 	})
 }

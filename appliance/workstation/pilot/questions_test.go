@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/engine/enginetest"
 )
 
@@ -26,7 +26,7 @@ func past(from, n int, outcome, pictures string) (rows string) {
 // markFraud gives the last rows the status of fraud.
 func markFraud(c Config, n int) Config {
 	for _, r := range c.Input.rows[len(c.Input.rows)-n:] {
-		r.past.Status = list.StatusFraud
+		r.past.Status = customerfile.StatusFraud
 	}
 	return c
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/usertext"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/workstation/evaluation"
 	"gatehouse/engine/pack"
 )
@@ -126,9 +126,9 @@ func (r *row) agreement() string {
 		return ""
 	case own == banks:
 		return agrees
-	case own == list.Rejected && banks == list.Approved:
+	case own == customerfile.Rejected && banks == customerfile.Approved:
 		return stricter
-	case own == list.Approved && banks == list.Rejected:
+	case own == customerfile.Approved && banks == customerfile.Rejected:
 		return laxer
 	}
 	return undecided

@@ -20,9 +20,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -31,7 +31,7 @@ import (
 )
 
 const (
-	// MaxFile is the size limit of a file in bytes. It allows 268 for each of list.MaxCustomers rows.
+	// MaxFile is the size limit of a file in bytes. It allows 268 for each of customerfile.MaxCustomers rows.
 	MaxFile = 256 << 20
 	// maxRuns limits the files that a node holds in memory.
 	maxRuns = 2
@@ -76,7 +76,7 @@ func (s *Service) Read(ctx context.Context, c access.Caller, name string, file i
 
 // Parse checks the whole file, and sets the run's options.
 func (r *Run) Parse(ctx context.Context, o Options) error {
-	read, err := list.ReadCustomers(ctx, r.name, r.content, list.CustomerOptions{Mapping: o.Mapping, Unique: o.Monitor}, r.s.store.Now())
+	read, err := customerfile.Read(ctx, r.name, r.content, customerfile.Options{Mapping: o.Mapping, Unique: o.Monitor}, r.s.store.Now())
 	if err != nil {
 		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 const (
@@ -23,7 +24,7 @@ var (
 )
 
 // Columns returns how the file's columns were understood. Of very many, the last element counts the rest.
-func (r *Run) Columns() (all []list.Column) {
+func (r *Run) Columns() (all []table.Column) {
 	size, more := 0, 0
 	for _, c := range r.columns {
 		c.Header = fmt.Sprintf("%.*s", maxHeader, c.Header)
@@ -34,16 +35,16 @@ func (r *Run) Columns() (all []list.Column) {
 		all = append(all, c)
 	}
 	if more > 0 {
-		all = append(all, list.Column{Header: fmt.Sprintf("%d more", more)})
+		all = append(all, table.Column{Header: fmt.Sprintf("%d more", more)})
 	}
 	return all
 }
 
-func hasField(columns []list.Column, field string) bool {
-	return slices.ContainsFunc(columns, func(c list.Column) bool { return c.Field == field })
+func hasField(columns []table.Column, field string) bool {
+	return slices.ContainsFunc(columns, func(c table.Column) bool { return c.Field == field })
 }
 
-func isIgnoredStatus(c list.Column) bool {
+func isIgnoredStatus(c table.Column) bool {
 	return c.Field == "" && statusHeader.MatchString(c.Header) && !personalHeader.MatchString(c.Header)
 }
 
@@ -58,7 +59,7 @@ func (r *Run) Warnings() (all []string) {
 		if r.customers[i].Reference == "" {
 			unreferenced++
 		}
-		if r.customers[i].Kind != list.Organisation && !strings.Contains(r.customers[i].Names[0], " ") {
+		if r.customers[i].Kind != party.Organisation && !strings.Contains(r.customers[i].Names[0], " ") {
 			short++
 		}
 	}

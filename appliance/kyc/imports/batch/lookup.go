@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/subjectref"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -32,7 +32,7 @@ type earlierReference struct {
 }
 
 // lookUp returns rows with the subjects and monitoring records of the customers who are on file.
-func (in *intake) lookUp(customers ...list.Customer) (page []*Row, err error) {
+func (in *intake) lookUp(customers ...customerfile.Customer) (page []*Row, err error) {
 	err = in.s.store.State.View(func(v *state.View) error {
 		for i := range customers {
 			c := &Row{Customer: &customers[i], in: in}
@@ -92,7 +92,7 @@ func (in *intake) findByIndexes(v *state.View, indexes [][]byte) (f onFile, _ er
 
 // blindIndexes returns the indexes under which a customer may be stored. A row without a reference is
 // recognised by all of its data. No reference can equal that text, because it is not UTF-8.
-func (in *intake) blindIndexes(v *state.View, c *list.Customer) ([][]byte, error) {
+func (in *intake) blindIndexes(v *state.View, c *customerfile.Customer) ([][]byte, error) {
 	if c.Reference != "" {
 		return subjectref.BlindIndexes(v, in.tenant, c.Reference)
 	}

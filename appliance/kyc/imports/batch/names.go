@@ -11,7 +11,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening/match"
 )
 
@@ -33,10 +34,10 @@ var (
 )
 
 // rowQueries returns what a row is screened as: the row itself, the parts of its name, and the other parties.
-func rowQueries(c *list.Customer) []match.Query {
+func rowQueries(c *customerfile.Customer) []match.Query {
 	whole := queryOf(c)
 	all := []match.Query{whole}
-	if slices.Contains(c.Births, list.Date{Year: 1970, Month: 1, Day: 1}) { // a birthday, or a Unix time of 0
+	if slices.Contains(c.Births, party.Date{Year: 1970, Month: 1, Day: 1}) { // a birthday, or a Unix time of 0
 		whole.Births = nil
 		all = append(all, whole)
 	}
@@ -58,12 +59,12 @@ func rowQueries(c *list.Customer) []match.Query {
 
 // splitName returns the names within a cell such as "Anna and Otto Berg (deceased)", or none if it is one plain
 // name. A single word is no part, because it would match too many entries.
-func splitName(name string, k list.Kind) (parts []string) {
+func splitName(name string, k party.Kind) (parts []string) {
 	for _, text := range append([]string{remark.ReplaceAllString(name, " ")}, remark.FindAllString(name, maxParts)...) {
-		for _, party := range between.Split(strings.Trim(text, "()[]"), -1) {
-			holders := []string{party}
-			if k != list.Organisation {
-				holders = conjunction.Split(party, -1)
+		for _, side := range between.Split(strings.Trim(text, "()[]"), -1) {
+			holders := []string{side}
+			if k != party.Organisation {
+				holders = conjunction.Split(side, -1)
 			}
 			last := strings.Fields(holders[len(holders)-1])
 			for i, holder := range holders {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 )
 
@@ -185,7 +185,7 @@ func describeQueries(all []match.Query) string {
 	return strings.Join(texts, "; ")
 }
 
-func births(c *list.Customer) (all []string) {
+func births(c *customerfile.Customer) (all []string) {
 	for _, d := range c.Births {
 		all = append(all, d.String())
 	}

@@ -11,8 +11,8 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -32,7 +32,7 @@ type intake struct {
 // Row is a customer of a file or an import, with what was found and done. It is looked up, screened, enrolled and concluded, in
 // that order.
 type Row struct {
-	*list.Customer
+	*customerfile.Customer
 	in *intake
 
 	onFile
@@ -64,7 +64,7 @@ type Row struct {
 }
 
 // Find looks up the customer in a row of an import. isVouched means that two people have approved that import.
-func (s *Service) Find(c access.Caller, customer *list.Customer, isVouched bool) (*Row, error) {
+func (s *Service) Find(c access.Caller, customer *customerfile.Customer, isVouched bool) (*Row, error) {
 	tenant, err := s.store.TenantKey(c.Tenant)
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func (in *intake) nameLists(e *command.Event, lists []screening.Source) {
 	in.s.screening.IdentifyLists(e, lists)
 }
 
-func queryOf(c *list.Customer) match.Query {
+func queryOf(c *customerfile.Customer) match.Query {
 	return match.Query{Names: c.Names, Kind: c.Kind, Births: c.Births, Nationalities: c.Nationalities, Documents: c.Documents}
 }
 

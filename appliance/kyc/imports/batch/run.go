@@ -11,9 +11,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/engine/cgroup"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -35,7 +36,7 @@ func workers() int { return max(1, cgroup.Cores()/2) }
 type Options struct {
 	Monitor   bool // keep the customers under monitoring
 	Semicolon bool // separate the result's columns by semicolons, as spreadsheets expect where decimals have a comma
-	Mapping   list.Mapping
+	Mapping   table.Mapping
 }
 
 // Run is the screening of one file.
@@ -43,8 +44,8 @@ type Run struct {
 	intake
 	name      string
 	content   []byte // until it is parsed
-	customers []list.Customer
-	columns   []list.Column
+	customers []customerfile.Customer
+	columns   []table.Column
 	totals    []int // lines that were skipped
 	semicolon bool
 
@@ -126,7 +127,7 @@ func (r *Run) writePages(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-func (r *Run) processPage(ctx context.Context, customers []list.Customer) ([]*Row, error) {
+func (r *Run) processPage(ctx context.Context, customers []customerfile.Customer) ([]*Row, error) {
 	page, err := r.lookUp(customers...)
 	if err != nil {
 		return nil, err

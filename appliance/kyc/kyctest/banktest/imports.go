@@ -9,8 +9,8 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/state"
 )
 
@@ -20,7 +20,7 @@ type Row struct {
 	Person           Person
 	Risk, LastReview string
 	Pictures         []Picture
-	Status           string // one of list.Statuses, Perpetrator, or empty for a customer
+	Status           string // one of customerfile.Statuses, Perpetrator, or empty for a customer
 	Ended            time.Time
 	PEP              bool
 }
@@ -44,23 +44,23 @@ func (b *Bank) Plan(rows ...Row) *imports.Plan {
 	b.t.Helper()
 	content := fmt.Appendf(nil, "reference,name,birth_date,documents,risk,last_review,selfie,document_front,status,closed,pep,export %d\n", b.shots.Add(1))
 	var pictures []Picture
-	options := list.CustomerOptions{History: true}
+	options := customerfile.Options{History: true}
 	for _, r := range rows {
 		paths := map[string]string{}
 		for _, p := range r.Pictures {
 			paths[p.Slot], pictures = fmt.Sprintf("%d.jpg", len(pictures)), append(pictures, b.Take(p))
 		}
 		if r.Status == Perpetrator {
-			r.Status, options.Meanings.Perpetrators = list.StatusFraud, true
+			r.Status, options.Meanings.Perpetrators = customerfile.StatusFraud, true
 		}
 		var closed string
 		if !r.Ended.IsZero() {
 			closed = r.Ended.Format(time.DateOnly)
 		}
 		content = fmt.Appendf(content, "%s,%s,%s,%s,%s,%s,%s,%s,%s,%s,%t,\n", r.Reference, r.Person.Name(), r.Person.Birth, r.Person.Number, r.Risk,
-			r.LastReview, paths[state.SlotSelfie], paths[state.SlotFront], cmp.Or(r.Status, list.StatusCustomer), closed, r.PEP)
+			r.LastReview, paths[state.SlotSelfie], paths[state.SlotFront], cmp.Or(r.Status, customerfile.StatusCustomer), closed, r.PEP)
 	}
-	file, err := list.ReadCustomers(b.t.Context(), "customers.csv", content, options, b.Cluster.Now())
+	file, err := customerfile.Read(b.t.Context(), "customers.csv", content, options, b.Cluster.Now())
 	require.NoError(b.t, err, "reading the file of customers")
 	read := func(path string) ([]byte, error) {
 		var i int

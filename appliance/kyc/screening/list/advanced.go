@@ -6,6 +6,9 @@ import (
 	"encoding/xml"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // referenceValue is an item of a ReferenceValueSet, which defines an ID used in the rest of the file.
@@ -93,8 +96,8 @@ func (p *period) date() (Date, bool) {
 	if to.Year == 0 {
 		to = from
 	}
-	first, ok := newDate(from.Year, from.Month, from.Day)
-	if _, known := newDate(to.Year, to.Month, to.Day); !ok || !known || to.Year < from.Year {
+	first, ok := party.NewDate(from.Year, from.Month, from.Day)
+	if _, known := party.NewDate(to.Year, to.Month, to.Day); !ok || !known || to.Year < from.Year {
 		return Date{}, false
 	}
 	switch {
@@ -140,7 +143,7 @@ func (a *advancedParser) parseElement(d *xmlReader, at xml.StartElement) error {
 		if err := d.DecodeElement(&p, &at); err != nil {
 			return err
 		}
-		if _, ok := newDate(p.Year, p.Month, p.Day); ok {
+		if _, ok := party.NewDate(p.Year, p.Month, p.Day); ok {
 			a.list.Published = time.Date(p.Year, time.Month(p.Month), max(1, p.Day), 0, 0, 0, 0, time.UTC)
 		}
 	case "PartyType", "PartySubType", "FeatureType", "Country", "IDRegDocType", "SanctionsType", "DetailReference", "List":
@@ -196,7 +199,7 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 		return err
 	}
 	if !fresh {
-		return formatErrorf("duplicate profile %s", p.ID)
+		return table.Errorf("duplicate profile %s", p.ID)
 	}
 	e.Kind, e.Sum = a.kind(p.Type), sumXML(e.Sum, p.Raw)
 	for _, primary := range []bool{true, false} {
@@ -220,7 +223,7 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 	}
 	a.addProse(e, a.comment) // it is not hashed, because that would change the hashes that judgements refer to
 	for _, f := range p.Features {
-		label := clean(a.values["FeatureType"][f.Type].Text)
+		label := table.Clean(a.values["FeatureType"][f.Type].Text)
 		what := strings.ToLower(label)
 		for _, v := range f.Versions {
 			switch {
@@ -230,7 +233,7 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 				if born, ok := v.Period.date(); ok {
 					e.addBirth(born)
 				} else {
-					a.skipDate(d.withLine(errBirth).Error(), "entry "+p.ID)
+					a.skipDate(d.WithLine(errBirth).Error(), "entry "+p.ID)
 				}
 			case (label == bankCode || strings.HasPrefix(label, walletLabel)) && len(e.Documents) < maxParts:
 				e.addDocument(label, v.Detail.Text, "")
@@ -238,7 +241,7 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 				if isOFACNumber(label, v.Detail.Text) {
 					a.addExtraNumber(e, label, v.Detail.Text)
 				}
-				e.addRemark(labelled(label, cmp.Or(clean(v.Detail.Text), a.values["DetailReference"][v.Detail.Reference].Text)))
+				e.addRemark(labelled(label, cmp.Or(table.Clean(v.Detail.Text), a.values["DetailReference"][v.Detail.Reference].Text)))
 			}
 		}
 	}
@@ -249,7 +252,7 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 func (a *advancedParser) kind(id string) Kind {
 	sub := a.values["PartySubType"][id]
 	for _, text := range []string{sub.Text, a.values["PartyType"][sub.Party].Text} {
-		switch strings.ToLower(clean(text)) {
+		switch strings.ToLower(table.Clean(text)) {
 		case "vessel":
 			return Vessel
 		case "aircraft":
@@ -267,12 +270,12 @@ func (a *advancedParser) addSanction(s *sanction) error {
 		return err
 	}
 	if fresh {
-		return formatErrorf("the profile %s is missing", s.Profile)
+		return table.Errorf("the profile %s is missing", s.Profile)
 	}
 	e.Sum = sumXML(e.Sum, s.Raw)
 	a.countListing(a.values["List"][s.List].Text)
 	for _, m := range s.Measures {
-		if strings.EqualFold(clean(a.values["SanctionsType"][m.Type].Text), "program") {
+		if strings.EqualFold(table.Clean(a.values["SanctionsType"][m.Type].Text), "program") {
 			e.addProgram(m.Comment)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // maxInterned limits each table of a compactor. The values that many entries have appear early in a file, so
@@ -77,7 +79,7 @@ func (b *builder) reserve(ctx context.Context, f File, mark string) error {
 	}
 	defer r.Close()
 	n, lines := 0, bufio.NewScanner(r)
-	lines.Buffer(make([]byte, sniffLen), maxEntryBytes)
+	lines.Buffer(make([]byte, table.SniffLen), table.MaxEntryBytes)
 	for n < maxEntries && ctx.Err() == nil && lines.Scan() { // the parser reports any error, with its line
 		if bytes.Contains(lines.Bytes(), []byte(mark)) {
 			n++

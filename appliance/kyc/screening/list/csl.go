@@ -7,6 +7,9 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // cslParty is an entry of the US Consolidated Screening List. A party that is on several of the lists it
@@ -39,7 +42,7 @@ func (b *builder) addCSLParty(at position, p *cslParty) error {
 	r := record{id: p.ID, kind: partyKind(p.Type), names: []Name{{Text: p.Name}}, births: b.parseBirths(at, parseAnyDate, p.Births...),
 		countries: slices.Concat(p.Nationalities, p.Citizenships), programs: append([]string{p.Source}, p.Programs...),
 		remarks: []string{p.Title, p.Remarks, labelled("End date", p.End)}}
-	r.untyped = clean(p.Type) == ""
+	r.untyped = table.Clean(p.Type) == ""
 	r.addNames(false, p.Aliases...)
 	if text, ok := p.CallSign.(string); ok {
 		r.addExtraNumbers(callSign, text)
@@ -54,11 +57,23 @@ func (b *builder) addCSLParty(at position, p *cslParty) error {
 // readCSLTable reads the list's consolidated.csv.
 func readCSLTable(ctx context.Context, g *builder, f *detectedFile) error {
 	g.list.Format, g.list.Extended = CSL, true
-	err := g.readRows(ctx, f, func(t *csvTable) error {
-		values := func(column string) []string { return splitValues(t.get(column)) }
-		p := cslParty{ID: t.get("_id"), Source: t.get("source"), Type: t.get("type"), Name: t.get("name"), Title: t.get("title"),
-			Remarks: t.get("remarks"), End: t.get("end_date"), Programs: values("programs"), Aliases: values("alt_names"),
-			Births: values("dates_of_birth"), Nationalities: values("nationalities"), Citizenships: values("citizenships"), CallSign: t.get("call_sign")}
+	err := g.readRows(ctx, f, func(t *table.Reader) error {
+		values := func(column string) []string { return splitValues(t.Get(column)) }
+		p := cslParty{
+			ID:            t.Get("_id"),
+			Source:        t.Get("source"),
+			Type:          t.Get("type"),
+			Name:          t.Get("name"),
+			Title:         t.Get("title"),
+			Remarks:       t.Get("remarks"),
+			End:           t.Get("end_date"),
+			Programs:      values("programs"),
+			Aliases:       values("alt_names"),
+			Births:        values("dates_of_birth"),
+			Nationalities: values("nationalities"),
+			Citizenships:  values("citizenships"),
+			CallSign:      t.Get("call_sign"),
+		}
 		for _, text := range values("ids") {
 			p.IDs = append(p.IDs, parseCSLDocument(text))
 		}
@@ -72,7 +87,7 @@ func readCSLTable(ctx context.Context, g *builder, f *detectedFile) error {
 // empty ones are left out.
 func parseCSLDocument(text string) (d cslDocument) {
 	for part := range strings.SplitSeq(text, ", ") {
-		date, _ := parseISODate(part)
+		date, _ := party.ParseDate(part)
 		switch {
 		case date.Day > 0:
 		case len(part) == 2 && strings.Trim(part, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == "":
@@ -89,14 +104,14 @@ func parseCSLDocument(text string) (d cslDocument) {
 // readCSLJSON reads the list's consolidated.json.
 func readCSLJSON(ctx context.Context, g *builder, f *detectedFile) error {
 	g.list.Format, g.list.Extended = CSL, true
-	s, err := open(ctx, f.file)
+	s, err := table.Open(ctx, f.file)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	r := newJSONReader(s)
 	if err := g.readCSLObject(r); err != nil {
-		return r.withLine(err)
+		return r.WithLine(err)
 	}
 	g.sumContents()
 	return nil
@@ -126,7 +141,7 @@ func (b *builder) readCSLObject(r *jsonReader) error {
 		return err
 	}
 	if _, err := r.Token(); !errors.Is(err, io.EOF) {
-		return formatErrorf("the file continues after the end of the list")
+		return table.Errorf("the file continues after the end of the list")
 	}
 	if found < announced { // one page of a search
 		return errFewerEntries(found, announced)

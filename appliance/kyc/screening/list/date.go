@@ -5,39 +5,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
 )
-
-// newDate builds a Date, with 0 for unknown parts. It returns false if the date does not exist.
-func newDate(year, month, day int) (Date, bool) {
-	d := Date{Year: year, Month: month, Day: day}
-	if year < 1000 || year > 9999 || month < 0 || month > 12 || day < 0 || month == 0 && day > 0 {
-		return Date{}, false
-	}
-	if day > 0 && time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC).Day() != day {
-		return Date{}, false
-	}
-	return d, true
-}
-
-// ParseDate reads YYYY, YYYY-MM and YYYY-MM-DD.
-func ParseDate(text string) (Date, bool) { return parseISODate(text) }
-
-// parseISODate parses YYYY, YYYY-MM and YYYY-MM-DD.
-func parseISODate(text string) (Date, bool) {
-	parts := strings.Split(text, "-")
-	if len(parts) > 3 {
-		return Date{}, false
-	}
-	var n [3]int
-	for i, p := range parts {
-		v, err := strconv.Atoi(p)
-		if err != nil || len(p) != 2 && i > 0 || len(p) != 4 && i == 0 || i > 0 && v == 0 {
-			return Date{}, false
-		}
-		n[i] = v
-	}
-	return newDate(n[0], n[1], n[2])
-}
 
 // parseUKDate parses dd/mm/yyyy, where a literal dd, mm or 00 marks an unknown part.
 func parseUKDate(text string) (Date, bool) {
@@ -56,7 +26,7 @@ func parseUKDate(text string) (Date, bool) {
 	if n[1] == 0 { // a day is useless without its month
 		n[0] = 0
 	}
-	return newDate(n[2], n[1], n[0])
+	return party.NewDate(n[2], n[1], n[0])
 }
 
 func parseYear(text string) (Date, bool) {
@@ -64,7 +34,7 @@ func parseYear(text string) (Date, bool) {
 	if len(text) != 4 {
 		return Date{}, false
 	}
-	return parseISODate(text)
+	return party.ParseDate(text)
 }
 
 var (
@@ -96,7 +66,7 @@ func parseTextDate(text string) (Date, bool) {
 	}
 	day, _ := strconv.Atoi(m[2])
 	year, _ := strconv.Atoi(m[4])
-	d, ok := newDate(year, month, day)
+	d, ok := party.NewDate(year, month, day)
 	d.About = ok && m[1] != ""
 	return d, ok
 }
@@ -110,9 +80,9 @@ func yearRange(from, to int, about bool) Date {
 	return d
 }
 
-// parseAnyDate parses what parseISODate or parseTextDate does, ranges of such dates, and a date with a time.
+// parseAnyDate parses what party.ParseDate or parseTextDate does, ranges of such dates, and a date with a time.
 func parseAnyDate(text string) (Date, bool) {
-	if d, ok := parseISODate(text); ok { // the usual form, and much faster than the patterns
+	if d, ok := party.ParseDate(text); ok { // the usual form, and much faster than the patterns
 		return d, true
 	}
 	if d, ok := parseTextDate(text); ok {
@@ -120,11 +90,11 @@ func parseAnyDate(text string) (Date, bool) {
 	}
 	first, last, isRange := strings.Cut(text, " to ")
 	first, _, _ = strings.Cut(first, "T")
-	from, ok := parseISODate(first)
+	from, ok := party.ParseDate(first)
 	if !ok || !isRange {
 		return from, ok
 	}
-	to, ok := parseISODate(last)
+	to, ok := party.ParseDate(last)
 	return yearRange(from.Year, to.Year, false), ok && to.Year >= from.Year
 }
 

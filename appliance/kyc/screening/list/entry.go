@@ -3,21 +3,24 @@ package list
 
 import (
 	"crypto/sha256"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
+
+	"gatehouse/appliance/kyc/party"
 )
 
-// Kind is the type of party that an entry names.
-type Kind string
+// An entry is described in the same terms as a customer, with whom it is compared.
+type (
+	Kind = party.Kind
+	Date = party.Date
+)
 
 // These are the kinds of entry.
 const (
-	Person       Kind = "person"
-	Organisation Kind = "organisation"
-	Vessel       Kind = "vessel"
-	Aircraft     Kind = "aircraft"
+	Person       = party.Person
+	Organisation = party.Organisation
+	Vessel       = party.Vessel
+	Aircraft     = party.Aircraft
 )
 
 // Entry is one listed party. Entries share their slices, so these must not be changed.
@@ -64,36 +67,11 @@ type Name struct {
 	Weak bool // the publisher marks it as low quality
 }
 
-// Date is a possibly partial date of birth.
-type Date struct {
-	Year, Month, Day int  // month and day 0: not known
-	Until            int  // the last year of a range that begins with Year; 0: one year
-	About            bool // "circa"
-}
-
 // Document is a person's identity document or a ship's number.
 type Document struct {
 	Kind    string // document type, as the publisher calls it
 	Number  string
 	Country string // ISO 3166-1 alpha-2; empty: not known
-}
-
-// String formats the date for display.
-func (d Date) String() string {
-	text := strconv.Itoa(d.Year)
-	if d.Month > 0 {
-		text += fmt.Sprintf("-%02d", d.Month)
-	}
-	if d.Day > 0 {
-		text += fmt.Sprintf("-%02d", d.Day)
-	}
-	if d.Until > 0 {
-		text += " to " + strconv.Itoa(d.Until)
-	}
-	if d.About {
-		text = "about " + text
-	}
-	return text
 }
 
 // String formats the document for display.

@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // readEU merges the rows of each entity. A row holds a name, address, birth date, document or citizenship.
@@ -13,42 +16,49 @@ import (
 func readEU(ctx context.Context, g *builder, f *detectedFile) error {
 	g.list.Format = EU
 	const generated = "filegenerationdate" // the same in every row, but changes daily
-	return g.readRows(ctx, f, func(t *csvTable) error {
-		e, fresh, err := g.getOrAddEntry(t.get("entity_logicalid"))
+	return g.readRows(ctx, f, func(t *table.Reader) error {
+		e, fresh, err := g.getOrAddEntry(t.Get("entity_logicalid"))
 		if err != nil {
 			return err
 		}
 		if fresh {
 			if g.list.Published.IsZero() {
-				g.list.Published, _ = time.Parse("02/01/2006", t.get(generated))
+				g.list.Published, _ = time.Parse("02/01/2006", t.Get(generated))
 			}
 			e.Kind = Organisation
-			if kind := strings.ToLower(t.get("entity_subjecttype") + " " + t.get("entity_subjecttype_classificationcode")); strings.HasPrefix(kind, "p") ||
+			if kind := strings.ToLower(t.Get("entity_subjecttype") + " " + t.Get("entity_subjecttype_classificationcode")); strings.HasPrefix(kind, "p") ||
 				strings.HasSuffix(kind, " p") {
 				e.Kind = Person
 			}
-			e.addRemark(t.get("entity_eu_referencenumber"))
-			g.addProse(e, removeBreaks(t.get("entity_remark")))
+			e.addRemark(t.Get("entity_eu_referencenumber"))
+			g.addProse(e, removeBreaks(t.Get("entity_remark")))
 		}
-		e.Sum = t.hashRow(e.Sum, generated)
-		e.addName(removeBreaks(t.get("namealias_wholename")), false)
-		parts := t.get("namealias_firstname") + " " + t.get("namealias_middlename") + " " + t.get("namealias_lastname")
-		g.addExtraName(e, removeBreaks(cmp.Or(t.get("namealias_wholename"), parts)), false)
-		g.addExtraName(e, removeBreaks(t.get("identification_nameondocument")), false)
+		e.Sum = t.HashRow(e.Sum, generated)
+		e.addName(removeBreaks(t.Get("namealias_wholename")), false)
+		parts := t.Get("namealias_firstname") + " " + t.Get("namealias_middlename") + " " + t.Get("namealias_lastname")
+		g.addExtraName(e, removeBreaks(cmp.Or(t.Get("namealias_wholename"), parts)), false)
+		g.addExtraName(e, removeBreaks(t.Get("identification_nameondocument")), false)
 		e.preferLatinName()
-		e.addRemark(removeBreaks(t.get("namealias_function")))
-		e.addProgram(t.get("entity_regulation_programme"))
-		g.addCountry(e, t.get("citizenship_countryiso2code"))
-		e.addDocument(t.get("identification_typedescription"), removeBreaks(t.get("identification_number")),
-			g.countries.Alpha2(t.get("identification_countryiso2code")))
-		g.addExtraNumber(e, t.get("identification_typedescription"), removeBreaks(t.get("identification_latinnumber")))
-		b := euBirth{Date: t.get("birthdate_birthdate"), Year: t.get("birthdate_year"), Month: t.get("birthdate_month"), Day: t.get("birthdate_day"),
-			From: t.get("birthdate_yearrangefrom"), To: t.get("birthdate_yearrangeto"), Circa: t.get("birthdate_circa"),
-			Calendar: t.get("birthdate_calendartype")}
+		e.addRemark(removeBreaks(t.Get("namealias_function")))
+		e.addProgram(t.Get("entity_regulation_programme"))
+		g.addCountry(e, t.Get("citizenship_countryiso2code"))
+		e.addDocument(t.Get("identification_typedescription"), removeBreaks(t.Get("identification_number")),
+			g.countries.Alpha2(t.Get("identification_countryiso2code")))
+		g.addExtraNumber(e, t.Get("identification_typedescription"), removeBreaks(t.Get("identification_latinnumber")))
+		b := euBirth{
+			Date:     t.Get("birthdate_birthdate"),
+			Year:     t.Get("birthdate_year"),
+			Month:    t.Get("birthdate_month"),
+			Day:      t.Get("birthdate_day"),
+			From:     t.Get("birthdate_yearrangefrom"),
+			To:       t.Get("birthdate_yearrangeto"),
+			Circa:    t.Get("birthdate_circa"),
+			Calendar: t.Get("birthdate_calendartype"),
+		}
 		if d, ok := b.date(); ok {
 			e.addBirth(d)
 		} else if said := b.Date + b.Year + b.From; said != "" {
-			g.skipDate(t.withLine(errBirth).Error(), said+" "+b.Calendar)
+			g.skipDate(t.WithLine(errBirth).Error(), said+" "+b.Calendar)
 		}
 		return nil
 	}, "Entity_LogicalId", "Entity_SubjectType", "NameAlias_WholeName", "BirthDate_BirthDate", "BirthDate_Year",
@@ -79,17 +89,17 @@ func (b *euBirth) date() (Date, bool) {
 	from, err := strconv.Atoi(b.From)
 	to, unknown := strconv.Atoi(b.To)
 	if err == nil && unknown == nil && from <= to {
-		if _, ok := newDate(from, 0, 0); ok {
+		if _, ok := party.NewDate(from, 0, 0); ok {
 			return yearRange(from, to, about), true
 		}
 	}
-	d, ok := parseISODate(b.Date)
+	d, ok := party.ParseDate(b.Date)
 	if !ok { // spreadsheets reformat the date, but not its separate parts
 		year, _ := strconv.Atoi(b.Year)
 		month, _ := strconv.Atoi(b.Month)
 		day, _ := strconv.Atoi(b.Day)
-		if d, ok = newDate(year, month, day); !ok {
-			d, ok = newDate(year, 0, 0)
+		if d, ok = party.NewDate(year, month, day); !ok {
+			d, ok = party.NewDate(year, 0, 0)
 		}
 	}
 	d.About = ok && about

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 type euCountry struct {
@@ -59,7 +61,7 @@ func (b *builder) addEUEntity(d *xmlReader, s *euEntity) error {
 		r.kind = Organisation
 	}
 	for _, n := range s.Names {
-		r.addNames(n.Strong == "false", cmp.Or(clean(n.Whole), n.First+" "+n.Middle+" "+n.Last))
+		r.addNames(n.Strong == "false", cmp.Or(table.Clean(n.Whole), n.First+" "+n.Middle+" "+n.Last))
 		r.remarks = append(r.remarks, n.Function)
 	}
 	for _, regulation := range s.Regulations {
@@ -77,7 +79,7 @@ func (b *builder) addEUEntity(d *xmlReader, s *euEntity) error {
 		if born, ok := birth.date(); ok {
 			r.births = append(r.births, born)
 		} else if said := birth.Date + birth.Year + birth.From; said != "" { // otherwise it is only a place of birth
-			b.skipDate(d.withLine(errBirth).Error(), said+" "+birth.Calendar)
+			b.skipDate(d.WithLine(errBirth).Error(), said+" "+birth.Calendar)
 		}
 	}
 	e, err := b.addXMLRecord(&r, s.Raw)

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 )
 
 func extendedSamples() []string {
@@ -109,29 +110,29 @@ func TestExtendedRefused(t *testing.T) {
 		want error
 		says string
 	}{
-		{edited(t, "sdn.xml", ">2</Record", ">3</Record"), list.ErrCutOff, "only 2 of 3 entries"},
-		{edited(t, "sdn.xml", "<uid>102", "<uid>101"), list.ErrFormat, "sdn.xml, line 21: duplicate entry 101"},
-		{edited(t, "sdn.xml", "BANK OF UTOPIA", ""), list.ErrFormat, "line 21: the entry 102 has no name"},
-		{edited(t, "sdn.xml", "<akaList>", "<akaList>"+strings.Repeat("<aka/>", 10_001)), list.ErrFormat, "more than 10000 names"},
-		{edited(t, "sdn_enhanced.xml", "<entities>", "<entities><entities>"), list.ErrFormat, "line 5: the element entities occurs twice"},
-		{edited(t, "eu.xml", "<export", `<!DOCTYPE e [<!ENTITY a "aa"><!ENTITY b "&a;&a;">]><export`), list.ErrFormat, "line 2: the file declares"},
-		{edited(t, "uk.xml", "<DateGenerated>", strings.Repeat("<"+long[:60]+">", 80_000)), list.ErrFormat, "line 3: one entry has more than 4 MB"},
-		{edited(t, "seco.xml", "whole-list", "delta"), list.ErrFormat, "line 2: the file is of the type"},
-		{edited(t, "seco.xml", "<value>Anna</value>", "<value>Anna</value>"+strings.Repeat("<spelling-variant/>", 101)), list.ErrFormat, "100 spellings"},
-		{cut("ofsi.csv", 20), list.ErrCutOff, "ofsi.csv, line 5"},
-		{cut("csl.csv", 10), list.ErrCutOff, "csl.csv, line 4"},
-		{cut("csl.json", 30), list.ErrCutOff, "csl.json, line "},
-		{edited(t, "csl.json", `"total": 3`, `"total": 50`), list.ErrCutOff, "only 3 of 50 entries"},
-		{edited(t, "csl.json", `"Sample Exports"`, "7"), list.ErrFormat, `csl.json, line 6: the field "name"`},
-		{edited(t, "csl.json", `[{"source": "First List"}]`, deep), list.ErrFormat, "line 1: the JSON is malformed"},
-		{edited(t, "csl.json", "Sample Exports", long), list.ErrFormat, "more than 4 MB"},
-		{cut(ftm, 10), list.ErrCutOff, ftm + ", line 7"},
-		{edited(t, ftm, `["Boris Example"]`, deep), list.ErrFormat, "line 3: the JSON is malformed"},
-		{edited(t, ftm, "Boris", long), list.ErrFormat, "line 3: one entry has more than 4 MB"},
-		{edited(t, ftm, "Boris", "Bor\xeds"), list.ErrEncoding, "line 3"},
-		{edited(t, ftm, `"schema": "Company", `, ""), list.ErrFormat, "line 6: the line is no entity"},
-		{cut(simple, 5), list.ErrCutOff, simple + ", line 6"},
-		{edited(t, simple, `"wanted",`, `"both",`), list.ErrFormat, "line 4: duplicate entry both"},
+		{edited(t, "sdn.xml", ">2</Record", ">3</Record"), table.ErrCutOff, "only 2 of 3 entries"},
+		{edited(t, "sdn.xml", "<uid>102", "<uid>101"), table.ErrFormat, "sdn.xml, line 21: duplicate entry 101"},
+		{edited(t, "sdn.xml", "BANK OF UTOPIA", ""), table.ErrFormat, "line 21: the entry 102 has no name"},
+		{edited(t, "sdn.xml", "<akaList>", "<akaList>"+strings.Repeat("<aka/>", 10_001)), table.ErrFormat, "more than 10000 names"},
+		{edited(t, "sdn_enhanced.xml", "<entities>", "<entities><entities>"), table.ErrFormat, "line 5: the element entities occurs twice"},
+		{edited(t, "eu.xml", "<export", `<!DOCTYPE e [<!ENTITY a "aa"><!ENTITY b "&a;&a;">]><export`), table.ErrFormat, "line 2: the file declares"},
+		{edited(t, "uk.xml", "<DateGenerated>", strings.Repeat("<"+long[:60]+">", 80_000)), table.ErrFormat, "line 3: one entry has more than 4 MB"},
+		{edited(t, "seco.xml", "whole-list", "delta"), table.ErrFormat, "line 2: the file is of the type"},
+		{edited(t, "seco.xml", "<value>Anna</value>", "<value>Anna</value>"+strings.Repeat("<spelling-variant/>", 101)), table.ErrFormat, "100 spellings"},
+		{cut("ofsi.csv", 20), table.ErrCutOff, "ofsi.csv, line 5"},
+		{cut("csl.csv", 10), table.ErrCutOff, "csl.csv, line 4"},
+		{cut("csl.json", 30), table.ErrCutOff, "csl.json, line "},
+		{edited(t, "csl.json", `"total": 3`, `"total": 50`), table.ErrCutOff, "only 3 of 50 entries"},
+		{edited(t, "csl.json", `"Sample Exports"`, "7"), table.ErrFormat, `csl.json, line 6: the field "name"`},
+		{edited(t, "csl.json", `[{"source": "First List"}]`, deep), table.ErrFormat, "line 1: the JSON is malformed"},
+		{edited(t, "csl.json", "Sample Exports", long), table.ErrFormat, "more than 4 MB"},
+		{cut(ftm, 10), table.ErrCutOff, ftm + ", line 7"},
+		{edited(t, ftm, `["Boris Example"]`, deep), table.ErrFormat, "line 3: the JSON is malformed"},
+		{edited(t, ftm, "Boris", long), table.ErrFormat, "line 3: one entry has more than 4 MB"},
+		{edited(t, ftm, "Boris", "Bor\xeds"), table.ErrEncoding, "line 3"},
+		{edited(t, ftm, `"schema": "Company", `, ""), table.ErrFormat, "line 6: the line is no entity"},
+		{cut(simple, 5), table.ErrCutOff, simple + ", line 6"},
+		{edited(t, simple, `"wanted",`, `"both",`), table.ErrFormat, "line 4: duplicate entry both"},
 	} {
 		if _, err := list.Read(t.Context(), c.file); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %.300v; want %v with %q", c.file.Name, err, c.want, c.says)
@@ -145,7 +146,7 @@ func fuzzImporter(f *testing.F, name string) {
 	f.Fuzz(func(t *testing.T, content []byte) {
 		l, err := list.Read(t.Context(), text(name, content))
 		if err != nil {
-			if placed := (*list.Error)(nil); !errors.As(err, &placed) {
+			if placed := (*table.Error)(nil); !errors.As(err, &placed) {
 				t.Errorf("an error without a file: %v", err)
 			}
 			return

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // Extras are the names and numbers that only Mapping.Extras reads. Each extends its entry's hash, so that the
@@ -16,7 +19,7 @@ func (b *builder) readsExtras() bool { return b.mapping != nil && b.mapping.Extr
 func (e *Entry) extendSum(text string) { e.Sum = sha256.Sum256(append(e.Sum[:], text...)) }
 
 func (b *builder) addExtraName(e *Entry, text string, weak bool) {
-	text = clean(text)
+	text = table.Clean(text)
 	if !b.readsExtras() || text == "" || len(e.Names) >= maxParts || slices.ContainsFunc(e.Names, func(n Name) bool { return n.Text == text }) {
 		return
 	}
@@ -25,7 +28,7 @@ func (b *builder) addExtraName(e *Entry, text string, weak bool) {
 }
 
 func (b *builder) addExtraNumber(e *Entry, kind, number string) {
-	number = clean(number)
+	number = table.Clean(number)
 	known := func(d Document) bool { return d.Number == number }
 	if !b.readsExtras() || number == "" || len(e.Documents) >= maxParts || slices.ContainsFunc(e.Documents, known) {
 		return
@@ -62,7 +65,7 @@ func (b *builder) addNumbersIn(e *Entry, text string) {
 	if !b.readsExtras() {
 		return
 	}
-	text = clean(text)
+	text = table.Clean(text)
 	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return isSeparator(r) && r != '/' }) { // no part of a URL is a wallet
 		if proseWallet.MatchString(word) && strings.ContainsFunc(word, unicode.IsDigit) {
 			b.addExtraNumber(e, walletLabel, word)
@@ -73,7 +76,7 @@ func (b *builder) addNumbersIn(e *Entry, text string) {
 	}
 	for _, m := range labelledNumber.FindAllStringSubmatch(text, maxParts) {
 		label, number := m[1], m[2]
-		_, isDate := parseISODate(number)
+		_, isDate := party.ParseDate(number)
 		isPart := slices.ContainsFunc(e.Documents, func(d Document) bool { return strings.Contains(d.Number, number) })
 		if len(number) > len("2006") && strings.ContainsFunc(number, unicode.IsDigit) && !isDate && !isPart && !proseDate.MatchString(number) {
 			b.addExtraNumber(e, label, number)

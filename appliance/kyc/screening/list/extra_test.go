@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 )
 
 const wallet = "0x52a1c3e94b7d60f8a2c4e6b8d0f1a3c5e7092b4d"
@@ -117,7 +118,7 @@ func FuzzExtras(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, file string) {
 		if _, err := list.ReadMapped(t.Context(), nil, &list.Mapping{Extras: true}, text("a", []byte(file))); err != nil {
-			assert.ErrorAs(t, err, new(*list.Error), "the error names the file")
+			assert.ErrorAs(t, err, new(*table.Error), "the error names the file")
 		}
 	})
 }

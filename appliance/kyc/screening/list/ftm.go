@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // ftmEntity is a line of a FollowTheMoney file: a party, or a record such as a passport that refers to one.
@@ -56,8 +58,10 @@ type ftmParser struct {
 	terms      ftmTerms
 }
 
-// withLine adds the file and line to an error.
-func (p *ftmParser) withLine(err error) error { return &Error{p.file, p.line, err} }
+// WithLine adds the file and line to an error.
+func (p *ftmParser) WithLine(err error) error {
+	return &table.Error{File: p.file, Line: p.line, Err: err}
+}
 
 // readFTM reads OpenSanctions' entities.ftm.json, which has one entity on each line.
 func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
@@ -65,7 +69,7 @@ func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
 	if err := g.reserve(ctx, f.file, `"name"`); err != nil {
 		return err
 	}
-	s, err := open(ctx, f.file)
+	s, err := table.Open(ctx, f.file)
 	if err != nil {
 		return err
 	}
@@ -74,19 +78,19 @@ func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
 	p.terms = newFTMTerms()
 	for last := false; !last; {
 		p.line++
-		s.limiter.reset()
+		s.BeginEntry()
 		line, err := s.ReadBytes('\n')
 		if last = errors.Is(err, io.EOF); err != nil && !last {
-			return p.withLine(err)
+			return p.WithLine(err)
 		}
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			continue
 		}
 		if last && !json.Valid(line) {
-			return p.withLine(ErrCutOff)
+			return p.WithLine(table.ErrCutOff)
 		}
 		if err := p.addLine(line); err != nil {
-			return p.withLine(err)
+			return p.WithLine(err)
 		}
 	}
 	p.link()
@@ -105,7 +109,7 @@ func (p *ftmParser) addLine(line []byte) error {
 	v := &e.Properties
 	switch e.Schema {
 	case "":
-		return formatErrorf("the line is no entity, because it has no schema: use entities.ftm.json")
+		return table.Errorf("the line is no entity, because it has no schema: use entities.ftm.json")
 	case "Passport", "Identification", "CryptoWallet":
 		return p.addDocuments(&e, line)
 	case "Sanction":
@@ -131,7 +135,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity, line []byte) error {
 	case !p.readsExtras():
 		v.Holder = v.Holder[:1]
 	case len(v.Holder)*len(numbers) > maxParts:
-		return formatErrorf("the record %s gives its holders more than %d numbers", CleanID(e.ID), maxParts)
+		return table.Errorf("the record %s gives its holders more than %d numbers", CleanID(e.ID), maxParts)
 	}
 	country := p.onlyCountry(v.Country)
 	for _, id := range v.Holder {
@@ -140,7 +144,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity, line []byte) error {
 			p.documents[id] = append(p.documents[id], Document{e.Schema, number, country})
 		}
 		if len(p.documents[id]) > maxParts {
-			return formatErrorf("the entry %s has more than %d documents", id, maxParts)
+			return table.Errorf("the entry %s has more than %d documents", id, maxParts)
 		}
 		if strings.Contains(name, " ") {
 			p.names[id] = append(p.names[id], name)
@@ -189,7 +193,7 @@ func (p *ftmParser) addParty(e *ftmEntity, line []byte) error {
 	r.addNumbers("Registration", slices.Concat(v.RegistrationNumber, v.OgrnCode, v.LeiCode))
 	r.addNumbers(bankCode, v.SwiftBic)
 	r.addNumbers("IMO", v.ImoNumber)
-	if i, there := p.at[CleanID(clean(r.id))]; there {
+	if i, there := p.at[CleanID(table.Clean(r.id))]; there {
 		p.list.Entries[i].unshare()
 	}
 	return p.addCompacted(&r)

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // ftmProperties holds all properties of an entity, so that an unknown one is noticed.
@@ -39,7 +41,7 @@ func (v ftmProperties) takeName(parts ...string) string {
 			words = append(words, texts[0])
 		}
 	}
-	return clean(strings.Join(words, " "))
+	return table.Clean(strings.Join(words, " "))
 }
 
 // addExtras adds the names and numbers of a party that ftmEntity lacks. The properties are those of FollowTheMoney 4.11.

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // targets.simple.csv has no topics, so a PEP is recognised by the titles of the sources that name it. Stored versions depend on these
@@ -25,22 +27,22 @@ type sourceClass struct {
 // readSimpleTargets reads OpenSanctions' targets.simple.csv.
 func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 	g.list.Format, g.list.Extended = OpenSanctions, true
-	if err := g.reserve(ctx, f.file, string(f.layout.comma)); err != nil {
+	if err := g.reserve(ctx, f.file, string(f.layout.Comma)); err != nil {
 		return err
 	}
 	classes := map[string]sourceClass{} // a million rows share a few hundred sources
 	var meanings []meaning              // indexed like the entries
-	err := g.readRows(ctx, f, func(t *csvTable) error {
-		values := func(column string) []string { return slices.Sorted(slices.Values(splitValues(t.get(column)))) }
-		r := record{id: t.get("id"), kind: ftmKind(t.get("schema")), untyped: t.get("schema") == "LegalEntity"}
-		if t.get("schema") == "" {
-			return formatErrorf("the schema is empty")
+	err := g.readRows(ctx, f, func(t *table.Reader) error {
+		values := func(column string) []string { return slices.Sorted(slices.Values(splitValues(t.Get(column)))) }
+		r := record{id: t.Get("id"), kind: ftmKind(t.Get("schema")), untyped: t.Get("schema") == "LegalEntity"}
+		if t.Get("schema") == "" {
+			return table.Errorf("the schema is empty")
 		}
 		if r.kind == "" {
-			g.ignored.add(ofSchema(t.get("schema")), 1)
+			g.ignored.add(ofSchema(t.Get("schema")), 1)
 			return nil
 		}
-		if r.addNames(false, append([]string{t.get("name")}, values("aliases")...)...); len(r.names) == 1 && r.names[0].Text == "" {
+		if r.addNames(false, append([]string{t.Get("name")}, values("aliases")...)...); len(r.names) == 1 && r.names[0].Text == "" {
 			g.ignored.add(nameless, 1)
 			return nil // some parties are known only by a number
 		}
@@ -64,7 +66,7 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 			says[c.says] = true
 		}
 		// A sanction without a programme or a date is an empty value in quotes.
-		m, isSanctioned := asListed, t.get("sanctions") != "" || len(r.programs) > 0
+		m, isSanctioned := asListed, t.Get("sanctions") != "" || len(r.programs) > 0
 		if !isSanctioned && ((pep && !adverse) || (says[holdsOffice] && !says[forbids])) {
 			m = exposed
 		}
@@ -75,7 +77,7 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 			r.programs = []string{pepProgram}
 		}
 		if _, there := g.at[CleanID(r.id)]; there {
-			return formatErrorf("duplicate entry %s", CleanID(r.id))
+			return table.Errorf("duplicate entry %s", CleanID(r.id))
 		}
 		return g.addCompacted(&r)
 	}, "id", "schema", "name", "aliases", "birth_date", "sanctions", "dataset")

@@ -5,6 +5,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // This file reads the records of a FollowTheMoney file about offices and sanctions.
@@ -161,14 +164,14 @@ func (p *ftmParser) describeTerms(all []term) []string {
 // contradiction do not end it.
 func hasEnded(end string, statuses []string, day string) bool {
 	endings := []string{"inactive", "ended", "expired", "lifted", "revoked", "delisted", "removed", "terminated", "cancelled"}
-	if slices.ContainsFunc(statuses, func(s string) bool { return !slices.Contains(endings, strings.ToLower(clean(s))) }) {
+	if slices.ContainsFunc(statuses, func(s string) bool { return !slices.Contains(endings, strings.ToLower(table.Clean(s))) }) {
 		return false
 	}
 	if end == "" {
 		return len(statuses) > 0
 	}
 	end = end[:min(len(end), len(day))] // without a time
-	if _, isDate := parseISODate(end); !isDate {
+	if _, isDate := party.ParseDate(end); !isDate {
 		return false
 	}
 	order := strings.Compare(end, day[:len(end)])
@@ -198,7 +201,7 @@ const maxTermPart = 500
 
 // joinTexts cleans, shortens and joins two texts, either of which may be empty.
 func joinTexts(separator, a, b string) string {
-	shorten := func(s string) string { return clean(strings.ToValidUTF8(s[:min(len(s), maxTermPart)], "")) }
+	shorten := func(s string) string { return table.Clean(strings.ToValidUTF8(s[:min(len(s), maxTermPart)], "")) }
 	a, b = shorten(a), shorten(b)
 	if a == "" || b == "" {
 		return a + b

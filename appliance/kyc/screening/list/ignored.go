@@ -10,12 +10,15 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // maxIgnored limits the kinds of ignored data that are named, so that they fit into a warning.
 const maxIgnored = 20
 
-// These match the wordKey of a field. A field that matches neither is reported, because a publisher may add one at any time.
+// These match the party.WordKey of a field. A field that matches neither is reported, because a publisher may add one at any time.
 var (
 	identifyingField = regexp.MustCompile(`(name|alias|aliase|number|(tax|national)id)s?$|wallet|crypto|currencyaddress`)
 	descriptiveField = regexp.MustCompile(`address|street|city|town|region|province|postal|zip|place|location|countr|nationalit|citizen|jurisdiction|` +
@@ -47,7 +50,7 @@ func (d *ignoredData) mayIdentify(field string) bool {
 	if may, known := d.relevant[field]; known {
 		return may
 	}
-	key := wordKey(field)
+	key := party.WordKey(field)
 	return intern(d.relevant, field, !neutralField.MatchString(key) && (identifyingField.MatchString(key) || !descriptiveField.MatchString(key)))
 }
 
@@ -110,15 +113,17 @@ func (b *builder) addCountry(e *Entry, text string) {
 }
 
 // readRows is eachRow for a table with a header. It counts the values of the columns that do never reads.
-func (b *builder) readRows(ctx context.Context, f *detectedFile, do func(*csvTable) error, needed ...string) error {
+func (b *builder) readRows(ctx context.Context, f *detectedFile, do func(*table.Reader) error, needed ...string) error {
 	var header []string
 	var filled []int
 	used := map[int]bool{}
-	err := eachRow(ctx, f, func(t *csvTable) error {
+	err := eachRow(ctx, f, func(t *table.Reader) error {
 		if header == nil {
-			header, filled, t.used = t.header, make([]int, t.width), used
+			header = t.Header
+			filled = make([]int, t.Width)
+			t.Used = used
 		}
-		for i, cell := range t.row {
+		for i, cell := range t.Row {
 			if strings.TrimSpace(cell) != "" {
 				filled[i]++
 			}

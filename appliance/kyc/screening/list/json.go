@@ -6,12 +6,14 @@ import (
 	"errors"
 	"io"
 	"unicode/utf8"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // unmarshalJSON decodes one entry. The decoder limits the nesting, and source the size.
 func unmarshalJSON(raw []byte, v any) error {
 	if !utf8.Valid(raw) { // the decoder would replace the letters silently
-		return ErrEncoding
+		return table.ErrEncoding
 	}
 	return describeJSONError(json.Unmarshal(raw, v))
 }
@@ -22,23 +24,23 @@ func describeJSONError(err error) error {
 	var mistyped *json.UnmarshalTypeError
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return ErrCutOff
+		return table.ErrCutOff
 	case errors.As(err, &malformed):
-		return formatErrorf("the JSON is malformed: %v", malformed)
+		return table.Errorf("the JSON is malformed: %v", malformed)
 	case errors.As(err, &mistyped):
-		return formatErrorf("the field %q must not be a JSON %.20s", mistyped.Field, mistyped.Value)
+		return table.Errorf("the field %q must not be a JSON %.20s", mistyped.Field, mistyped.Value)
 	}
 	return err
 }
 
 // jsonReader reads a JSON document one value at a time, and knows its line.
 type jsonReader struct {
-	source *source
+	source *table.Source
 	*json.Decoder
 	breaks int // line breaks that were passed to the decoder
 }
 
-func newJSONReader(s *source) *jsonReader {
+func newJSONReader(s *table.Source) *jsonReader {
 	r := &jsonReader{source: s}
 	r.Decoder = json.NewDecoder(r)
 	return r
@@ -51,24 +53,24 @@ func (r *jsonReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// withLine adds the file and line to an error.
-func (r *jsonReader) withLine(err error) error {
+// WithLine adds the file and line to an error.
+func (r *jsonReader) WithLine(err error) error {
 	ahead, _ := io.ReadAll(r.Buffered())
-	return &Error{r.source.file.Name, 1 + r.breaks - bytes.Count(ahead, []byte{'\n'}), describeJSONError(err)}
+	return &table.Error{File: r.source.File.Name, Line: 1 + r.breaks - bytes.Count(ahead, []byte{'\n'}), Err: describeJSONError(err)}
 }
 
 // expect consumes a bracket.
 func (r *jsonReader) expect(bracket json.Delim) error {
 	token, err := r.Token()
 	if err == nil && token != bracket {
-		return formatErrorf("the JSON lacks a %v", bracket)
+		return table.Errorf("the JSON lacks a %v", bracket)
 	}
 	return err
 }
 
 // next decodes the next value into each target.
 func (r *jsonReader) next(targets ...any) error {
-	r.source.limiter.reset()
+	r.source.BeginEntry()
 	var raw json.RawMessage
 	if err := r.Decode(&raw); err != nil {
 		return err

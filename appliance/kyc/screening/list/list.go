@@ -10,7 +10,11 @@ import (
 	"unicode"
 
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/table"
 )
+
+// File is a list file as published.
+type File = table.File
 
 // Format is a list's file format.
 type Format string
@@ -83,7 +87,7 @@ func ReadVerbatim(ctx context.Context, earlier []Entry, files ...File) (*List, e
 func ReadMapped(ctx context.Context, earlier []Entry, m *Mapping, files ...File) (*List, error) {
 	l, err := readList(ctx, &builder{compactor: newCompactor(earlier), mapping: m}, files)
 	if err == nil && l.Format != Own && len(m.Columns) > 0 {
-		return nil, &Error{File: files[0].Name, Err: formatErrorf("the file is a published list, whose columns cannot be mapped")}
+		return nil, &table.Error{File: files[0].Name, Err: table.Errorf("the file is a published list, whose columns cannot be mapped")}
 	}
 	return l, err
 }
@@ -96,7 +100,7 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 		if g.mapping != nil && len(files) == 1 {
 			one, err = detectMapped(ctx, f, g.mapping, one, err)
 		}
-		if errors.Is(err, errEmpty) && MayBeEmpty(f.Name) && len(files) > 1 {
+		if errors.Is(err, table.ErrEmpty) && MayBeEmpty(f.Name) && len(files) > 1 {
 			skipped = true
 			continue
 		}
@@ -104,7 +108,7 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 			return nil, err
 		}
 		if before := all[one.kind]; before != nil {
-			return nil, &Error{File: f.Name, Err: formatErrorf("the file is the same part of a list as %s", before.file.Name)}
+			return nil, &table.Error{File: f.Name, Err: table.Errorf("the file is the same part of a list as %s", before.file.Name)}
 		}
 		all[one.kind] = one
 	}
@@ -121,13 +125,13 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 	if err := read(ctx, g); err != nil {
 		return nil, err
 	}
-	if len(g.list.Entries) == 0 && (g.list.Reading == nil || g.list.Reading.found == 0) {
-		return nil, &Error{File: files[0].Name, Err: formatErrorf("the file has no entries")}
+	if len(g.list.Entries) == 0 && (g.list.Reading == nil || g.list.Reading.Found == 0) {
+		return nil, &table.Error{File: files[0].Name, Err: table.Errorf("the file has no entries")}
 	}
 	for i := range g.list.Entries {
 		e := &g.list.Entries[i]
 		if len(e.Names) == 0 {
-			return nil, &Error{File: files[0].Name, Err: formatErrorf("the entry %s has no name", e.ID)}
+			return nil, &table.Error{File: files[0].Name, Err: table.Errorf("the entry %s has no name", e.ID)}
 		}
 		g.compact(e)
 	}
@@ -147,7 +151,7 @@ func selectReader(all map[fileKind]*detectedFile) (func(context.Context, *builde
 	if all[sdn] != nil {
 		for k, f := range all {
 			if !slices.Contains([]fileKind{sdn, comments, alt, add}, k) {
-				return nil, &Error{File: f.file.Name, Err: formatErrorf("the file does not belong to the same list as %s", all[sdn].file.Name)}
+				return nil, &table.Error{File: f.file.Name, Err: table.Errorf("the file does not belong to the same list as %s", all[sdn].file.Name)}
 			}
 		}
 		return func(ctx context.Context, g *builder) error { return readOFAC(ctx, g, all) }, nil
@@ -155,7 +159,7 @@ func selectReader(all map[fileKind]*detectedFile) (func(context.Context, *builde
 	var one *detectedFile
 	for _, f := range all {
 		if one != nil {
-			return nil, &Error{File: f.file.Name, Err: formatErrorf("the file does not belong to the same list as %s", one.file.Name)}
+			return nil, &table.Error{File: f.file.Name, Err: table.Errorf("the file does not belong to the same list as %s", one.file.Name)}
 		}
 		one = f
 	}
@@ -163,7 +167,7 @@ func selectReader(all map[fileKind]*detectedFile) (func(context.Context, *builde
 	case one == nil:
 		return nil, errors.New("a list needs a file")
 	case slices.Contains([]fileKind{comments, alt, add}, one.kind):
-		return nil, &Error{File: one.file.Name, Err: formatErrorf("the main file with the entries' names is missing: add sdn.csv or cons_prim.csv")}
+		return nil, &table.Error{File: one.file.Name, Err: table.Errorf("the main file with the entries' names is missing: add sdn.csv or cons_prim.csv")}
 	}
 	return func(ctx context.Context, g *builder) error { return readers[one.kind](ctx, g, one) }, nil
 }
@@ -195,10 +199,10 @@ func (b *builder) getOrAddEntry(id string) (e *Entry, fresh bool, err error) {
 	i, there := b.at[id]
 	if !there {
 		if id == "" {
-			return nil, false, formatErrorf("an entry has no id")
+			return nil, false, table.Errorf("an entry has no id")
 		}
 		if n := len(b.list.Entries); n == maxEntries || n == maxEarlierEntries && (!b.readsExtras() || b.list.Format == Own) {
-			return nil, false, fmt.Errorf("%w: more than %d entries", ErrTooLarge, n)
+			return nil, false, fmt.Errorf("%w: more than %d entries", table.ErrTooLarge, n)
 		}
 		i = len(b.list.Entries)
 		id = strings.Clone(id)
@@ -207,7 +211,7 @@ func (b *builder) getOrAddEntry(id string) (e *Entry, fresh bool, err error) {
 	}
 	e = &b.list.Entries[i]
 	if len(e.Names) > maxParts || len(e.Births) > maxParts || len(e.Documents) > maxParts {
-		return nil, false, formatErrorf("the entry %s has more than %d names, dates or documents", id, maxParts)
+		return nil, false, table.Errorf("the entry %s has more than %d names, dates or documents", id, maxParts)
 	}
 	return e, !there, nil
 }
@@ -222,7 +226,7 @@ func (b *builder) skipDate(at string, text string) {
 // addFormerIDs adds IDs in the form that they had as an Entry.ID.
 func (e *Entry) addFormerIDs(ids []string) {
 	for _, id := range ids {
-		if id = CleanID(clean(id)); id != "" && id != e.ID && len(e.FormerIDs) < maxParts {
+		if id = CleanID(table.Clean(id)); id != "" && id != e.ID && len(e.FormerIDs) < maxParts {
 			e.FormerIDs = append(e.FormerIDs, id)
 		}
 	}
@@ -232,7 +236,7 @@ func (e *Entry) addFormerIDs(ids []string) {
 
 // addName adds a name unless it is present. A name listed as both weak and strong is strong.
 func (e *Entry) addName(text string, weak bool) {
-	if text = clean(text); text == "" {
+	if text = table.Clean(text); text == "" {
 		return
 	}
 	for i := range e.Names {
@@ -279,14 +283,14 @@ func (e *Entry) addNationality(code string) {
 }
 
 func (e *Entry) addDocument(kind, number, country string) {
-	d := Document{Kind: strings.Clone(clean(kind)), Number: strings.Clone(clean(number)), Country: country}
+	d := Document{Kind: strings.Clone(table.Clean(kind)), Number: strings.Clone(table.Clean(number)), Country: country}
 	if d.Number != "" && !slices.Contains(e.Documents, d) {
 		e.Documents = append(e.Documents, d)
 	}
 }
 
 func (e *Entry) addProgram(code string) {
-	if code = clean(code); code != "" && !slices.Contains(e.Programs, code) {
+	if code = table.Clean(code); code != "" && !slices.Contains(e.Programs, code) {
 		e.Programs = append(e.Programs, strings.Clone(code))
 	}
 }
@@ -295,7 +299,7 @@ func (e *Entry) addProgram(code string) {
 const maxRemarks = 4 << 10
 
 func (e *Entry) addRemark(text string) {
-	text = clean(text)
+	text = table.Clean(text)
 	if text == "" || strings.Contains(e.Remarks, text) {
 		return
 	}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 )
 
 var update = flag.Bool("update", false, "write golden files that are missing; those that are there stay as they are")
@@ -162,43 +163,43 @@ func TestRefused(t *testing.T) {
 		want  error
 		says  string
 	}{
-		{"nothing", []list.File{text("a.csv", nil)}, list.ErrFormat, "a.csv: the file is empty"},
-		{"a web page", []list.File{text("sdn.csv", []byte("<!DOCTYPE html><html><body>Not found</body></html>"))}, list.ErrFormat, "web page"},
-		{"a workbook", []list.File{text("sdn.csv", []byte("PK\x03\x04more"))}, list.ErrFormat, "workbook"},
+		{"nothing", []list.File{text("a.csv", nil)}, table.ErrFormat, "a.csv: the file is empty"},
+		{"a web page", []list.File{text("sdn.csv", []byte("<!DOCTYPE html><html><body>Not found</body></html>"))}, table.ErrFormat, "web page"},
+		{"a workbook", []list.File{text("sdn.csv", []byte("PK\x03\x04more"))}, table.ErrFormat, "workbook"},
 		{"the EU's older CSV", []list.File{text("eu.csv", []byte("Date_file;Entity_logical_id;Subject_type;Naal_wholename\n05/08/2026;13;P;Anna Eriksson"))},
-			list.ErrFormat, "use version 1.1"},
-		{"OFSI's XML", []list.File{text("uk.xml", []byte("<ArrayOfFinancialSanctionsTarget/>"))}, list.ErrFormat, "use the UK Sanctions List"},
+			table.ErrFormat, "use version 1.1"},
+		{"OFSI's XML", []list.File{text("uk.xml", []byte("<ArrayOfFinancialSanctionsTarget/>"))}, table.ErrFormat, "use the UK Sanctions List"},
 		{"a letter", []list.File{text("a.txt", []byte("Dear Sir,\nhere is the list."))}, list.ErrUnknown, "a.txt"},
 		{"Markdown with an example", []list.File{text("a.md", []byte("# Lists\n\n```\nid,type,name\n1,person,Anna Eriksson\n```\n"))},
-			list.ErrFormat, "a.md, line 6: the line is text"},
+			table.ErrFormat, "a.md, line 6: the line is text"},
 		{"endless nesting", []list.File{text("un.xml", []byte("<CONSOLIDATED_LIST>"+strings.Repeat("<a>", 100)))},
-			list.ErrFormat, "un.xml, line 1: the elements are nested"},
-		{"a picture", []list.File{text("a.csv", []byte("\x89PNG\r\n\x1a\n\x00\x00"))}, list.ErrEncoding, "a.csv"},
-		{"an entity bomb", []list.File{text("un.xml", []byte(bomb))}, list.ErrFormat, "un.xml, line 1: the file declares a document type"},
-		{"Latin-1 marked as UTF-8", []list.File{text("own.csv", []byte("\ufeffid,type,name\n1,person,Jos\xe9"))}, list.ErrEncoding, "own.csv, line 2"},
-		{"a column less", []list.File{replace("eu.csv", "NameAlias_WholeName", "NameAlias_All")}, list.ErrFormat,
+			table.ErrFormat, "un.xml, line 1: the elements are nested"},
+		{"a picture", []list.File{text("a.csv", []byte("\x89PNG\r\n\x1a\n\x00\x00"))}, table.ErrEncoding, "a.csv"},
+		{"an entity bomb", []list.File{text("un.xml", []byte(bomb))}, table.ErrFormat, "un.xml, line 1: the file declares a document type"},
+		{"Latin-1 marked as UTF-8", []list.File{text("own.csv", []byte("\ufeffid,type,name\n1,person,Jos\xe9"))}, table.ErrEncoding, "own.csv, line 2"},
+		{"a column less", []list.File{replace("eu.csv", "NameAlias_WholeName", "NameAlias_All")}, table.ErrFormat,
 			`eu.csv, line 1: the column "NameAlias_WholeName" is missing`},
-		{"no id", []list.File{replace("own.csv", "id,", "key,")}, list.ErrFormat, `the column "id" is missing`},
-		{"a field less", []list.File{replace("own.csv", "p-2,organisation", "p-2")}, list.ErrCutOff, "own.csv, line 3"},
-		{"a field less in between", []list.File{replace("own.csv", "p-1,person", "p-1")}, list.ErrFormat,
+		{"no id", []list.File{replace("own.csv", "id,", "key,")}, table.ErrFormat, `the column "id" is missing`},
+		{"a field less", []list.File{replace("own.csv", "p-2,organisation", "p-2")}, table.ErrCutOff, "own.csv, line 3"},
+		{"a field less in between", []list.File{replace("own.csv", "p-1,person", "p-1")}, table.ErrFormat,
 			"own.csv, line 2: the row has 10 fields, expected 11"},
-		{"another kind of date", []list.File{replace("own.csv", "1974-08-12", "12/08/1974")}, list.ErrFormat, "own.csv, line 2"},
-		{"another country", []list.File{replace("own.csv", "PA;IR", "Atlantis")}, list.ErrFormat, "Atlantis"},
+		{"another kind of date", []list.File{replace("own.csv", "1974-08-12", "12/08/1974")}, table.ErrFormat, "own.csv, line 2"},
+		{"another country", []list.File{replace("own.csv", "PA;IR", "Atlantis")}, table.ErrFormat, "Atlantis"},
 		{"a stray quote", []list.File{text("own.csv", []byte("id,type,name\n1,person,\"Annie\" Lindt\n2,person,Anna Eriksson\n"))},
-			list.ErrFormat, "own.csv, line 2"},
-		{"an id twice", []list.File{replace("own.csv", "p-2", "p-1")}, list.ErrFormat, "own.csv, line 3"},
-		{"half of XML", []list.File{cut("un.xml", .5)}, list.ErrCutOff, "un.xml, line "},
-		{"half of a quoted field", []list.File{cut("sdn.csv", .99)}, list.ErrCutOff, "sdn.csv, line 5"},
-		{"half of a list of entries", append(files("alt.csv"), cut("sdn.csv", .75)), list.ErrCutOff, "sdn.csv, line 4"},
-		{"aliases of another day", append(files("alt.csv"), replace("sdn.csv", "\r\n103,", "\r\n999,")), list.ErrFormat,
+			table.ErrFormat, "own.csv, line 2"},
+		{"an id twice", []list.File{replace("own.csv", "p-2", "p-1")}, table.ErrFormat, "own.csv, line 3"},
+		{"half of XML", []list.File{cut("un.xml", .5)}, table.ErrCutOff, "un.xml, line "},
+		{"half of a quoted field", []list.File{cut("sdn.csv", .99)}, table.ErrCutOff, "sdn.csv, line 5"},
+		{"half of a list of entries", append(files("alt.csv"), cut("sdn.csv", .75)), table.ErrCutOff, "sdn.csv, line 4"},
+		{"aliases of another day", append(files("alt.csv"), replace("sdn.csv", "\r\n103,", "\r\n999,")), table.ErrFormat,
 			"alt.csv, line 3: the entry 103 is not in sdn.csv"},
-		{"aliases alone", files("alt.csv"), list.ErrFormat, "alt.csv"},
-		{"two lists", files("sdn.csv", "un.xml"), list.ErrFormat, "un.xml"},
-		{"a list twice", files("uk.csv", "uk.csv"), list.ErrFormat, "uk.csv"},
+		{"aliases alone", files("alt.csv"), table.ErrFormat, "alt.csv"},
+		{"two lists", files("sdn.csv", "un.xml"), table.ErrFormat, "un.xml"},
+		{"a list twice", files("uk.csv", "uk.csv"), table.ErrFormat, "uk.csv"},
 		{"an endless field", []list.File{text("own.csv", append([]byte("id,type,name\n1,person,"), bytes.Repeat([]byte("a"), 5<<20)...))},
-			list.ErrFormat, "more than 4 MB"},
+			table.ErrFormat, "more than 4 MB"},
 		{"an endless element", []list.File{text("un.xml", append([]byte("<CONSOLIDATED_LIST><INDIVIDUALS><INDIVIDUAL>"), bytes.Repeat([]byte("a"), 5<<20)...))},
-			list.ErrFormat, "more than 4 MB"},
+			table.ErrFormat, "more than 4 MB"},
 	} {
 		l, err := list.Read(t.Context(), c.files...)
 		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) || l != nil {

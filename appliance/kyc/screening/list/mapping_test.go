@@ -8,14 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 )
 
 func readMapped(t testing.TB, content, columns string) (*list.List, error) {
-	mapped, err := list.ParseColumns(columns, list.OwnFields())
+	mapped, err := table.ParseColumns(columns, list.OwnFields())
 	if err != nil {
 		return nil, err
 	}
-	l, err := list.ReadMapped(t.Context(), nil, &list.Mapping{Columns: mapped}, text("a", []byte(content)))
+	l, err := list.ReadMapped(t.Context(), nil, &list.Mapping{Mapping: table.Mapping{Columns: mapped}}, text("a", []byte(content)))
 	if err == nil {
 		err = l.Check(importDay())
 	}
@@ -83,7 +84,8 @@ func FuzzMapped(f *testing.F) {
 			return
 		}
 		m := &list.Mapping{}
-		if m.Columns, _ = list.ParseColumns(columns, list.OwnFields()); !l.Mapped {
+		m.Columns, _ = table.ParseColumns(columns, list.OwnFields())
+		if !l.Mapped {
 			m = nil
 		}
 		table, err := list.ReadTable(t.Context(), m, text("a", []byte(content)))

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // meaning is what OpenSanctions states about a party. It is read only with Mapping.Day.
@@ -94,7 +96,7 @@ func addProgrammes(e *Entry, sanctions []measure) {
 	}
 	for _, s := range sanctions {
 		for _, code := range s.programmes {
-			if code = strings.ToUpper(clean(code)); !s.ended && !slices.Contains(e.Programs, code) {
+			if code = strings.ToUpper(table.Clean(code)); !s.ended && !slices.Contains(e.Programs, code) {
 				e.Programs = append(slices.Clip(e.Programs), code) // they are shared
 			}
 		}

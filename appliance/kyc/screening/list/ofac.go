@@ -4,6 +4,8 @@ import (
 	"context"
 	"regexp"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // Columns of the OFAC files, which have no header (Treasury: "SDN data format").
@@ -40,37 +42,37 @@ func readOFAC(ctx context.Context, g *builder, all map[fileKind]*detectedFile) e
 	g.list.Format = OFAC
 	rest := map[string]string{} // overflow of remarks that were too long for their field
 	if f := all[comments]; f != nil {
-		err := eachRow(ctx, f, func(t *csvTable) error {
-			rest[strings.Clone(clean(t.row[ofacID]))] += strings.Clone(t.row[commentRemarks])
+		err := eachRow(ctx, f, func(t *table.Reader) error {
+			rest[strings.Clone(table.Clean(t.Row[ofacID]))] += strings.Clone(t.Row[commentRemarks])
 			return nil
 		})
 		if err != nil {
 			return err
 		}
 	}
-	err := eachRow(ctx, all[sdn], func(t *csvTable) error {
-		id := clean(t.row[ofacID])
+	err := eachRow(ctx, all[sdn], func(t *table.Reader) error {
+		id := table.Clean(t.Row[ofacID])
 		e, fresh, err := g.getOrAddEntry(id)
 		if err != nil {
 			return err
 		}
 		if !fresh {
-			return formatErrorf("duplicate entry %s", id)
+			return table.Errorf("duplicate entry %s", id)
 		}
-		e.Sum = t.hashRow(e.Sum, "")
-		e.Kind = ofacKind(clean(t.row[sdnType]))
-		e.addName(t.row[sdnName], false)
-		for p := range strings.SplitSeq(t.row[sdnProgram], "] [") {
-			e.addProgram(clean(p))
+		e.Sum = t.HashRow(e.Sum, "")
+		e.Kind = ofacKind(table.Clean(t.Row[sdnType]))
+		e.addName(t.Row[sdnName], false)
+		for p := range strings.SplitSeq(t.Row[sdnProgram], "] [") {
+			e.addProgram(table.Clean(p))
 		}
-		e.addRemark(clean(t.row[sdnTitle]))
-		e.addRemark(clean(t.row[sdnOwner]))
+		e.addRemark(table.Clean(t.Row[sdnTitle]))
+		e.addRemark(table.Clean(t.Row[sdnOwner]))
 		if more, there := rest[id]; there {
-			t.row[sdnRemarks] += more
-			e.Sum = t.hashRow(e.Sum, "")
+			t.Row[sdnRemarks] += more
+			e.Sum = t.HashRow(e.Sum, "")
 		}
-		g.parseRemarks(e, t, clean(t.row[sdnRemarks]))
-		g.addExtraNumber(e, callSign, t.row[sdnCallSign])
+		g.parseRemarks(e, t, table.Clean(t.Row[sdnRemarks]))
+		g.addExtraNumber(e, callSign, t.Row[sdnCallSign])
 		return nil
 	})
 	if err != nil {
@@ -80,17 +82,17 @@ func readOFAC(ctx context.Context, g *builder, all map[fileKind]*detectedFile) e
 		if all[k] == nil {
 			continue
 		}
-		err := eachRow(ctx, all[k], func(t *csvTable) error {
-			e, fresh, err := g.getOrAddEntry(clean(t.row[ofacID]))
+		err := eachRow(ctx, all[k], func(t *table.Reader) error {
+			e, fresh, err := g.getOrAddEntry(table.Clean(t.Row[ofacID]))
 			if err != nil {
 				return err
 			}
 			if fresh { // the files are from different days, or one is truncated
-				return formatErrorf("the entry %s is not in %s: use files that were published on the same day", e.ID, all[sdn].file.Name)
+				return table.Errorf("the entry %s is not in %s: use files that were published on the same day", e.ID, all[sdn].file.Name)
 			}
-			e.Sum = t.hashRow(e.Sum, "")
+			e.Sum = t.HashRow(e.Sum, "")
 			if k == alt {
-				e.addName(t.row[altName], false)
+				e.addName(t.Row[altName], false)
 			}
 			return nil
 		})
@@ -102,19 +104,19 @@ func readOFAC(ctx context.Context, g *builder, all map[fileKind]*detectedFile) e
 }
 
 // eachRow calls do for each row of a table.
-func eachRow(ctx context.Context, f *detectedFile, do func(*csvTable) error, needed ...string) error {
-	t, err := f.layout.open(ctx, f.file, needed...)
+func eachRow(ctx context.Context, f *detectedFile, do func(*table.Reader) error, needed ...string) error {
+	t, err := f.layout.Open(ctx, f.file, needed...)
 	if err != nil {
 		return err
 	}
 	defer t.Close()
 	for {
-		more, err := t.next()
+		more, err := t.Next()
 		if err != nil || !more {
 			return err
 		}
 		if err := do(t); err != nil {
-			return t.withLine(err)
+			return t.WithLine(err)
 		}
 	}
 }
@@ -152,7 +154,7 @@ var (
 )
 
 // parseRemarks extracts dates, nationalities, documents and weak aliases from OFAC remarks.
-func (b *builder) parseRemarks(e *Entry, t *csvTable, text string) {
+func (b *builder) parseRemarks(e *Entry, t *table.Reader, text string) {
 	for part := range strings.SplitSeq(strings.TrimSuffix(text, "."), "; ") {
 		if m := aliasRemark.FindStringSubmatch(part); m != nil {
 			e.addName(m[1], true)
@@ -160,7 +162,7 @@ func (b *builder) parseRemarks(e *Entry, t *csvTable, text string) {
 			if d, ok := parseTextDate(m[1]); ok {
 				e.addBirth(d)
 			} else {
-				b.skipDate(t.withLine(errBirth).Error(), m[1])
+				b.skipDate(t.WithLine(errBirth).Error(), m[1])
 			}
 		} else if m := countryRemark.FindStringSubmatch(part); m != nil {
 			b.addCountry(e, m[1])

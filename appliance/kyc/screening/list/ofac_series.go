@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // These are OFAC's two lists. They are published in the same formats.
@@ -30,7 +32,7 @@ func (b *builder) countListing(name string) {
 	if b.listed == nil {
 		b.listed = map[string]int{}
 	}
-	if name = clean(name); name == sdnList || name == consolidatedList {
+	if name = table.Clean(name); name == sdnList || name == consolidatedList {
 		b.listed[name]++
 	}
 }

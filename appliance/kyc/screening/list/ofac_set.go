@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 const (
@@ -24,7 +26,7 @@ func CheckOFACSet(ctx context.Context, files ...File) (warnings []string, err er
 	all := map[fileKind]*detectedFile{}
 	for _, f := range files {
 		one, err := detectFile(ctx, f)
-		if errors.Is(err, errEmpty) {
+		if errors.Is(err, table.ErrEmpty) {
 			continue
 		}
 		if err != nil {
@@ -48,13 +50,13 @@ func CheckOFACSet(ctx context.Context, files ...File) (warnings []string, err er
 		last = max(last, n)
 	}
 	var entries, later, cutRemarks int
-	err = eachRow(ctx, all[sdn], func(t *csvTable) error {
+	err = eachRow(ctx, all[sdn], func(t *table.Reader) error {
 		entries++
 		n := entryNumber(t)
 		if n > last {
 			later++
 		}
-		if len(t.row[sdnRemarks]) >= ofacRemarksWidth && !continued[n] {
+		if len(t.Row[sdnRemarks]) >= ofacRemarksWidth && !continued[n] {
 			cutRemarks++
 		}
 		return nil
@@ -90,12 +92,12 @@ func entryNumbers(ctx context.Context, f *detectedFile) (map[int]bool, error) {
 		return nil, nil
 	}
 	all := map[int]bool{}
-	return all, eachRow(ctx, f, func(t *csvTable) error { all[entryNumber(t)] = true; return nil })
+	return all, eachRow(ctx, f, func(t *table.Reader) error { all[entryNumber(t)] = true; return nil })
 }
 
 // entryNumber returns the ID of the current row's entry, or 0 if that is no number.
-func entryNumber(t *csvTable) int {
-	n, _ := strconv.Atoi(clean(t.row[ofacID]))
+func entryNumber(t *table.Reader) int {
+	n, _ := strconv.Atoi(table.Clean(t.Row[ofacID]))
 	return n
 }
 
@@ -108,13 +110,13 @@ func lacksEndMark(ctx context.Context, f, main File) (bool, error) {
 }
 
 func hasEndMark(ctx context.Context, f File) (bool, error) {
-	s, err := open(ctx, f)
+	s, err := table.Open(ctx, f)
 	if err != nil {
 		return false, err
 	}
 	defer s.Close()
 	for marked := false; ; {
-		s.limiter.reset()
+		s.BeginEntry()
 		switch b, err := s.ReadByte(); {
 		case errors.Is(err, io.EOF):
 			return marked, nil

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 type sdnNameParts struct {
@@ -16,7 +18,7 @@ type sdnNameParts struct {
 
 // name returns the name as the CSV files write it.
 func (n sdnNameParts) name() Name {
-	return Name{strings.Trim(clean(n.Last)+", "+clean(n.First), ", "), strings.EqualFold(clean(n.Category), "weak")}
+	return Name{strings.Trim(table.Clean(n.Last)+", "+table.Clean(n.First), ", "), strings.EqualFold(table.Clean(n.Category), "weak")}
 }
 
 // sdnEntry is an entry of sdn.xml or consolidated.xml.
@@ -54,14 +56,14 @@ func readShortOFAC(ctx context.Context, g *builder, f *detectedFile) error {
 	err := readElements(ctx, f.file, map[string]elementReader{
 		"sdnList": container(nil),
 		"publshInformation": whole(func(_ *xmlReader, p *sdnPublication) error { // OFAC's spelling
-			g.list.Published, _ = time.Parse("1/2/2006", clean(p.Date))
+			g.list.Published, _ = time.Parse("1/2/2006", table.Clean(p.Date))
 			announced = p.Count
 			return nil
 		}),
 		"sdnEntry": whole(g.addSDNEntry),
 	})
 	if err == nil && len(g.list.Entries) < announced {
-		return &Error{File: f.file.Name, Err: errFewerEntries(len(g.list.Entries), announced)}
+		return &table.Error{File: f.file.Name, Err: errFewerEntries(len(g.list.Entries), announced)}
 	}
 	return err
 }
@@ -140,7 +142,7 @@ func (b *builder) addEnhancedEntity(d *xmlReader, s *enhancedEntity) error {
 		}
 	}
 	for _, f := range s.Features {
-		switch strings.ToLower(clean(f.Type)) {
+		switch strings.ToLower(table.Clean(f.Type)) {
 		case "birthdate":
 			r.births = append(r.births, b.parseBirths(d, parseAnyDate, f.Value)...)
 		case "nationality country", "citizenship country":
@@ -169,7 +171,7 @@ func isOFACNumber(kind, value string) bool {
 
 // addOFACDetail keeps a detail as a document if it is an identifying number, and otherwise as a remark.
 func (r *record) addOFACDetail(kind, value, country string) {
-	kind = clean(kind)
+	kind = table.Clean(kind)
 	if kind == bankCode || strings.HasPrefix(kind, walletLabel) || isOFACNumber(kind, value) {
 		r.documents = append(r.documents, Document{kind, value, country})
 	} else {
@@ -179,7 +181,7 @@ func (r *record) addOFACDetail(kind, value, country string) {
 
 // partyKind returns the kind for a type of the US government's XML and JSON files.
 func partyKind(name string) Kind {
-	switch name = strings.ToLower(clean(name)); name {
+	switch name = strings.ToLower(table.Clean(name)); name {
 	case "entity":
 		return Organisation
 	case "": // customers are screened against a party of unknown type

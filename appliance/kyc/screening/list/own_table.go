@@ -5,10 +5,13 @@ import (
 	"context"
 	"encoding/csv"
 	"slices"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // EntryFields returns the cells that an entry of a bank's own list has, in the order of a Table's rows.
-func EntryFields() []string { return append(ownColumns(), "reason") }
+func EntryFields() []string { return append(party.OwnColumns(), "reason") }
 
 // Table is a bank's own list as rows of EntryFields, each with its id. Its CSV gives the entries of the file that it
 // was read from, with the same hashes, so that changing one row leaves the judgements on all others valid.
@@ -21,7 +24,7 @@ func ReadTable(ctx context.Context, m *Mapping, f File) (Table, error) {
 		return nil, err
 	}
 	if l.Reading == nil {
-		return nil, &Error{File: f.Name, Err: formatErrorf("the file is a published list")}
+		return nil, &table.Error{File: f.Name, Err: table.Errorf("the file is a published list")}
 	}
 	return l.Reading.rows, nil
 }
@@ -30,7 +33,7 @@ func ReadTable(ctx context.Context, m *Mapping, f File) (Table, error) {
 func (r *ownReader) keepRow() {
 	var row []string
 	for _, field := range EntryFields() {
-		row = append(row, r.table.get(field))
+		row = append(row, r.Record.Get(field))
 	}
 	r.rows = append(r.rows, row)
 }

@@ -15,7 +15,9 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 )
 
 func importDay() time.Time { return time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC) }
@@ -115,7 +117,7 @@ func TestOwnReading(t *testing.T) {
 	}
 	r := l.Reading
 	assert.Equal(t, "Windows-1252", r.Encoding, "Encoding")
-	assert.Equal(t, list.MonthFirst, r.DateOrder, "DateOrder")
+	assert.Equal(t, party.MonthFirst, r.DateOrder, "DateOrder")
 	assert.Equal(t, "9", r.First[0].ID, "First[0].ID")
 	assert.Equal(t, "[{nr id} {typ type} {name name} {prüfer } {dob birth_date}]", fmt.Sprint(r.Columns), "Columns")
 }
@@ -183,7 +185,7 @@ func TestOwnRefused(t *testing.T) {
 		if err == nil {
 			err = l.Check(importDay())
 		}
-		if placed := (*list.Error)(nil); !errors.As(err, &placed) || !errors.Is(err, list.ErrOwn) || !strings.Contains(err.Error(), c.says) {
+		if placed := (*table.Error)(nil); !errors.As(err, &placed) || !errors.Is(err, list.ErrOwn) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%v; want %q", err, c.says)
 		}
 	}
@@ -200,7 +202,7 @@ func FuzzOwn(f *testing.F) {
 			if err == nil {
 				err = l.Check(importDay())
 			}
-			if placed := (*list.Error)(nil); err != nil && !errors.As(err, &placed) {
+			if placed := (*table.Error)(nil); err != nil && !errors.As(err, &placed) {
 				t.Error(err)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/textfile"
 )
 
@@ -43,27 +44,25 @@ const (
 type detectedFile struct {
 	file   File
 	kind   fileKind
-	layout layout
+	layout table.Layout
 	own    ownForm
 }
 
 const (
-	// sniffLen is the number of bytes used to detect a format. The EU's header has 3.5 KB.
-	sniffLen = 64 << 10
 	// maxTitleRows limits the rows searched for a header, above which spreadsheets may put titles.
 	maxTitleRows = 10
 )
 
 // detectFile detects a file's kind from its first bytes.
 func detectFile(ctx context.Context, f File) (*detectedFile, error) {
-	s, err := open(ctx, f)
+	s, err := table.Open(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	defer s.Close()
-	head, err := s.Peek(sniffLen)
+	head, err := s.Peek(table.SniffLen)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, &Error{File: f.Name, Err: err}
+		return nil, &table.Error{File: f.Name, Err: err}
 	}
 	one := &detectedFile{file: f}
 	one.kind, one.layout, err = detectKind(head)
@@ -71,38 +70,38 @@ func detectFile(ctx context.Context, f File) (*detectedFile, error) {
 		return one, markOwn(err)
 	}
 	if err != nil {
-		return nil, &Error{File: f.Name, Err: err}
+		return nil, &table.Error{File: f.Name, Err: err}
 	}
 	return one, nil
 }
 
-func detectKind(head []byte) (fileKind, layout, error) {
+func detectKind(head []byte) (fileKind, table.Layout, error) {
 	text := bytes.TrimSpace(head)
 	switch {
 	case len(text) == 0:
-		return "", layout{}, errEmpty
+		return "", table.Layout{}, table.ErrEmpty
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")): // detectOwn takes it for a workbook
-		return "", layout{}, ErrUnknown
+		return "", table.Layout{}, ErrUnknown
 	case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
-		return "", layout{}, formatErrorf("the file is compressed: unpack it")
+		return "", table.Layout{}, table.Errorf("the file is compressed: unpack it")
 	case text[0] == '<':
 		k, err := xmlKind(text)
-		return k, layout{}, err
+		return k, table.Layout{}, err
 	case text[0] == '{' && bytes.Contains(text, []byte(`"schema"`)):
-		return ftm, layout{}, nil
+		return ftm, table.Layout{}, nil
 	case text[0] == '{' && (bytes.Contains(text, []byte(`"results"`)) || bytes.Contains(text, []byte(`"sources_used"`))):
-		return cslJSON, layout{}, nil
+		return cslJSON, table.Layout{}, nil
 	case bytes.IndexByte(head, 0) >= 0:
-		return "", layout{}, ErrEncoding
+		return "", table.Layout{}, table.ErrEncoding
 	case bytes.Contains(head, []byte("Naal_wholename")):
-		return "", layout{}, formatErrorf("the file is version 1.0 of the EU's CSV: use version 1.1")
+		return "", table.Layout{}, table.Errorf("the file is version 1.0 of the EU's CSV: use version 1.1")
 	}
 	for _, comma := range []rune{',', ';', '\t', '|'} {
 		if k, l := tableKind(head, comma); k != "" {
 			return k, l, nil
 		}
 	}
-	return "", layout{}, ErrUnknown
+	return "", table.Layout{}, ErrUnknown
 }
 
 func xmlKind(text []byte) (fileKind, error) {
@@ -118,16 +117,16 @@ func xmlKind(text []byte) (fileKind, error) {
 	lower := bytes.ToLower(text[:min(len(text), 1<<10)])
 	switch {
 	case bytes.Contains(lower, []byte("<html")), bytes.Contains(lower, []byte("<!doctype html")):
-		return "", formatErrorf("the file is a web page: the download has failed")
+		return "", table.Errorf("the file is a web page: the download has failed")
 	case bytes.Contains(text, []byte("<ArrayOfFinancialSanctionsTarget")):
-		return "", formatErrorf("the file is the XML of OFSI's closed list: use the UK Sanctions List, or ConList.csv")
+		return "", table.Errorf("the file is the XML of OFSI's closed list: use the UK Sanctions List, or ConList.csv")
 	}
 	return "", ErrUnknown
 }
 
 // tableKind detects a table's kind from its header or, without one, its first row.
-func tableKind(head []byte, comma rune) (fileKind, layout) {
-	c := newCSVReader(bytes.NewReader(head), comma)
+func tableKind(head []byte, comma rune) (fileKind, table.Layout) {
+	c := table.NewCSVReader(bytes.NewReader(head), comma)
 	for skip := range maxTitleRows {
 		row, err := c.Read()
 		if err != nil {
@@ -137,7 +136,7 @@ func tableKind(head []byte, comma rune) (fileKind, layout) {
 		for i, name := range row {
 			names[i] = strings.ToLower(strings.Trim(textfile.DropMarks(name), " "))
 		}
-		l := layout{comma: comma, skip: skip}
+		l := table.Layout{Comma: comma, Skip: skip}
 		switch {
 		case slices.Contains(names, "entity_logicalid"):
 			return eu, l
@@ -160,12 +159,12 @@ func tableKind(head []byte, comma rune) (fileKind, layout) {
 		for len(names) > 0 && names[len(names)-1] == "" {
 			names = names[:len(names)-1]
 		}
-		l.width = len(names)
-		if k := map[int]fileKind{12: sdn, 6: add, 5: alt, 2: comments}[l.width]; k != "" {
+		l.Width = len(names)
+		if k := map[int]fileKind{12: sdn, 6: add, 5: alt, 2: comments}[l.Width]; k != "" {
 			return k, l
 		}
 	}
-	return "", layout{}
+	return "", table.Layout{}
 }
 
 func hasAll(names []string, wanted ...string) bool {

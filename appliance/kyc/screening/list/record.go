@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // record is a party as a file describes it in one place, before its values are cleaned and deduplicated.
@@ -44,19 +47,19 @@ func (r *record) addExtraNumbers(kind string, numbers ...string) {
 }
 
 // position adds the file and line that a reader has reached to an error.
-type position interface{ withLine(error) error }
+type position interface{ WithLine(error) error }
 
 // parseBirths returns the dates that parse accepts, and records the others as unread.
 func (b *builder) parseBirths(at position, parse func(string) (Date, bool), texts ...string) (all []Date) {
 	for _, text := range texts {
-		if text = clean(text); text == "" {
+		if text = table.Clean(text); text == "" {
 			continue
 		}
 		switch d, ok := parse(text); {
 		case ok:
 			all = append(all, d)
 		case len(b.list.UnreadAt) < maxUnread:
-			b.skipDate(at.withLine(errBirth).Error(), text)
+			b.skipDate(at.WithLine(errBirth).Error(), text)
 		default: // finding the line may be costly
 			b.list.Unread++
 		}
@@ -66,12 +69,12 @@ func (b *builder) parseBirths(at position, parse func(string) (Date, bool), text
 
 // mergeRecord adds a record to the entry with its ID. The pointer is valid until the next entry is added.
 func (b *builder) mergeRecord(r *record) (*Entry, error) {
-	e, fresh, err := b.getOrAddEntry(clean(r.id))
+	e, fresh, err := b.getOrAddEntry(table.Clean(r.id))
 	if err != nil {
 		return nil, err
 	}
 	if max(len(r.names), len(r.births), len(r.documents), len(e.Programs)+len(r.programs), len(r.remarks)) > maxParts {
-		return nil, formatErrorf("the entry %s has more than %d names, dates, documents, programs or remarks", e.ID, maxParts)
+		return nil, table.Errorf("the entry %s has more than %d names, dates, documents, programs or remarks", e.ID, maxParts)
 	}
 	if fresh {
 		e.Kind, e.Untyped = r.kind, r.untyped && b.readsExtras()
@@ -81,7 +84,7 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 		e.addName(n.Text, n.Weak)
 	}
 	if len(e.Names) == 0 {
-		return nil, formatErrorf("the entry %s has no name", e.ID)
+		return nil, table.Errorf("the entry %s has no name", e.ID)
 	}
 	for _, d := range r.births {
 		e.addBirth(d)
@@ -118,8 +121,8 @@ func (b *builder) addCompacted(r *record) error {
 
 // addXMLRecord adds a record whose ID must be new, and hashes the XML that it was read from.
 func (b *builder) addXMLRecord(r *record, raw []byte) (*Entry, error) {
-	if _, there := b.at[CleanID(clean(r.id))]; there {
-		return nil, formatErrorf("duplicate entry %s", CleanID(clean(r.id)))
+	if _, there := b.at[CleanID(table.Clean(r.id))]; there {
+		return nil, table.Errorf("duplicate entry %s", CleanID(table.Clean(r.id)))
 	}
 	e, err := b.mergeRecord(r)
 	if err == nil {
@@ -161,7 +164,7 @@ func (b *builder) sumContents() {
 
 // labelled returns "label: text", or "" if there is no text.
 func labelled(label, text string) string {
-	if clean(text) == "" {
+	if table.Clean(text) == "" {
 		return ""
 	}
 	return strings.TrimRight(label, " :-") + ": " + text
@@ -179,21 +182,15 @@ const (
 // control characters, shortened, and given a hash of the original, so that different ids stay
 // different in every version of a list.
 func CleanID(id string) string {
-	if len(id) <= maxID && utf8.ValidString(id) && !strings.ContainsFunc(id, isUnloggable) {
+	if len(id) <= maxID && utf8.ValidString(id) && !strings.ContainsFunc(id, party.IsUnloggable) {
 		return id
 	}
 	var prefix []rune
 	for _, r := range id {
-		if len(prefix) < idPrefix && !isUnloggable(r) && r != utf8.RuneError {
+		if len(prefix) < idPrefix && !party.IsUnloggable(r) && r != utf8.RuneError {
 			prefix = append(prefix, r)
 		}
 	}
 	sum := sha256.Sum256([]byte(id))
 	return fmt.Sprintf("%s~%x", strings.TrimSpace(string(prefix)), sum[:8])
-}
-
-// isUnloggable reports whether the audit log refuses r: a control character, a line separator or a
-// bidirectional control. The ranges are fixed because all releases must derive the same ID.
-func isUnloggable(r rune) bool {
-	return r < 0x20 || 0x7f <= r && r < 0xa0 || 0x2028 <= r && r <= 0x202e || 0x2066 <= r && r <= 0x2069
 }

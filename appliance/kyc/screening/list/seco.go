@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 type secoProgram struct {
@@ -96,7 +99,7 @@ func readSECO(ctx context.Context, g *builder, f *detectedFile) error {
 	err := readElements(ctx, f.file, map[string]elementReader{
 		"swiss-sanctions-list": container(func(attributes map[string]string) error {
 			if kind := attributes["list-type"]; kind != "" && kind != "whole-list" {
-				return formatErrorf("the file is of the type %.40q: download the whole list", kind)
+				return table.Errorf("the file is of the type %.40q: download the whole list", kind)
 			}
 			g.list.Published = parseDay(attributes["date"])
 			return nil
@@ -105,7 +108,7 @@ func readSECO(ctx context.Context, g *builder, f *detectedFile) error {
 		"target":            whole(p.addTarget),
 	})
 	if err == nil && len(g.list.Entries) == 0 && p.delisted > 0 {
-		return &Error{File: f.file.Name, Err: formatErrorf("the file has only de-listed targets")}
+		return &table.Error{File: f.file.Name, Err: table.Errorf("the file has only de-listed targets")}
 	}
 	return err
 }
@@ -114,11 +117,11 @@ func (p *secoParser) addProgram(_ *xmlReader, s *secoProgram) error {
 	var key string
 	for _, k := range s.Keys {
 		if key == "" || k.Language == "eng" {
-			key = clean(k.Text)
+			key = table.Clean(k.Text)
 		}
 	}
 	if len(key) > maxSECOName || len(p.programs)+len(s.Sets) > maxParts {
-		return formatErrorf("a program's key has more than %d bytes, or there are more than %d sanctions sets", maxSECOName, maxParts)
+		return table.Errorf("a program's key has more than %d bytes, or there are more than %d sanctions sets", maxSECOName, maxParts)
 	}
 	for _, set := range s.Sets {
 		p.programs[set.ID] = key
@@ -147,7 +150,7 @@ func (p *secoParser) addTarget(d *xmlReader, t *secoTarget) error {
 	}
 	party := cmp.Or(t.Individual, t.Entity, t.Object)
 	if party == nil {
-		return formatErrorf("the target %.40q is no individual, entity or object", t.ID)
+		return table.Errorf("the target %.40q is no individual, entity or object", t.ID)
 	}
 	r := record{id: t.ID, kind: Organisation, remarks: slices.Concat(party.Justifications, party.Other)}
 	switch {
@@ -159,7 +162,7 @@ func (p *secoParser) addTarget(d *xmlReader, t *secoTarget) error {
 		r.kind = Vessel
 	}
 	for _, set := range t.Sets {
-		r.programs = append(r.programs, p.programs[clean(set)])
+		r.programs = append(r.programs, p.programs[table.Clean(set)])
 	}
 	for _, main := range []bool{true, false} {
 		for _, i := range party.Identities {
@@ -195,11 +198,11 @@ func (p *secoParser) addIdentity(d *xmlReader, r *record, i *secoIdentity) error
 		year, _ := strconv.Atoi(b.Year)
 		month, _ := strconv.Atoi(b.Month)
 		day, _ := strconv.Atoi(b.Day)
-		if born, ok := newDate(year, month, day); ok && (b.Calendar == "" || strings.EqualFold(b.Calendar, "gregorian")) {
+		if born, ok := party.NewDate(year, month, day); ok && (b.Calendar == "" || strings.EqualFold(b.Calendar, "gregorian")) {
 			born.About = b.Quality == "low"
 			r.births = append(r.births, born)
 		} else {
-			p.skipDate(d.withLine(errBirth).Error(), b.Year+"-"+b.Month+"-"+b.Day+" "+b.Calendar)
+			p.skipDate(d.WithLine(errBirth).Error(), b.Year+"-"+b.Month+"-"+b.Day+" "+b.Calendar)
 		}
 	}
 	for _, c := range i.Nationalities {
@@ -244,7 +247,7 @@ func (n *secoName) spellings() ([]string, error) {
 			seen[first]++
 			if words[s] == nil {
 				if len(order) == maxSpellings || len(all[0]) > maxSECOName {
-					return nil, formatErrorf("a name has more than %d spellings or %d bytes", maxSpellings, maxSECOName)
+					return nil, table.Errorf("a name has more than %d spellings or %d bytes", maxSpellings, maxSECOName)
 				}
 				order, words[s] = append(order, s), make([]string, len(values))
 			}
@@ -257,7 +260,7 @@ func (n *secoName) spellings() ([]string, error) {
 		}
 		text := strings.Join(words[s], " ")
 		if len(text) > maxSECOName {
-			return nil, formatErrorf("a name has more than %d bytes", maxSECOName)
+			return nil, table.Errorf("a name has more than %d bytes", maxSECOName)
 		}
 		all = append(all, text)
 	}

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // ukColumns holds the column names of one of the two UK formats.
@@ -40,45 +42,45 @@ func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukC
 	if b.list.Published, err = readReportDate(ctx, f.file); err != nil {
 		return err
 	}
-	return b.readRows(ctx, f, func(t *csvTable) error {
-		e, fresh, err := b.getOrAddEntry(t.get(columns.id))
+	return b.readRows(ctx, f, func(t *table.Reader) error {
+		e, fresh, err := b.getOrAddEntry(t.Get(columns.id))
 		if err != nil {
 			return err
 		}
 		if fresh {
-			e.Kind = ukKind(t.get(columns.kind))
+			e.Kind = ukKind(t.Get(columns.kind))
 		}
-		e.Sum = t.hashRow(e.Sum, "")
-		name, weak := ukName(t), isWeakUKAlias(t.get(columns.strength))
+		e.Sum = t.HashRow(e.Sum, "")
+		name, weak := ukName(t), isWeakUKAlias(t.Get(columns.strength))
 		e.addName(name, weak)
-		e.addName(t.get(columns.original), weak)
-		if strings.EqualFold(t.get(columns.role), "primary name") { // the rows are in alphabetical order
+		e.addName(t.Get(columns.original), weak)
+		if strings.EqualFold(t.Get(columns.role), "primary name") { // the rows are in alphabetical order
 			e.setPrimary(func(n Name) bool { return n.Text == name })
 		}
-		for _, text := range splitItems(t.get(columns.birth)) {
+		for _, text := range splitItems(t.Get(columns.birth)) {
 			if d, ok := parseUKDate(text); ok {
 				e.addBirth(d)
 			} else {
-				b.skipDate(t.withLine(errBirth).Error(), text)
+				b.skipDate(t.WithLine(errBirth).Error(), text)
 			}
 		}
-		for _, n := range splitItems(t.get(columns.nationality)) {
+		for _, n := range splitItems(t.Get(columns.nationality)) {
 			b.addCountry(e, n)
 		}
 		for _, d := range []struct{ kind, number, more string }{{"Passport", columns.passport, columns.passportMore},
 			{"National ID", columns.identity, columns.identityMore}, {"IMO", "imo number", ""}} {
-			for _, number := range splitItems(t.get(d.number)) {
-				e.addDocument(d.kind+" "+t.get(d.more), number, "")
+			for _, number := range splitItems(t.Get(d.number)) {
+				e.addDocument(d.kind+" "+t.Get(d.more), number, "")
 			}
 		}
-		b.addRegistrations(e, t.get("business registration number (s)"))
-		for _, number := range splitItems(t.get("hull identification number (hin)")) {
+		b.addRegistrations(e, t.Get("business registration number (s)"))
+		for _, number := range splitItems(t.Get("hull identification number (hin)")) {
 			b.addExtraNumber(e, "HIN", number)
 		}
-		b.addNumbersIn(e, t.get(columns.passportMore)+"; "+t.get(columns.identityMore))
-		e.addProgram(t.get(columns.program))
+		b.addNumbersIn(e, t.Get(columns.passportMore)+"; "+t.Get(columns.identityMore))
+		e.addProgram(t.Get(columns.program))
 		for _, r := range columns.remarks {
-			b.addProse(e, t.get(r))
+			b.addProse(e, t.Get(r))
 		}
 		return nil
 	}, columns.id, columns.kind, columns.birth, columns.nationality, columns.passport, columns.original,
@@ -86,12 +88,12 @@ func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukC
 }
 
 // ukName joins the parts of a row's name. The sixth is the surname.
-func ukName(t *csvTable) string {
+func ukName(t *table.Reader) string {
 	var names []string
 	for _, part := range []string{"name 1", "name 2", "name 3", "name 4", "name 5", "name 6"} {
-		names = append(names, t.get(part))
+		names = append(names, t.Get(part))
 	}
-	return clean(strings.Join(names, " "))
+	return table.Clean(strings.Join(names, " "))
 }
 
 func isWeakUKAlias(strength string) bool {
@@ -101,7 +103,7 @@ func isWeakUKAlias(strength string) bool {
 
 // readReportDate parses the date above the header: "Report Date: 13-Feb-2026" or "Last Updated,03/06/2026".
 func readReportDate(ctx context.Context, f File) (time.Time, error) {
-	s, err := open(ctx, f)
+	s, err := table.Open(ctx, f)
 	if err != nil {
 		return time.Time{}, err
 	}

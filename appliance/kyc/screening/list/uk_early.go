@@ -4,6 +4,8 @@ import (
 	"context"
 	"regexp"
 	"strings"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 var (
@@ -14,28 +16,35 @@ var (
 
 // readEarlyOFSI reads ConList.csv in the layout of 29 columns that OFSI used until 2022. It is in Windows-1252.
 func readEarlyOFSI(ctx context.Context, g *builder, f *detectedFile) (err error) {
-	g.list.Format, g.list.Extended, f.layout.windows1252 = UKOld, true, true
+	g.list.Format = UKOld
+	g.list.Extended = true
+	f.layout.Windows1252 = true
 	if g.list.Published, err = readReportDate(ctx, f.file); err != nil {
 		return err
 	}
 	g.countries.AddDemonyms()
-	return g.readRows(ctx, f, func(t *csvTable) error {
+	return g.readRows(ctx, f, func(t *table.Reader) error {
 		name := ukName(t)
-		r := record{id: t.get("group id"), kind: ukKind(t.get("group type")), names: []Name{{Text: name}},
-			births: g.parseBirths(t, parseUKDate, splitItems(t.get("dob"))...), programs: []string{t.get("regime")},
-			remarks: []string{t.get("position"), labelled("Passport", t.get("passport details")), labelled("National ID", t.get("ni number")),
-				t.get("other information")}}
-		for _, n := range splitItems(t.get("nationality")) {
+		r := record{
+			id:       t.Get("group id"),
+			kind:     ukKind(t.Get("group type")),
+			names:    []Name{{Text: name}},
+			births:   g.parseBirths(t, parseUKDate, splitItems(t.Get("dob"))...),
+			programs: []string{t.Get("regime")},
+			remarks: []string{t.Get("position"), labelled("Passport", t.Get("passport details")), labelled("National ID", t.Get("ni number")),
+				t.Get("other information")},
+		}
+		for _, n := range splitItems(t.Get("nationality")) {
 			r.countries = append(r.countries, strings.TrimSuffix(n, " citizenship"))
 		}
-		r.addNumbers("Passport", numbersInProse(t.get("passport details")))
-		r.addNumbers("National ID", numbersInProse(t.get("ni number")))
+		r.addNumbers("Passport", numbersInProse(t.Get("passport details")))
+		r.addNumbers("National ID", numbersInProse(t.Get("ni number")))
 		e, err := g.mergeRecord(&r)
 		if err != nil {
 			return err
 		}
-		e.Sum = t.hashRow(e.Sum, "")
-		if strings.EqualFold(t.get("alias type"), "prime alias") {
+		e.Sum = t.HashRow(e.Sum, "")
+		if strings.EqualFold(t.Get("alias type"), "prime alias") {
 			e.setPrimary(func(n Name) bool { return n.Text == name })
 		}
 		return nil

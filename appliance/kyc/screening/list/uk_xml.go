@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // ukDesignation is an entry of the UK Sanctions List's XML. Its ID is the same as in the CSV.
@@ -36,7 +38,7 @@ func readUKXML(ctx context.Context, g *builder, f *detectedFile) error {
 	return readElements(ctx, f.file, map[string]elementReader{
 		"Designations": container(nil),
 		"DateGenerated": whole(func(_ *xmlReader, text *string) error {
-			g.list.Published, _ = time.Parse("02/01/2006", clean(*text))
+			g.list.Published, _ = time.Parse("02/01/2006", table.Clean(*text))
 			return nil
 		}),
 		"Designation": whole(g.addUKDesignation),
@@ -44,11 +46,17 @@ func readUKXML(ctx context.Context, g *builder, f *detectedFile) error {
 }
 
 func (b *builder) addUKDesignation(d *xmlReader, s *ukDesignation) error {
-	r := record{id: s.ID, kind: ukKind(clean(s.Type)), births: b.parseBirths(d, parseUKDate, s.Births...), countries: s.Nationalities,
-		programs: s.Regimes, remarks: slices.Concat(s.Positions, []string{s.Other, s.Reasons})}
+	r := record{
+		id:        s.ID,
+		kind:      ukKind(table.Clean(s.Type)),
+		births:    b.parseBirths(d, parseUKDate, s.Births...),
+		countries: s.Nationalities,
+		programs:  s.Regimes,
+		remarks:   slices.Concat(s.Positions, []string{s.Other, s.Reasons}),
+	}
 	for _, primary := range []bool{true, false} {
 		for _, n := range s.Names {
-			if strings.EqualFold(clean(n.NameType), "primary name") == primary {
+			if strings.EqualFold(table.Clean(n.NameType), "primary name") == primary {
 				r.addNames(isWeakUKAlias(n.AliasStrength), strings.Join([]string{n.Name1, n.Name2, n.Name3, n.Name4, n.Name5, n.Name6}, " "))
 			}
 		}

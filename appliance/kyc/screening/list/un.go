@@ -8,6 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // unEntry is an INDIVIDUAL or an ENTITY.
@@ -67,12 +70,12 @@ func readUN(ctx context.Context, g *builder, f *detectedFile) error {
 			if err := d.DecodeElement(&one, &at); err != nil {
 				return err
 			}
-			e, fresh, err := g.getOrAddEntry(clean(one.ID))
+			e, fresh, err := g.getOrAddEntry(table.Clean(one.ID))
 			if err != nil {
 				return err
 			}
 			if !fresh {
-				return formatErrorf("duplicate entry %s", e.ID)
+				return table.Errorf("duplicate entry %s", e.ID)
 			}
 			e.Kind = Organisation
 			if at.Name.Local == "INDIVIDUAL" {
@@ -90,12 +93,12 @@ func (b *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 	e.addName(one.Original, false)
 	for _, a := range append(one.Aliases, one.Others...) {
 		for _, name := range splitNames(a.Name) {
-			e.addName(name, strings.EqualFold(clean(a.Quality), "low"))
+			e.addName(name, strings.EqualFold(table.Clean(a.Quality), "low"))
 		}
-		if birth, ok := parseISODate(clean(a.Birth)); ok {
+		if birth, ok := party.ParseDate(table.Clean(a.Birth)); ok {
 			e.addBirth(birth)
 		}
-		for _, m := range aliasBirth.FindAllStringSubmatch(clean(a.Note), -1) {
+		for _, m := range aliasBirth.FindAllStringSubmatch(table.Clean(a.Note), -1) {
 			if birth, ok := parseTextDate(strings.ReplaceAll(m[1], ".", "")); ok {
 				e.addBirth(birth)
 			}
@@ -104,12 +107,12 @@ func (b *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 	for _, birth := range one.Births {
 		if found, ok := birth.date(); ok {
 			e.addBirth(found)
-		} else if said := clean(birth.Date + " " + birth.Year + " " + birth.From + " " + birth.To + " " + birth.Note); said != "" {
-			b.skipDate(d.withLine(errBirth).Error(), said)
+		} else if said := table.Clean(birth.Date + " " + birth.Year + " " + birth.From + " " + birth.To + " " + birth.Note); said != "" {
+			b.skipDate(d.WithLine(errBirth).Error(), said)
 		}
 	}
 	for _, n := range one.Nationality {
-		if clean(n) != "na" { // not available, rather than Namibia
+		if table.Clean(n) != "na" { // not available, rather than Namibia
 			b.addCountry(e, n)
 		}
 	}
@@ -134,7 +137,7 @@ func (b *builder) addUNNotes(e *Entry, one *unEntry) {
 		b.addNumbersIn(e, doc.Note)
 	}
 	for _, a := range slices.Concat(one.Aliases, one.Others) {
-		note, weak := clean(a.Note), strings.EqualFold(clean(a.Quality), "low")
+		note, weak := table.Clean(a.Note), strings.EqualFold(table.Clean(a.Quality), "low")
 		b.addNumbersIn(e, note)
 		for _, m := range otherScript.FindAllStringSubmatch(note, maxParts) {
 			b.addExtraName(e, m[1], weak)
@@ -149,23 +152,23 @@ func (b *builder) addUNNotes(e *Entry, one *unEntry) {
 
 // date returns the date as precisely as it is given. Forms like "Nov. 1973" appear in the note.
 func (b *unBirth) date() (Date, bool) {
-	about := clean(b.Type) == "APPROXIMATELY" || strings.HasPrefix(clean(b.Note), "Approx")
-	from, err := strconv.Atoi(clean(b.From))
-	to, unknown := strconv.Atoi(clean(b.To))
+	about := table.Clean(b.Type) == "APPROXIMATELY" || strings.HasPrefix(table.Clean(b.Note), "Approx")
+	from, err := strconv.Atoi(table.Clean(b.From))
+	to, unknown := strconv.Atoi(table.Clean(b.To))
 	if err == nil && unknown == nil && from <= to {
-		if _, ok := newDate(from, 0, 0); ok {
+		if _, ok := party.NewDate(from, 0, 0); ok {
 			return yearRange(from, to, about), true
 		}
 	}
-	for _, text := range []string{clean(b.Date), clean(b.Year)} {
-		if d, ok := parseISODate(text); ok {
+	for _, text := range []string{table.Clean(b.Date), table.Clean(b.Year)} {
+		if d, ok := party.ParseDate(text); ok {
 			d.About = about
 			return d, true
 		}
 	}
-	d, ok := parseTextDate(clean(strings.ReplaceAll(b.Note, ".", "")))
+	d, ok := parseTextDate(table.Clean(strings.ReplaceAll(b.Note, ".", "")))
 	if !ok {
-		d, ok = parseTextDate(clean(b.Year)) // earlier files have ranges there: "1955-1958"
+		d, ok = parseTextDate(table.Clean(b.Year)) // earlier files have ranges there: "1955-1958"
 	}
 	d.About = ok && (d.About || about)
 	return d, ok

@@ -10,11 +10,13 @@ import (
 	"strings"
 
 	"golang.org/x/text/encoding/ianaindex"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // xmlReader reads an XML file one element at a time.
 type xmlReader struct {
-	*source
+	*table.Source
 	*xml.Decoder
 	depth int // elements that are open
 }
@@ -37,60 +39,60 @@ func (d *xmlReader) Skip() error {
 
 // eachElement calls do for each start element. Elements that do decodes are skipped.
 func eachElement(ctx context.Context, f File, do func(*xmlReader, xml.StartElement) error) error {
-	s, err := open(ctx, f)
+	s, err := table.Open(ctx, f)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	d := &xmlReader{source: s, Decoder: xml.NewDecoder(s)}
+	d := &xmlReader{Source: s, Decoder: xml.NewDecoder(s)}
 	d.CharsetReader = func(name string, r io.Reader) (io.Reader, error) {
 		if strings.HasPrefix(strings.ToLower(name), "utf-16") { // already converted to UTF-8
 			return r, nil
 		}
 		e, err := ianaindex.IANA.Encoding(name)
 		if err != nil || e == nil {
-			return nil, fmt.Errorf("%w: the XML declares the encoding %.40q", ErrEncoding, name)
+			return nil, fmt.Errorf("%w: the XML declares the encoding %.40q", table.ErrEncoding, name)
 		}
 		return e.NewDecoder().Reader(r), nil
 	}
 	for {
-		d.limiter.reset()
+		d.BeginEntry()
 		token, err := d.Token()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
-			return d.withLine(err)
+			return d.WithLine(err)
 		}
 		switch t := token.(type) {
 		case xml.Directive: // a DOCTYPE may declare entities, and no publisher uses one
-			return d.withLine(formatErrorf("the file declares a document type (DOCTYPE), which is not allowed"))
+			return d.WithLine(table.Errorf("the file declares a document type (DOCTYPE), which is not allowed"))
 		case xml.EndElement:
 			d.depth--
 		case xml.StartElement:
 			if d.depth++; d.depth > maxXMLDepth {
-				return d.withLine(formatErrorf("the elements are nested more than %d deep", maxXMLDepth))
+				return d.WithLine(table.Errorf("the elements are nested more than %d deep", maxXMLDepth))
 			}
 			if err := do(d, t); err != nil {
-				return d.withLine(err)
+				return d.WithLine(err)
 			}
 		}
 	}
 }
 
-// withLine adds the file and line to an error.
-func (d *xmlReader) withLine(err error) error {
+// WithLine adds the file and line to an error.
+func (d *xmlReader) WithLine(err error) error {
 	line, _ := d.InputPos()
 	var malformed *xml.SyntaxError
 	if errors.As(err, &malformed) {
 		line = malformed.Line
 		if malformed.Msg == "unexpected EOF" {
-			err = ErrCutOff
+			err = table.ErrCutOff
 		} else {
-			err = formatErrorf("%s", malformed.Msg)
+			err = table.Errorf("%s", malformed.Msg)
 		}
 	}
-	return &Error{d.file.Name, line, err}
+	return &table.Error{File: d.File.Name, Line: line, Err: err}
 }
 
 // sumXML extends an entry's hash with an element, ignoring indentation.

@@ -3,6 +3,8 @@ package list
 import (
 	"context"
 	"encoding/xml"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // elementReader reads an element, or returns without reading so that the element's children are visited.
@@ -25,7 +27,7 @@ func container(do func(attributes map[string]string) error) elementReader {
 	seen := false
 	return func(_ *xmlReader, at xml.StartElement) error {
 		if seen {
-			return formatErrorf("the element %s occurs twice", at.Name.Local)
+			return table.Errorf("the element %s occurs twice", at.Name.Local)
 		}
 		if seen = true; do == nil {
 			return nil

@@ -17,8 +17,9 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports/batch"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
@@ -26,7 +27,7 @@ import (
 // Flags holds the flags that say how a file of customers is read.
 type Flags struct {
 	Pictures, Mapping string
-	Columns           []list.Column
+	Columns           []table.Column
 }
 
 // Define adds the flags to a command.
@@ -38,7 +39,7 @@ func (f *Flags) Define(fs *flag.FlagSet) {
 		if i < 0 {
 			return errors.New("expected a header and a field, such as CUST_NAME=name")
 		}
-		columns, err := list.ParseColumns(url.QueryEscape(text[:i])+text[i:], fields())
+		columns, err := table.ParseColumns(url.QueryEscape(text[:i])+text[i:], fields())
 		f.Columns = append(f.Columns, columns...)
 		return err
 	})
@@ -47,7 +48,7 @@ func (f *Flags) Define(fs *flag.FlagSet) {
 // IsSet reports whether any of the flags was given.
 func (f *Flags) IsSet() bool { return f.Pictures != "" || f.Mapping != "" || len(f.Columns) > 0 }
 
-func fields() []string { return append(list.CustomerFields(), list.HistoryFields()...) }
+func fields() []string { return append(customerfile.Fields(), customerfile.HistoryFields()...) }
 
 // Drafting says when a reading writes the mapping, or adds to the one that it was given.
 type Drafting int
@@ -67,12 +68,12 @@ type Request struct {
 	Pilot   bool
 	GroupBy []string
 	// Check refuses a file that lacks a column which the command needs.
-	Check func(*list.CustomerFile) error
+	Check func(*customerfile.File) error
 }
 
 // File is a file of customers as it was read.
 type File struct {
-	*list.CustomerFile
+	*customerfile.File
 	Pictures string   // the folder at which the paths start
 	Header   []string // as the file has it
 	// IsWorkbook means that a row may lack its last cells.
@@ -82,7 +83,7 @@ type File struct {
 	Warnings   []string // what a person should settle in the mapping
 
 	name    string
-	options list.CustomerOptions
+	options customerfile.Options
 	stdin   []byte // the content, if it cannot be read again
 }
 
@@ -101,12 +102,12 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 		file.stdin = content
 	}
 	file.options = f.options(given, file.Pictures)
-	o, survey := file.options, &list.Survey{}
+	o, survey := file.options, &customerfile.Survey{}
 	o.Survey = survey
 	o.Pilot, o.GroupBy = r.Pilot, r.GroupBy
-	file.CustomerFile, err = list.ReadCustomers(ctx, r.Name, content, o, time.Now())
+	file.File, err = customerfile.Read(ctx, r.Name, content, o, time.Now())
 	if err == nil {
-		err = r.Check(file.CustomerFile)
+		err = r.Check(file.File)
 	}
 	if err := cmp.Or(ctx.Err(), given.checkAgainst(survey.Columns, err)); err != nil {
 		return nil, err
@@ -136,11 +137,11 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 }
 
 // options joins the mapping and the flags, which prevail.
-func (f *Flags) options(m *mapping, pictures string) list.CustomerOptions {
-	o := list.CustomerOptions{History: true, Meanings: m.meanings(), Mapping: list.Mapping{Columns: slices.Clone(f.Columns)}}
+func (f *Flags) options(m *mapping, pictures string) customerfile.Options {
+	o := customerfile.Options{History: true, Meanings: m.meanings(), Mapping: table.Mapping{Columns: slices.Clone(f.Columns)}}
 	for _, header := range slices.Sorted(maps.Keys(m.Columns)) {
-		c := list.Column{Header: list.HeaderKey(header), Field: m.field(header)}
-		if !slices.ContainsFunc(f.Columns, func(o list.Column) bool { return o.Header == c.Header }) {
+		c := table.Column{Header: table.HeaderKey(header), Field: m.field(header)}
+		if !slices.ContainsFunc(f.Columns, func(o table.Column) bool { return o.Header == c.Header }) {
 			o.Mapping.Columns = append(o.Mapping.Columns, c)
 		}
 	}
@@ -169,13 +170,13 @@ func (f *Flags) advice(r Request, file *File, questions int) string {
 }
 
 func refusal(name string, err error, advice string) error {
-	if placed, ok := errors.AsType[*list.Error](err); ok {
+	if placed, ok := errors.AsType[*table.Error](err); ok {
 		err = placed.Err
 		if placed.Line > 0 {
 			err = fmt.Errorf("line %d: %w", placed.Line, err)
 		}
 	}
-	if errors.As(err, new(*list.ColumnsError)) {
+	if errors.As(err, new(*table.ColumnsError)) {
 		err = fmt.Errorf("%w; --column HEADER=FIELD says what a column holds", err)
 	}
 	if advice != "" {
@@ -197,6 +198,6 @@ func (f *File) EachRow(ctx context.Context, do func(line int, cells []string)) (
 	}
 	o := f.options
 	o.Cells = do
-	_, err = list.ReadCustomers(ctx, f.name, content, o, time.Now())
+	_, err = customerfile.Read(ctx, f.name, content, o, time.Now())
 	return err
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/folder"
 )
 
@@ -54,7 +54,7 @@ func (b *bank) edit(pairs ...string) {
 }
 
 func (b *bank) dryRun() (*File, error) {
-	return b.Read(b.t.Context(), Request{Name: "export.csv", Out: ".", Draft: Always, Check: func(*list.CustomerFile) error { return nil }})
+	return b.Read(b.t.Context(), Request{Name: "export.csv", Out: ".", Draft: Always, Check: func(*customerfile.File) error { return nil }})
 }
 
 // explain edits the mapping in two rounds, as a person would.
@@ -83,7 +83,7 @@ func (b *bank) digest() string {
 	pictures, err := folder.Open(file.Pictures)
 	require.NoError(b.t, err)
 	defer pictures.Close()
-	plan, err := imports.NewPlan(b.t.Context(), nil, file.CustomerFile, pictures.Read, time.Now(), func(int, int) {})
+	plan, err := imports.NewPlan(b.t.Context(), nil, file.File, pictures.Read, time.Now(), func(int, int) {})
 	require.NoError(b.t, err)
 	require.Empty(b.t, plan.Bad, "bad rows")
 	return plan.Files.Digest
@@ -97,7 +97,7 @@ func TestAnExportIsReadByEditingTheMapping(t *testing.T) {
 	assert.Empty(t, file.Warnings, "warnings")
 	require.Len(t, file.Customers, 2, "customers")
 	assert.Equal(t, time.April, file.Customers[0].History.Onboarded.Month(), "month of the onboarding")
-	assert.Equal(t, list.StatusFraud, file.Customers[1].History.Status, "status")
+	assert.Equal(t, customerfile.StatusFraud, file.Customers[1].History.Status, "status")
 
 	absolute, err := filepath.Abs("1.jpg")
 	require.NoError(t, err)
@@ -155,7 +155,7 @@ func FuzzMapping(f *testing.F) {
 		if _, err := parseMapping("m", []byte(text)); err != nil {
 			return
 		}
-		completed, err := complete(text, []entry{{key: "values", members: []entry{{key: "b", members: []entry{{key: cell, value: list.Unknown}}}}}})
+		completed, err := complete(text, []entry{{key: "values", members: []entry{{key: "b", members: []entry{{key: cell, value: customerfile.Unknown}}}}}})
 		if err == nil {
 			assert.GreaterOrEqual(t, len(completed), len(text), "length of the completed mapping")
 		}

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"unicode"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/textfile"
@@ -31,7 +32,7 @@ type draft struct {
 	questions []string
 }
 
-func newDraft(s *list.Survey, given *mapping, pictures string) *draft {
+func newDraft(s *customerfile.Survey, given *mapping, pictures string) *draft {
 	d := &draft{given: given}
 	if s.Encoding != "" && !strings.HasPrefix(s.Encoding, "UTF") {
 		d.entries = append(d.entries, entry{
@@ -44,9 +45,10 @@ func newDraft(s *list.Survey, given *mapping, pictures string) *draft {
 	if s.Sheet != "" {
 		d.entries = append(d.entries, entry{key: "sheet", value: quote(s.Sheet), above: "The sheet with the customers. If you change it, remove all below."})
 	}
-	var columns []list.Column
+	var columns []table.Column
 	for _, c := range s.Columns {
-		if c.Header != "" && c.Header != list.ProblemColumn && !slices.ContainsFunc(columns, func(o list.Column) bool { return o.Header == c.Header }) {
+		isRepeated := slices.ContainsFunc(columns, func(o table.Column) bool { return o.Header == c.Header })
+		if c.Header != "" && c.Header != customerfile.ProblemColumn && !isRepeated {
 			columns = append(columns, c)
 		}
 	}
@@ -56,7 +58,7 @@ func newDraft(s *list.Survey, given *mapping, pictures string) *draft {
 	d.addPaths(s.Paths, pictures)
 	d.entries = append(d.entries, entry{
 		key:   "perpetrators",
-		value: list.No,
+		value: customerfile.No,
 		above: "Have the people who are marked as fraud committed it? With yes, their findings are confirmed.\n" +
 			"Keep no if any may be a victim or only suspected: their findings are then open. A value can mean perpetrator too.",
 	})
@@ -73,11 +75,11 @@ func (d *draft) addSection(key, above string, members []entry) {
 	}
 }
 
-func (d *draft) addColumns(columns []list.Column) {
+func (d *draft) addColumns(columns []table.Column) {
 	var all []entry
 	for _, c := range columns {
 		e := entry{key: c.Header, value: cmp.Or(c.Field, ignore)}
-		if field := c.SeemsToHold(); field != "" && !d.given.isIrrelevant(c.Header) {
+		if field := customerfile.SeemsToHold(c); field != "" && !d.given.isIrrelevant(c.Header) {
 			if field == "status" {
 				field = "outcome or status"
 			}
@@ -85,9 +87,9 @@ func (d *draft) addColumns(columns []list.Column) {
 			d.ask("the column %.40q is IGNORED, but may be the field %s; without it, anybody counts as an ordinary customer. "+
 				"If it is not, write %s", c.Header, field, irrelevant)
 		}
-		isNamePart := func(o list.Column) bool { return o.Field == "given_name" || o.Field == "surname" }
+		isNamePart := func(o table.Column) bool { return o.Field == "given_name" || o.Field == "surname" }
 		switch {
-		case c.Field == "reference" && c.IsAccountNumber():
+		case c.Field == "reference" && customerfile.IsAccountNumber(c):
 			e.beside = "CHECK: a customer with two accounts becomes two people; prefer a customer's number"
 		case c.Field == "name" && slices.ContainsFunc(columns, isNamePart):
 			e.beside = "CHECK: beside another part of the name, this may be surname or given_name"
@@ -111,17 +113,17 @@ func (d *draft) addColumns(columns []list.Column) {
 Several columns can be status, closed, fraud or pep. The next run lists the values of a column that you map.`, all)
 }
 
-func (d *draft) addValues(columns []list.Column, found map[string]map[string]*list.Value) {
+func (d *draft) addValues(columns []table.Column, found map[string]map[string]*customerfile.Value) {
 	var all []entry
 	given := d.given.meanings().Values
 	for _, c := range columns {
 		values := found[c.Header]
-		column := entry{key: c.Header, above: c.Field + ": " + cli.JoinCommas(list.MeaningsOf(c.Field))}
+		column := entry{key: c.Header, above: c.Field + ": " + cli.JoinCommas(customerfile.MeaningsOf(c.Field))}
 		var unknown []string
-		coversAll := given[c.Header][list.OtherValues] != ""
+		coversAll := given[c.Header][customerfile.OtherValues] != ""
 		for _, text := range slices.Sorted(maps.Keys(values)) {
 			v := values[text]
-			if v.Meaning == list.Unknown {
+			if v.Meaning == customerfile.Unknown {
 				unknown = append(unknown, fmt.Sprintf("%.20q", text))
 			}
 			if text == "" || !coversAll {
@@ -148,22 +150,22 @@ For any other column, you can add a placeholder that means none.`, all)
 // maxAsked limits the values that a question names, and the prefixes that one run suggests.
 const maxAsked = 8
 
-func (d *draft) addDates(columns []list.Column, s *list.Survey) {
+func (d *draft) addDates(columns []table.Column, s *customerfile.Survey) {
 	var all []entry
 	for _, c := range columns {
 		order, depends := s.Dates[c.Header]
-		order = cmp.Or(order, list.Unknown)
+		order = cmp.Or(order, customerfile.Unknown)
 		if depends {
 			all = append(all, entry{key: c.Header, value: order})
 		}
 		if slices.Contains(s.Inferred, c.Header) {
 			all[len(all)-1].beside = "CHECK: only other columns show this"
 		}
-		if depends && order == list.Unknown {
+		if depends && order == customerfile.Unknown {
 			d.ask("the order of the dates in the column %.40q is unknown", c.Header)
 		}
 	}
-	d.addSection("dates", "The order of dates such as 03/04/21: "+cli.JoinCommas(list.DateOrders())+".", all)
+	d.addSection("dates", "The order of dates such as 03/04/21: "+cli.JoinCommas(customerfile.DateOrders())+".", all)
 }
 
 // addPaths suggests the prefixes with which some of the file's paths lead to pictures.
@@ -182,21 +184,21 @@ func (d *draft) addPaths(paths []string, dir string) {
 		case inside == ".":
 			sure = append(sure, entry{key: prefix, value: quote(inside), beside: "a picture was found there"})
 		case found: // it may be another customer's, whose file has the same name
-			unsure = append(unsure, entry{key: prefix, value: list.Unknown, beside: "CHECK: a picture of that name is in " + quote(inside)})
-		case !list.IsInside(list.CleanPath(name)):
+			unsure = append(unsure, entry{key: prefix, value: customerfile.Unknown, beside: "CHECK: a picture of that name is in " + quote(inside)})
+		case !customerfile.IsInside(customerfile.CleanPath(name)):
 			prefix = name[:max(0, strings.LastIndexAny(name, `/\`))]
-			unsure = append(unsure, entry{key: prefix, value: list.Unknown, beside: "no picture was found; check --pictures"})
+			unsure = append(unsure, entry{key: prefix, value: customerfile.Unknown, beside: "no picture was found; check --pictures"})
 		}
 	}
-	fold := func(prefix string) string { return strings.ToLower(list.CleanPath(prefix)) + "/" }
+	fold := func(prefix string) string { return strings.ToLower(customerfile.CleanPath(prefix)) + "/" }
 	for _, e := range append(sure, unsure...) {
 		isCovered := slices.ContainsFunc(all, func(o entry) bool { return strings.HasPrefix(fold(e.key), fold(o.key)) })
-		isMissingFile := hasPlain && list.IsInside(list.CleanPath(e.key))
+		isMissingFile := hasPlain && customerfile.IsInside(customerfile.CleanPath(e.key))
 		if isCovered || isMissingFile || len(all) == maxAsked {
 			continue
 		}
 		all = append(all, e)
-		if e.value == list.Unknown {
+		if e.value == customerfile.Unknown {
 			d.ask("it is unknown where paths that begin with %s lead in the folder %q", e.key, dir)
 		} else {
 			d.ask("paths that begin with %s need that prefix, which the mapping suggests", e.key)

@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/disk"
 )
@@ -121,7 +121,7 @@ func complete(text string, entries []entry) (string, error) {
 // addMissing puts the entries that an object lacks after a line, and does the same for the members of those that it has.
 func addMissing(object *yaml.Node, entries []entry, depth, line int, after map[int]string) {
 	const valueDepth = 2 // where keys are cells, whose case matters
-	fold := list.HeaderKey
+	fold := table.HeaderKey
 	if depth == valueDepth {
 		fold = strings.TrimSpace
 	}

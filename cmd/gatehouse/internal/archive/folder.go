@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/disk"
@@ -56,7 +56,7 @@ func ListFolder(ctx context.Context, c *cli.Call, dir, out string) (string, erro
 	}
 	var b bytes.Buffer
 	b.WriteString("\ufeff") // or Excel reads the file in the local code page
-	header := []string{list.ProblemColumn, "reference", "name", "birth_date", "document_front", "document_back", "selfie"}
+	header := []string{customerfile.ProblemColumn, "reference", "name", "birth_date", "document_front", "document_back", "selfie"}
 	err = cmp.Or(usertext.NewCSVWriter(&b, ',').WriteAll(append([][]string{header}, rows...)), os.MkdirAll(out, 0o700))
 	return name, cmp.Or(err, disk.WriteFile(name, b.Bytes(), 0o600))
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/textfile"
 )
@@ -57,22 +59,22 @@ func parseMapping(name string, text []byte) (*mapping, error) {
 		m.checkWord("encoding", m.Encoding, textfile.CodePages())
 	}
 	if m.Perpetrators != "" {
-		m.checkWord("perpetrators", flagWord(m.Perpetrators), []string{list.Yes, list.No})
+		m.checkWord("perpetrators", flagWord(m.Perpetrators), []string{customerfile.Yes, customerfile.No})
 	}
 	columnOf := map[string]string{}
 	for _, header := range slices.Sorted(maps.Keys(m.Columns)) {
 		m.checkWord("columns/"+header, m.Columns[header], append(fields(), ignore, irrelevant))
 		field := m.field(header)
-		if other, taken := columnOf[field]; taken && field != "" && !list.IsRepeatable(field) {
+		if other, taken := columnOf[field]; taken && field != "" && !party.IsRepeatable(field) {
 			m.doc.AddMistake("columns/"+header, "the columns %.40q and %.40q are both the %s: set one to ignore", other, header, field)
 		}
 		columnOf[field] = header
 	}
 	for header, order := range m.Dates {
-		m.checkWord("dates/"+header, order, append(list.DateOrders(), list.Unknown))
+		m.checkWord("dates/"+header, order, append(customerfile.DateOrders(), customerfile.Unknown))
 	}
 	for prefix, inside := range m.Paths {
-		if !list.IsInside(list.CleanPath(inside)) {
+		if !customerfile.IsInside(customerfile.CleanPath(inside)) {
 			m.doc.AddMistake("path_prefixes/"+prefix, "%.60q must be a folder inside that of the pictures, or a dot; --pictures names another", inside)
 		}
 	}
@@ -89,9 +91,9 @@ func (m *mapping) checkWord(path, word string, allowed []string) {
 func flagWord(word string) string {
 	switch word {
 	case "true":
-		return list.Yes
+		return customerfile.Yes
 	case "false":
-		return list.No
+		return customerfile.No
 	}
 	return word
 }
@@ -104,14 +106,14 @@ func (m *mapping) mistakes() error {
 }
 
 // checkAgainst returns the mistakes that only a file's columns show. refusal is the error of reading that file, or nil.
-func (m *mapping) checkAgainst(columns []list.Column, refusal error) error {
+func (m *mapping) checkAgainst(columns []table.Column, refusal error) error {
 	if m.doc == nil || len(columns) == 0 {
 		return nil
 	}
 	fieldOf := func(section, header string) string {
-		i := slices.IndexFunc(columns, func(c list.Column) bool { return c.Header == list.HeaderKey(header) })
+		i := slices.IndexFunc(columns, func(c table.Column) bool { return c.Header == table.HeaderKey(header) })
 		if i < 0 {
-			if section != "columns" || errors.As(refusal, new(*list.ColumnsError)) {
+			if section != "columns" || errors.As(refusal, new(*table.ColumnsError)) {
 				m.doc.AddMistake(section+"/"+header, "the file has no column %.40q: correct or remove it", header)
 			}
 			return ""
@@ -126,9 +128,9 @@ func (m *mapping) checkAgainst(columns []list.Column, refusal error) error {
 	}
 	for header, values := range m.Values {
 		field := fieldOf("values", header)
-		allowed := append(list.MeaningsOf(field), list.Unknown)
+		allowed := append(customerfile.MeaningsOf(field), customerfile.Unknown)
 		if len(allowed) == 1 { // the column is not coded
-			allowed = []string{list.None}
+			allowed = []string{customerfile.None}
 		}
 		for text, meaning := range values {
 			if field != "" {
@@ -147,37 +149,37 @@ func (m *mapping) field(header string) string {
 	return m.Columns[header]
 }
 
-// isIrrelevant reports whether a person has looked at the column with a list.HeaderKey, and set it aside.
+// isIrrelevant reports whether a person has looked at the column with a table.HeaderKey, and set it aside.
 func (m *mapping) isIrrelevant(key string) bool {
 	for header, field := range m.Columns {
-		if field == irrelevant && list.HeaderKey(header) == key {
+		if field == irrelevant && table.HeaderKey(header) == key {
 			return true
 		}
 	}
 	return false
 }
 
-func (m *mapping) meanings() list.Meanings {
-	all := list.Meanings{
+func (m *mapping) meanings() customerfile.Meanings {
+	all := customerfile.Meanings{
 		Encoding:     m.Encoding,
 		Sheet:        m.Sheet,
 		Values:       map[string]map[string]string{},
 		Dates:        map[string]string{},
 		Paths:        map[string]string{},
-		Perpetrators: flagWord(m.Perpetrators) == list.Yes,
+		Perpetrators: flagWord(m.Perpetrators) == customerfile.Yes,
 	}
 	for header, values := range m.Values {
 		meanings := map[string]string{}
 		for text, meaning := range values {
 			meanings[strings.Join(strings.Fields(text), " ")] = flagWord(meaning)
 		}
-		all.Values[list.HeaderKey(header)] = meanings
+		all.Values[table.HeaderKey(header)] = meanings
 	}
 	for header, order := range m.Dates {
-		all.Dates[list.HeaderKey(header)] = order
+		all.Dates[table.HeaderKey(header)] = order
 	}
 	for prefix, inside := range m.Paths {
-		if inside != list.Unknown {
+		if inside != customerfile.Unknown {
 			all.Paths[prefix] = inside
 		}
 	}

@@ -12,8 +12,9 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -117,7 +118,7 @@ func (o *importOptions) runImport(ctx context.Context, c *cli.Call, args []strin
 			return nil, &cli.InputError{File: file.Pictures, Err: err}
 		}
 		defer pictures.Close()
-		plan, err := imports.NewPlan(ctx, nil, file.CustomerFile, pictures.Read, time.Now(), c.Progress("reading the pictures"))
+		plan, err := imports.NewPlan(ctx, nil, file.File, pictures.Read, time.Now(), c.Progress("reading the pictures"))
 		if err != nil {
 			return nil, err
 		}
@@ -142,8 +143,8 @@ func (o *importOptions) findFile(ctx context.Context, c *cli.Call, name string) 
 	return archive.ListFolder(ctx, c, name, o.out)
 }
 
-func checkReference(file *list.CustomerFile) error {
-	if !slices.ContainsFunc(file.Columns, func(c list.Column) bool { return c.Field == "reference" }) {
+func checkReference(file *customerfile.File) error {
+	if !slices.ContainsFunc(file.Columns, func(c table.Column) bool { return c.Field == "reference" }) {
 		return errors.New("no column has your reference for the customer; name it with --column HEADER=reference")
 	}
 	return nil

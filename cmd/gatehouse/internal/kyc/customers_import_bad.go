@@ -10,39 +10,42 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/usertext"
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
 // sortBadRows puts the rows about fraud first, because those people can be approved until they are imported.
-func sortBadRows(rows []list.BadRow) {
-	rank := func(b list.BadRow) int {
+func sortBadRows(rows []customerfile.BadRow) {
+	rank := func(b customerfile.BadRow) int {
 		if b.Fraud {
 			return 0
 		}
 		return 1
 	}
-	slices.SortFunc(rows, func(a, b list.BadRow) int { return cmp.Or(rank(a)-rank(b), a.Line-b.Line) })
+	slices.SortFunc(rows, func(a, b customerfile.BadRow) int { return cmp.Or(rank(a)-rank(b), a.Line-b.Line) })
 }
 
 // describeBadRow returns a row's line and problem.
-func describeBadRow(b list.BadRow) string { return fmt.Sprintf("line %d: %s", b.Line, b.Problem) }
+func describeBadRow(b customerfile.BadRow) string {
+	return fmt.Sprintf("line %d: %s", b.Line, b.Problem)
+}
 
 // writeBadRows writes the rows that were left out as the file has them, each after its problem, and returns the path. It
 // overwrites nothing, because a person may be correcting an earlier one.
-func writeBadRows(ctx context.Context, dir string, file *archive.File, bad []list.BadRow) (string, error) {
+func writeBadRows(ctx context.Context, dir string, file *archive.File, bad []customerfile.BadRow) (string, error) {
 	sortBadRows(bad)
 	at := map[int]int{}
 	for i, b := range bad {
 		at[b.Line] = i + 1
 	}
 	skip := 0
-	if list.HeaderKey(file.Header[0]) == list.ProblemColumn {
+	if table.HeaderKey(file.Header[0]) == customerfile.ProblemColumn {
 		skip = 1
 	}
 	rows := make([][]string, 1+len(bad))
-	rows[0] = append([]string{list.ProblemColumn}, file.Header[skip:]...)
+	rows[0] = append([]string{customerfile.ProblemColumn}, file.Header[skip:]...)
 	err := file.EachRow(ctx, func(line int, cells []string) {
 		i := at[line]
 		if i == 0 {

@@ -14,8 +14,8 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/state"
@@ -57,10 +57,10 @@ type importResult struct {
 	BadRowsFile          string   `json:"bad_rows_file,omitempty"`
 	FolderFile           string   `json:"folder_file,omitempty"` // lists the folder that was given
 
-	people                  int           // whom the plan sends
-	pictures                string        // their folder
-	leftOut                 []list.BadRow // the bad and the refused
-	problems, fraudProblems []string      // the first
+	people                  int                   // whom the plan sends
+	pictures                string                // their folder
+	leftOut                 []customerfile.BadRow // the bad and the refused
+	problems, fraudProblems []string              // the first
 }
 
 func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *importResult {
@@ -68,7 +68,7 @@ func newImportResult(file *archive.File, plan *imports.Plan, dryRun bool) *impor
 	r.Warnings, r.Mapping = file.Warnings, file.Mapping
 	r.pictures = file.Pictures
 	for _, c := range file.Columns {
-		if c.Header != list.ProblemColumn {
+		if c.Header != customerfile.ProblemColumn {
 			r.Columns = append(r.Columns, api.ListColumn{Header: c.Header, Field: cli.NonZero(c.Field)})
 		}
 	}
@@ -113,7 +113,8 @@ func (r *importResult) describe() string {
 	w.FieldIf(r.FolderFile != "", "folder", "read into %s, where you can correct the names", r.FolderFile)
 	writeListReading(&w, &api.ListReading{Columns: r.Columns})
 	w.NonEmpty("statuses", describeCounts(r.Statuses))
-	w.FieldIf(r.Statuses[list.StatusFraud] > 0, "findings", "%d confirmed, %d open", r.Perpetrators, r.Statuses[list.StatusFraud]-r.Perpetrators)
+	frauds := r.Statuses[customerfile.StatusFraud]
+	w.FieldIf(frauds > 0, "findings", "%d confirmed, %d open", r.Perpetrators, frauds-r.Perpetrators)
 	w.FieldIf(r.PEPs > 0, "PEPs", "%d", r.PEPs)
 	if r.Import != nil && r.Import.State == state.ImportProposed {
 		w.FieldIf(r.Results[badRow] > 0, "left out", "%s", cli.Plural(r.Results[badRow], "bad row"))
@@ -180,8 +181,8 @@ type importReport struct {
 	dir      string
 	plan     *imports.Plan
 	rows     *sheet
-	customer map[string]*list.Customer // by subject; only those who may have a face
-	pairs    map[[2]string]float64     // the similarity of two subjects
+	customer map[string]*customerfile.Customer // by subject; only those who may have a face
+	pairs    map[[2]string]float64             // the similarity of two subjects
 	// A customer with a fraud is sent twice. These keep the second result from being counted again.
 	counted map[int]bool // by line
 	last    api.ImportedCustomer
@@ -201,13 +202,13 @@ func newImportReport(dir string, plan *imports.Plan, result *importResult, total
 		dir:          dir,
 		plan:         plan,
 		rows:         rows,
-		customer:     map[string]*list.Customer{},
+		customer:     map[string]*customerfile.Customer{},
 		pairs:        map[[2]string]float64{},
 		counted:      map[int]bool{},
 	}
 	sortBadRows(plan.Bad)
 	for _, bad := range plan.Bad {
-		c := &list.Customer{Line: bad.Line}
+		c := &customerfile.Customer{Line: bad.Line}
 		if len(bad.References) == 1 {
 			c.Reference = bad.References[0]
 		}
@@ -219,12 +220,13 @@ func newImportReport(dir string, plan *imports.Plan, result *importResult, total
 		err = cmp.Or(err, r.write(c, result, bad.Fraud))
 	}
 	for _, line := range totals {
-		err = cmp.Or(err, r.write(&list.Customer{Line: line}, &api.ImportedCustomer{Result: imports.Skipped, Notes: []string{"the row is a total"}}, false))
+		total := &api.ImportedCustomer{Result: imports.Skipped, Notes: []string{"the row is a total"}}
+		err = cmp.Or(err, r.write(&customerfile.Customer{Line: line}, total, false))
 	}
 	return r, err
 }
 
-func (r *importReport) leaveOut(b list.BadRow) {
+func (r *importReport) leaveOut(b customerfile.BadRow) {
 	r.leftOut = append(r.leftOut, b)
 	if b.Fraud {
 		r.FraudLeftOut++
@@ -268,22 +270,22 @@ func (r *importReport) add(i int, got *api.ImportedCustomer) error {
 	if got.Problem != nil && got.Face == nil && got.Result != imports.Refused && got.Result != imports.Skipped {
 		*got.Problem += ", so the row's pictures are left out"
 	}
-	isRefused, isFraud := got.Result == imports.Refused, imports.StatusOf(c) == list.StatusFraud
+	isRefused, isFraud := got.Result == imports.Refused, imports.StatusOf(c) == customerfile.StatusFraud
 	err := r.write(c, got, isRefused && isFraud)
 	joined := &api.ImportedCustomer{Result: joinedRow, Subject: got.Subject, Notes: []string{fmt.Sprintf("the row is part of line %d", c.Line)}}
 	for _, line := range r.plan.Joined[c] {
-		err = cmp.Or(err, r.write(&list.Customer{Line: line, Reference: c.Reference, History: c.History}, joined, false))
+		err = cmp.Or(err, r.write(&customerfile.Customer{Line: line, Reference: c.Reference, History: c.History}, joined, false))
 	}
 	if isRefused {
 		for _, line := range append([]int{c.Line}, r.plan.Joined[c]...) {
-			r.leaveOut(list.BadRow{Line: line, Problem: cli.ValueOr(got.Problem, got.Result), Fraud: isFraud})
+			r.leaveOut(customerfile.BadRow{Line: line, Problem: cli.ValueOr(got.Problem, got.Result), Fraud: isFraud})
 		}
 	}
 	return err
 }
 
 // write adds a line to the file of rows. The problem of a fraud that is left out is shown before all others.
-func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLostFraud bool) error {
+func (r *importReport) write(c *customerfile.Customer, got *api.ImportedCustomer, isLostFraud bool) error {
 	if !r.counted[c.Line] || got.Result == imports.Refused {
 		r.Results[got.Result]++
 	}
@@ -295,16 +297,16 @@ func (r *importReport) write(c *list.Customer, got *api.ImportedCustomer, isLost
 	}
 	switch {
 	case isLostFraud:
-		shown, status = &r.fraudProblems, list.StatusFraud
-	case status == list.StatusFraud && c.History.Perpetrator:
+		shown, status = &r.fraudProblems, customerfile.StatusFraud
+	case status == customerfile.StatusFraud && c.History.Perpetrator:
 		finding = "confirmed"
-	case status == list.StatusFraud:
+	case status == customerfile.StatusFraud:
 		finding = "open"
 	}
 	if got.Problem != nil {
 		r.Problems++
 		if len(*shown) < maxShownProblems {
-			*shown = append(*shown, describeBadRow(list.BadRow{Line: c.Line, Problem: *got.Problem}))
+			*shown = append(*shown, describeBadRow(customerfile.BadRow{Line: c.Line, Problem: *got.Problem}))
 		}
 	}
 	cells := []string{strconv.Itoa(c.Line), c.Reference, got.Result}
@@ -330,7 +332,7 @@ func (r *importReport) commit() error {
 	}) {
 		cells := []string{fmt.Sprintf("%.0f", 100*r.pairs[pair])} // a decimal point is a date in some locales
 		for _, subject := range pair {
-			c := cmp.Or(r.customer[subject], &list.Customer{Names: []string{"(on file before)"}})
+			c := cmp.Or(r.customer[subject], &customerfile.Customer{Names: []string{"(on file before)"}})
 			cells = append(cells, c.Reference, c.Names[0], subject)
 		}
 		if err := out.Write(append(cells, note)); err != nil {

@@ -18,8 +18,8 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/imports"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/cmd/gatehouse/internal/archive"
 )
 
@@ -27,7 +27,7 @@ func planFile(t *testing.T, name string) (*archive.File, *imports.Plan) {
 	t.Helper()
 	file, err := new(archive.Flags).Read(t.Context(), archive.Request{Name: name, Check: checkReference})
 	require.NoError(t, err, "reading %s", name)
-	plan, err := imports.NewPlan(t.Context(), nil, file.CustomerFile, os.ReadFile, time.Now(), func(int, int) {})
+	plan, err := imports.NewPlan(t.Context(), nil, file.File, os.ReadFile, time.Now(), func(int, int) {})
 	require.NoError(t, err, "planning %s", name)
 	return file, plan
 }
@@ -97,7 +97,7 @@ func TestBadRowsCanBeCorrectedAndSentAgain(t *testing.T) {
 	_, corrected := planFile(t, path)
 	require.Len(t, corrected.Customers, 3, "leaves in the corrected file; bad rows: %v", corrected.Bad)
 	c := corrected.Customers[1]
-	assert.Equal(t, []string{"-3", list.StatusFraud}, []string{c.Reference, c.History.Status}, "the fraud of the first customer")
+	assert.Equal(t, []string{"-3", customerfile.StatusFraud}, []string{c.Reference, c.History.Status}, "the fraud of the first customer")
 	assert.Empty(t, c.Unread, "cells of ignored columns")
 
 	path, err = writeBadRows(t.Context(), ".", file, plan.Bad)

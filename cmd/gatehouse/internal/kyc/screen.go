@@ -11,8 +11,8 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
@@ -67,11 +67,11 @@ func (o *screenOptions) run(ctx context.Context, c *cli.Call, args []string) err
 		q.Name = args[0]
 	}
 	if o.kind != "" {
-		q.Kind = new(api.ListedKind(cmp.Or(string(list.ParseKind(o.kind)), o.kind)))
+		q.Kind = new(api.ListedKind(cmp.Or(string(party.ParseKind(o.kind)), o.kind)))
 	}
 	if o.born != "" {
 		q.BirthDate = &o.born
-		if d, ok := list.ParseTypedDate(o.born); ok {
+		if d, ok := party.ParseTypedDate(o.born); ok {
 			q.BirthDate = new(d.String())
 		}
 	}

@@ -15,7 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/design"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/archive"
@@ -95,7 +96,7 @@ func (o *learnOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 	}
 	defer e.Close()
 
-	r, err := design.Learn(ctx, design.Config{Engine: e, File: file.CustomerFile, Read: pictures.Read, About: o.about, Now: time.Now})
+	r, err := design.Learn(ctx, design.Config{Engine: e, File: file.File, Read: pictures.Read, About: o.about, Now: time.Now})
 	if r != nil {
 		for _, s := range r.Skipped {
 			c.Warn(fmt.Sprintf("line %d is left out: %s", s.Line, cli.OneLine(s.Why)))
@@ -119,10 +120,10 @@ func (o *learnOptions) run(ctx context.Context, c *cli.Call, args []string) erro
 	return nil
 }
 
-func checkKnownColumns(f *list.CustomerFile) error {
+func checkKnownColumns(f *customerfile.File) error {
 	for _, either := range [][]string{{"document_front"}, {"birth_date", "documents"}} {
-		if !slices.ContainsFunc(f.Columns, func(c list.Column) bool { return slices.Contains(either, c.Field) }) {
-			return &list.ColumnsError{Err: errors.New("no header is known to mean " + strings.Join(either, " or ")), Columns: f.Columns}
+		if !slices.ContainsFunc(f.Columns, func(c table.Column) bool { return slices.Contains(either, c.Field) }) {
+			return &table.ColumnsError{Err: errors.New("no header is known to mean " + strings.Join(either, " or ")), Columns: f.Columns}
 		}
 	}
 	return nil

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/pilot"
 	"gatehouse/cmd/gatehouse/internal/archive"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -39,7 +40,7 @@ func (o *pilotOptions) readInput(ctx context.Context, c *cli.Call, name string) 
 	if err != nil {
 		return nil, "", err
 	}
-	if !slices.ContainsFunc(file.Columns, func(column list.Column) bool { return column.Field == "onboarded" }) {
+	if !slices.ContainsFunc(file.Columns, func(column table.Column) bool { return column.Field == "onboarded" }) {
 		c.Warn("there is no column onboarded, so documents that have expired since are rejected")
 	}
 	return in, file.Pictures, nil
@@ -63,7 +64,7 @@ func (o *pilotInput) readFile(ctx context.Context, c *cli.Call, r archive.Reques
 
 func (o *pilotInput) readQuietly(ctx context.Context, r archive.Request) (in *pilot.Input, file *archive.File, err error) {
 	r.Pilot, r.GroupBy = true, o.groupBy
-	r.Check = func(f *list.CustomerFile) (err error) {
+	r.Check = func(f *customerfile.File) (err error) {
 		in, err = pilot.FromFile(f, time.Now())
 		return err
 	}
@@ -77,7 +78,7 @@ func (o *pilotInput) readQuietly(ctx context.Context, r archive.Request) (in *pi
 func warnOfFile(c *cli.Call, file *archive.File) {
 	var ignored []string
 	for _, column := range file.Columns {
-		if column.Field == "" && column.Header != "" && column.Header != list.ProblemColumn && !slices.Contains(file.Groups, column) {
+		if column.Field == "" && column.Header != "" && column.Header != customerfile.ProblemColumn && !slices.Contains(file.Groups, column) {
 			ignored = append(ignored, column.Header)
 		}
 	}

@@ -1,4 +1,4 @@
-package list
+package customerfile
 
 import (
 	"cmp"
@@ -8,13 +8,16 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // YearFirst is the order of a date such as 21-03-04 or 210304.
 const YearFirst = "year-month-day"
 
 // DateOrders returns the orders that a column's dates can have.
-func DateOrders() []string { return []string{DayFirst, MonthFirst, YearFirst} }
+func DateOrders() []string { return []string{party.DayFirst, party.MonthFirst, YearFirst} }
 
 // yearsAhead is how far in the future an expiry or a closing date with a year of two digits may be. Few documents are valid for longer.
 const yearsAhead = 20
@@ -34,7 +37,7 @@ var (
 	packedTime = regexp.MustCompile(`^((?:19|20)\d{6})[T ]?\d{6}$`)
 )
 
-// monthNames holds the months in English, German, French, Spanish, Italian, Portuguese and Dutch, as wordKey leaves them.
+// monthNames holds the months in English, German, French, Spanish, Italian, Portuguese and Dutch, as party.WordKey leaves them.
 const monthNames = `january januar janner janvier enero gennaio janeiro januari
 february februar fevrier febrero febbraio fevereiro februari
 march marz maerz mrz mars marzo marco maart mrt
@@ -50,7 +53,7 @@ december dezember decembre diciembre dicembre dezembro`
 
 // monthOfWord returns the only month whose name begins with a word, or 0.
 func monthOfWord(word string) (month int) {
-	key, n := wordKey(word), 0
+	key, n := party.WordKey(word), 0
 	for names := range strings.Lines(monthNames) {
 		if n++; !strings.HasPrefix(names, key) && !strings.Contains(names, " "+key) {
 			continue
@@ -63,9 +66,9 @@ func monthOfWord(word string) (month int) {
 	return month
 }
 
-// standardDate rewrites a date of an archive so that a dateReader can parse it. It returns "" for one that stands for "never".
-func (r *customerReader) standardDate(c Column, text string) (string, error) {
-	if _, ok := parseISODate(text); ok {
+// standardDate rewrites a date of an archive so that a party.DateReader can parse it. It returns "" for one that stands for "never".
+func (r *customerReader) standardDate(c table.Column, text string) (string, error) {
+	if _, ok := party.ParseDate(text); ok {
 		return text, nil
 	}
 	if m := firstMatch(text, databaseTime, packedTime); m != nil {
@@ -97,14 +100,14 @@ func firstMatch(text string, patterns ...*regexp.Regexp) []string {
 }
 
 // orderDate applies the column's order to a date of three numbers. Without one, it leaves the date to what the file's others show.
-func (r *customerReader) orderDate(c Column, text string) (string, error) {
+func (r *customerReader) orderDate(c table.Column, text string) (string, error) {
 	order := r.Meanings.Dates[c.Header]
 	var first, second, last, separator string
-	if m := yearLast.FindStringSubmatch(text); m != nil {
+	if m := party.YearLast.FindStringSubmatch(text); m != nil {
 		first, separator = m[1], m[2]
 		second, last = m[3], m[4]
 	} else if m := packedDate.FindStringSubmatch(text); m != nil && !placeholderYear.MatchString(text) && strings.Trim(text, "0") != "" {
-		d, err := parseUnambiguousDate(text)
+		d, err := party.ParseUnambiguousDate(text)
 		beginsWithYear := err == nil && d.Year >= 1900 && d.Year < 2200
 		if beginsWithYear || (order == YearFirst && len(text) == 8) {
 			return text, nil
@@ -121,9 +124,9 @@ func (r *customerReader) orderDate(c Column, text string) (string, error) {
 	switch {
 	case strings.Trim(text, "0./-") == "":
 		return "", nil
-	case order == DayFirst:
+	case order == party.DayFirst:
 		text, err = r.isoDate(c, last, second, first)
-	case order == MonthFirst:
+	case order == party.MonthFirst:
 		text, err = r.isoDate(c, last, first, second)
 	case order == YearFirst && len(last) == 2:
 		text, err = r.isoDate(c, first, second, last)
@@ -144,7 +147,7 @@ func (r *customerReader) orderDate(c Column, text string) (string, error) {
 }
 
 // noteOrder records what a date shows of its column's order. The entry stays empty while none has shown it.
-func (r *customerReader) noteOrder(c Column, first, second, separator string) {
+func (r *customerReader) noteOrder(c table.Column, first, second, separator string) {
 	a, _ := strconv.Atoi(first)
 	b, _ := strconv.Atoi(second)
 	order := ""
@@ -152,9 +155,9 @@ func (r *customerReader) noteOrder(c Column, first, second, separator string) {
 	case separator == ".":
 		return
 	case a > 12 && b <= 12:
-		order = DayFirst
+		order = party.DayFirst
 	case b > 12 && a <= 12:
-		order = MonthFirst
+		order = party.MonthFirst
 	}
 	was := r.Survey.Dates[c.Header]
 	if was != "" && order != "" && was != order {
@@ -165,7 +168,7 @@ func (r *customerReader) noteOrder(c Column, first, second, separator string) {
 
 // settleOrders gives the columns whose own dates show no order that of the file's others, if those agree.
 func (r *customerReader) settleOrders() {
-	common := cmp.Or(r.own.dates.order, Unknown)
+	common := cmp.Or(r.own.Dates.Order, Unknown)
 	for _, order := range r.Survey.Dates {
 		if order != "" && order != common {
 			common = Unknown
@@ -179,33 +182,33 @@ func (r *customerReader) settleOrders() {
 	}
 }
 
-func (r *customerReader) isoDate(c Column, year, month, day string) (string, error) {
+func (r *customerReader) isoDate(c table.Column, year, month, day string) (string, error) {
 	if isNever(c, year, month, day) {
 		return "", nil
 	}
 	m, _ := strconv.Atoi(month)
 	d, _ := strconv.Atoi(day)
 	y := r.fullYear(c, year)
-	if _, ok := newDate(max(y, 1000), m, d); !ok || d == 0 {
+	if _, ok := party.NewDate(max(y, 1000), m, d); !ok || d == 0 {
 		return "", errors.New("is no day of the calendar")
 	}
 	return fmt.Sprintf("%04d-%02d-%02d", y, m, d), nil
 }
 
 // isNever reports whether a date is what remains of 9999-12-31 with a year of two digits.
-func isNever(c Column, year, month, day string) bool {
+func isNever(c table.Column, year, month, day string) bool {
 	return mayBeAhead(c) && year == "99" && month == "12" && day == "31"
 }
 
-func mayBeAhead(c Column) bool { return c.Field == "document_expiry" || c.Field == "closed" }
+func mayBeAhead(c table.Column) bool { return c.Field == "document_expiry" || c.Field == "closed" }
 
 // fullYear completes a year of two digits to the latest that the column can have.
-func (r *customerReader) fullYear(c Column, text string) int {
+func (r *customerReader) fullYear(c table.Column, text string) int {
 	year, _ := strconv.Atoi(text)
 	if len(text) > 2 {
 		return year
 	}
-	latest := r.now.Add(maxUTCOffset).Year()
+	latest := r.now.Add(party.MaxUTCOffset).Year()
 	if mayBeAhead(c) {
 		latest += yearsAhead
 	}
@@ -214,14 +217,14 @@ func (r *customerReader) fullYear(c Column, text string) int {
 
 // standardBirths rewrites the current row's dates of birth in a column for the reader of entries.
 func (r *customerReader) standardBirths(i int) {
-	all := splitField(r.cells[i])
+	all := party.SplitField(r.cells[i])
 	for k, text := range all {
-		if isPlaceholder(text, "birth_date") || placeholderYear.MatchString(text) {
+		if party.IsPlaceholder(text, "birth_date") || placeholderYear.MatchString(text) {
 			continue
 		}
 		var err error
 		if all[k], err = r.standardDate(r.columns[i], text); err != nil {
-			r.own.report("the birth_date %.40q %v", text, err)
+			r.own.Report("the birth_date %.40q %v", text, err)
 		}
 	}
 	r.cells[i] = strings.Join(all, ";")
@@ -232,21 +235,21 @@ func (r *customerReader) readDay(i int) time.Time {
 	if i < 0 {
 		return time.Time{}
 	}
-	c, cell := r.columns[i], clean(r.cells[i])
+	c, cell := r.columns[i], table.Clean(r.cells[i])
 	isTicked := c.Field == "closed" && strings.EqualFold(cell, "x")
-	if cell == "" || (isPlaceholder(cell, c.Field) && !isTicked) {
+	if cell == "" || (party.IsPlaceholder(cell, c.Field) && !isTicked) {
 		return time.Time{}
 	}
 	text, err := r.standardDate(c, cell)
 	if err == nil && (text == "" || placeholderYear.MatchString(text)) {
 		return time.Time{}
 	}
-	d, ok := parseISODate(text)
+	d, ok := party.ParseDate(text)
 	if !ok && err == nil {
-		d, err = r.own.dates.parse(text, r.own.line)
+		d, err = r.own.Dates.Parse(text, r.own.Line)
 	}
 	switch {
-	case err != nil && !errors.Is(err, errNotDate):
+	case err != nil && !errors.Is(err, party.ErrNotDate):
 		r.reportIn(c.Field, "the %s %.40q %v", c.Field, cell, err)
 	case d.Day == 0:
 		r.reportIn(c.Field, "the %s %.40q is not a day like 2021-08-25 or 25.08.2021", c.Field, cell)

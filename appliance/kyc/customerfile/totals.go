@@ -1,4 +1,4 @@
-package list
+package customerfile
 
 import (
 	"regexp"
@@ -7,6 +7,9 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // amountPattern matches a sum or a count, with its unit.
@@ -22,7 +25,7 @@ var (
 
 // totalLabelAt returns the column of a word such as Total if the row begins with it and has only amounts after it, or -1.
 func totalLabelAt(cells []string) int {
-	i := slices.IndexFunc(cells, func(cell string) bool { return clean(cell) != "" })
+	i := slices.IndexFunc(cells, func(cell string) bool { return table.Clean(cell) != "" })
 	if i < 0 || !(totalLabel.MatchString(cells[i]) || rowCount.MatchString(cells[i])) {
 		return -1
 	}
@@ -35,7 +38,7 @@ func totalLabelAt(cells []string) int {
 // hasOnlySums reports whether a row has nothing but numbers in ignored columns.
 func (r *customerReader) hasOnlySums(cells []string) bool {
 	for i, cell := range cells {
-		if r.fields[i] != "" && clean(cell) != "" || strings.ContainsFunc(cell, unicode.IsLetter) {
+		if (r.fields[i] != "" && table.Clean(cell) != "") || strings.ContainsFunc(cell, unicode.IsLetter) {
 			return false
 		}
 	}
@@ -52,7 +55,7 @@ func (r *customerReader) addRow(line int, cells []string) error {
 		return nil
 	}
 	err := r.addUnlessTotal(line, cells)
-	if all := r.own.findings; r.History && len(all) > 0 && all[len(all)-1].Line == line {
+	if all := r.own.Findings; r.History && len(all) > 0 && all[len(all)-1].Line == line {
 		r.noteBadRow(line, r.cells[:len(r.columns)])
 	}
 	return err
@@ -65,9 +68,9 @@ func (r *customerReader) addUnlessTotal(line int, cells []string) error {
 	case label < 0 && !r.hasOnlySums(cells):
 		return r.addCustomer(line, cells)
 	case r.History && r.hasOnlySums(slices.Concat(make([]string, label+1), cells[label+1:])): // it has no reference and no picture
-	case label >= 0 && (r.fields[label] == "name" || r.fields[label] == "company" || isNamePart(r.fields[label])):
+	case label >= 0 && (r.fields[label] == "name" || r.fields[label] == "company" || party.IsNamePart(r.fields[label])):
 		before, n := *r.own, len(r.all)
-		if err := r.addCustomer(line, cells); err != nil || r.own.found == before.found {
+		if err := r.addCustomer(line, cells); err != nil || r.own.Found == before.Found {
 			return err
 		}
 		*r.own, r.all = before, r.all[:n]

@@ -1,4 +1,4 @@
-package list
+package table
 
 import (
 	"regexp"
@@ -17,9 +17,9 @@ var formatToken = regexp.MustCompile(`(?is)"[^"]*"|\[[^\]]*\]|[\\_*].|general|.`
 // plainFormat matches a format that only groups thousands or adds decimals.
 var plainFormat = regexp.MustCompile(`^(#,##)?0(\.0+)?(_.)?(;|$)`)
 
-// shown returns a cell of the current row as a spreadsheet shows it, given the text that eachRow has for it. If the cell's
+// Shown returns a cell of the current row as a spreadsheet shows it, given the text that eachRow has for it. If the cell's
 // format cannot be rendered, it returns text and that format.
-func (w *workbook) shown(column int, text string) (_, unrendered string) {
+func (w *Workbook) Shown(column int, text string) (_, unrendered string) {
 	if column >= len(w.row) || text == "" {
 		return text, ""
 	}

@@ -1,27 +1,30 @@
-package list
+package customerfile
 
 import (
 	"bytes"
 	"slices"
 	"strings"
 	"unicode"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // findHeader returns the layout of a text, and its header as it is written.
-func (r *customerReader) findHeader(head []byte) (layout, []string, error) {
+func (r *customerReader) findHeader(head []byte) (table.Layout, []string, error) {
 	if !bytes.ContainsRune(head, '\n') {
 		head = bytes.ReplaceAll(head, []byte{'\r'}, []byte{'\n'})
 	}
 	for {
-		l, err := r.fieldOf.findHeader(head)
+		l, err := party.FindHeader(r.fieldOf, head)
 		if err != nil {
 			return l, nil, err
 		}
-		c := newCSVReader(bytes.NewReader(head), l.comma)
+		c := table.NewCSVReader(bytes.NewReader(head), l.Comma)
 		var above []string
-		for range l.skip {
+		for range l.Skip {
 			row, _ := c.Read() // the layout was found in these rows
-			above = fullerRow(above, row)
+			above = table.FullerRow(above, row)
 		}
 		start := c.InputOffset()
 		row, _ := c.Read()
@@ -38,5 +41,5 @@ func isBelowHeader(cells, above []string) bool {
 	isNumber := func(cell string) bool {
 		return strings.ContainsFunc(cell, unicode.IsDigit) && !strings.ContainsFunc(cell, unicode.IsLetter)
 	}
-	return len(above) >= len(fullerRow(nil, cells)) && slices.ContainsFunc(cells, isNumber)
+	return len(above) >= len(table.FullerRow(nil, cells)) && slices.ContainsFunc(cells, isNumber)
 }

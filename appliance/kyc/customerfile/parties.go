@@ -1,4 +1,4 @@
-package list
+package customerfile
 
 import (
 	"regexp"
@@ -6,16 +6,19 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 var (
-	// partyHeader matches the wordKey of a column that names somebody beside the customer.
+	// partyHeader matches the party.WordKey of a column that names somebody beside the customer.
 	partyHeader = regexp.MustCompile(`party|holder|owner|beneficiar|^ubo|director|signator|partner|trustee|settlor|guarantor|attorney|representative|` +
 		`spouse|guardian|applicant|inhaber|berechtigte|bevollmachtigte|vertreter|geschaftsfuhrer|titula[ir]|beneficiair|mandataire|apoderado`)
-	// detailHeader matches the wordKey of a column that holds no name, even if it is about a party.
+	// detailHeader matches the party.WordKey of a column that holds no name, even if it is about a party.
 	detailHeader = regexp.MustCompile(`addres|adres|anschrift|street|strasse|city|town|^ort$|country|^land$|zip$|postcode|postal|^plz|mail|phone|` +
 		`date|datum|^dob|dob$|since$|status|type?$|percent|share$|id$|number$|no$|nr$|branch|filiale|product|segment|currency|balance|flag$`)
-	// nameHeader matches the wordKey of a column that holds names, whatever else it says.
+	// nameHeader matches the party.WordKey of a column that holds names, whatever else it says.
 	nameHeader = regexp.MustCompile(`name|^nom|nombre|manager`)
 	// givenHeader and familyHeader match the columns of a name that is split in two, and formerHeader that of the customer's
 	// earlier surname.
@@ -56,20 +59,20 @@ type splitColumns struct {
 // "UBO last name". fields holds what each column is read as.
 func findSplitColumns(headers, fields []string) splitColumns {
 	s := splitColumns{given: map[int][]int{}}
-	party := func(i int, part *regexp.Regexp) (string, bool) {
-		key := wordKey(headers[i])
+	partyOf := func(i int, part *regexp.Regexp) (string, bool) {
+		key := party.WordKey(headers[i])
 		return part.ReplaceAllString(key, ""), part.MatchString(key) && (fields[i] == "" || fields[i] == "party")
 	}
 	givenOf := map[string][]int{}
 	for i := range headers {
-		if whose, ok := party(i, givenHeader); ok {
+		if whose, ok := partyOf(i, givenHeader); ok {
 			givenOf[whose] = append(givenOf[whose], i)
 		}
 	}
 	for i := range headers {
-		if _, ok := party(i, formerHeader); ok {
+		if _, ok := partyOf(i, formerHeader); ok {
 			s.former = append(s.former, i)
-		} else if whose, ok := party(i, familyHeader); ok {
+		} else if whose, ok := partyOf(i, familyHeader); ok {
 			s.given[i] = givenOf[whose]
 		}
 	}
@@ -82,26 +85,26 @@ func (r *customerReader) wholeName(i int) string {
 	for _, given := range r.split.given[i] {
 		words = append(words, r.cells[given])
 	}
-	return clean(strings.Join(append(words, r.cells[i]), " "))
+	return table.Clean(strings.Join(append(words, r.cells[i]), " "))
 }
 
 // formerNames returns the names that the customer may have had, if a column holds an earlier surname. The present
 // surname may stand first or last.
 func (r *customerReader) formerNames(i int) []string {
-	surname := clean(r.cells[i])
+	surname := table.Clean(r.cells[i])
 	if surname == "" || !slices.Contains(r.split.former, i) {
 		return nil
 	}
 	words := strings.Fields(strings.ReplaceAll(r.cell("name"), ",", " "))
 	if given := r.cell("given_name"); given != "" || len(words) < 2 {
-		return []string{clean(given + " " + surname)}
+		return []string{table.Clean(given + " " + surname)}
 	}
 	return []string{strings.Join(words[:len(words)-1], " ") + " " + surname, strings.Join(words[1:], " ") + " " + surname}
 }
 
 // isFlag reports whether a cell says only whether there is a party.
 func isFlag(text string) bool {
-	return slices.Contains([]string{"yes", "no", "true", "false", "none", "null", "na", "ja", "nein", "oui", "non", "si"}, wordKey(text))
+	return slices.Contains([]string{"yes", "no", "true", "false", "none", "null", "na", "ja", "nein", "oui", "non", "si"}, party.WordKey(text))
 }
 
 // couldBeName reports whether a text has two words, or is in a script that does not separate them.

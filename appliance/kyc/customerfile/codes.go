@@ -1,10 +1,13 @@
-package list
+package customerfile
 
 import (
 	"cmp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // These are meanings of a value in a coded column, beside the outcomes, statuses, kinds and ratings.
@@ -37,7 +40,7 @@ func MeaningsOf(field string) []string {
 	case "risk":
 		return []string{"low", "medium", "high", None}
 	case "type":
-		return []string{string(Person), string(Organisation), string(Vessel), string(Aircraft), None}
+		return []string{string(party.Person), string(party.Organisation), string(party.Vessel), string(party.Aircraft), None}
 	}
 	return nil
 }
@@ -45,7 +48,7 @@ func MeaningsOf(field string) []string {
 // clearPlaceholders empties the cells of the current row that the mapping calls None, in columns that are not coded.
 func (r *customerReader) clearPlaceholders() {
 	for i, c := range r.columns {
-		if given := r.Meanings.Values[c.Header]; given != nil && MeaningsOf(c.Field) == nil && given[clean(r.cells[i])] == None {
+		if given := r.Meanings.Values[c.Header]; given != nil && MeaningsOf(c.Field) == nil && given[table.Clean(r.cells[i])] == None {
 			r.cells[i] = ""
 		}
 	}
@@ -53,7 +56,7 @@ func (r *customerReader) clearPlaceholders() {
 
 // readCode returns the meaning of the current row's cell in a coded column, and reports one that is Unknown.
 func (r *customerReader) readCode(i int) string {
-	c, text := r.columns[i], clean(r.cells[i])
+	c, text := r.columns[i], table.Clean(r.cells[i])
 	seen := r.Survey.Values[c.Header]
 	if seen == nil {
 		seen = map[string]*Value{}
@@ -73,7 +76,7 @@ func (r *customerReader) readCode(i int) string {
 	return v.Meaning
 }
 
-func (r *customerReader) meaningOf(c Column, text string) string {
+func (r *customerReader) meaningOf(c table.Column, text string) string {
 	given := r.Meanings.Values[c.Header]
 	meaning, isGiven := given[text]
 	switch {
@@ -92,7 +95,7 @@ func (r *customerReader) meaningOf(c Column, text string) string {
 // isBlank reports whether a text stands for an empty cell. Where it decides who is a customer, 0, X or "unknown" may be a code.
 func isBlank(text, field string) bool {
 	if field == "risk" || field == "type" {
-		return text != "0" && isPlaceholder(text, field)
+		return text != "0" && party.IsPlaceholder(text, field)
 	}
 	return strings.Trim(text, "-–—_./ ") == "" || slices.Contains([]string{"n/a", "n.a.", "na", "null", "(null)", `\n`, "none"}, strings.ToLower(text))
 }
@@ -117,7 +120,7 @@ func (r *customerReader) findNumbered() (found bool) {
 
 // usualMeaning returns "" for a text that banks do not all use in one sense.
 func usualMeaning(field, text string) string {
-	key := wordKey(text)
+	key := party.WordKey(text)
 	switch {
 	case field == "outcome" && text == "":
 		return StatusCustomer
@@ -128,9 +131,9 @@ func usualMeaning(field, text string) string {
 	case field == "risk":
 		return riskOfWord(key)
 	case field == "type" && slices.Contains([]string{"retail", "private", "personal", "privat", "privatkunde", "particulier", "particular"}, key):
-		return string(Person)
+		return string(party.Person)
 	case field == "type":
-		return string(kindOfWord(text))
+		return string(party.ParseKind(text))
 	case len(text) > 1 && strings.ContainsFunc(text, unicode.IsDigit):
 		return ""
 	case field == "status":

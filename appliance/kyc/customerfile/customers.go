@@ -1,4 +1,7 @@
-package list
+// Package customerfile reads a bank's file of customers, for screening, imports, pilots and learning a layout.
+//
+// It must never guess what a person is to the bank, or leave out a row without saying so.
+package customerfile
 
 import (
 	"bytes"
@@ -9,7 +12,6 @@ import (
 	"io"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -18,6 +20,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/textfile"
 )
 
@@ -31,18 +35,16 @@ const (
 	// maxCustomerValue the characters of each, so that a customer fits into a log entry many times over.
 	maxCustomerValues = 50
 	maxCustomerValue  = 400
-	// noSeparator is the field separator of a file with one column, whose commas are part of the names.
-	noSeparator = '\x1f'
 )
 
 // Customer is one row of a file of the bank's customers.
 type Customer struct {
 	Line          int
-	Reference     string // the bank's ID for the customer; may be empty
-	Kind          Kind   // empty if the file does not say
+	Reference     string     // the bank's ID for the customer; may be empty
+	Kind          party.Kind // empty if the file does not say
 	Names         []string
-	Surname       string // only with CustomerOptions.Pilot, and if it has its own column
-	Births        []Date
+	Surname       string // only with Options.Pilot, and if it has its own column
+	Births        []party.Date
 	Nationalities []string
 	Documents     []string
 	Parties       []string // companies and people that the row names beside the customer
@@ -54,25 +56,25 @@ type Customer struct {
 	PlaceholderBirth bool
 	// UnknownNationality means that the row has a nationality that is no known country, and was left out.
 	UnknownNationality bool
-	// History is nil without CustomerOptions.History.
+	// History is nil without Options.History.
 	History *History
 }
 
 // Cell is a value with the header of its column.
 type Cell struct{ Header, Text string }
 
-// CustomerFile is a file of customers, with how its columns were understood.
-type CustomerFile struct {
+// File is a file of customers, with how its columns were understood.
+type File struct {
 	Customers []Customer
-	Columns   []Column
-	Totals    []int    // lines that were skipped because they sum up other rows
-	Bad       []BadRow // with CustomerOptions.History, all rows that were left out, by line
-	Groups    []Column // those of CustomerOptions.GroupBy
+	Columns   []table.Column
+	Totals    []int          // lines that were skipped because they sum up other rows
+	Bad       []BadRow       // with Options.History, all rows that were left out, by line
+	Groups    []table.Column // those of Options.GroupBy
 }
 
-// CustomerOptions says how a file of customers is read.
-type CustomerOptions struct {
-	Mapping Mapping
+// Options says how a file of customers is read.
+type Options struct {
+	Mapping table.Mapping
 	// Unique refuses two different rows with one reference, of which only the later would be monitored. With History,
 	// it has no effect, because an import joins such rows.
 	Unique bool
@@ -86,30 +88,31 @@ type CustomerOptions struct {
 	Pilot bool
 	// Survey, if not nil, is filled, even if the file is refused.
 	Survey *Survey
-	// Cells, if not nil, is given each row as the file has it, instead of it being read. ReadCustomers then returns no file.
+	// Cells, if not nil, is given each row as the file has it, instead of it being read. Read then returns no file.
 	Cells func(line int, cells []string)
 }
 
 // placeholderYear matches dates in the years that databases and spreadsheets use for "unknown".
 var placeholderYear = regexp.MustCompile(`(^|\D)(0000|0001|1111|1753|1800|1899|1900|9999)(\D|$)|^(0000|0001|1900|9999)\d{4}$`)
 
-// customerReader reads customers with the reader of a bank's own list. That one needs an id and a type in
-// every row, so it is given two more columns, and never sees the file's reference and type.
+// customerReader reads customers with the reader of a bank's own list. That one needs a type in
+// every row, so it is given one more column, and never sees the file's reference and type.
 type customerReader struct {
-	CustomerOptions
-	own     *ownReader
-	fieldOf fieldReader
+	Options
+	own     *party.Reader
+	fieldOf table.FieldReader
 	first   map[string]int // with Unique, the index in all of each reference
 	fields  []string       // of each column of the file; empty if it is ignored
 	cells   []string
 	all     []Customer
 	// columns holds the file's own columns, without those that are added for the reader.
-	columns []Column
+	columns []table.Column
 	unknown []int // the ignored columns that may hold names
 	split   splitColumns
 	totals  []int
 	groups  []int // the columns of GroupBy
 	now     time.Time
+	likely  []string // the row of a workbook that looks most like a header
 
 	earlier                string            // the current row's EarlierReference
 	outcome                BadRow            // the line and the outcome of the row that was last read
@@ -119,18 +122,18 @@ type customerReader struct {
 	innerRoots, outerRoots map[string]int    // how many of the Survey's paths begin with each
 }
 
-// ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
+// Read parses a file of customers, saved in any way that a bank's own list may be. Only a column with
 // the name is required. Without o.History, it refuses the file if a row is damaged or ambiguous. Errors: *Error, ctx's.
-func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerOptions, now time.Time) (*CustomerFile, error) {
-	f := File{name, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
+func Read(ctx context.Context, name string, content []byte, o Options, now time.Time) (*File, error) {
+	f := table.File{Name: name, Open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
 	read, encoding := (*customerReader).readText, textfile.EncodingOf(content)
 	switch {
 	case len(bytes.TrimSpace(content)) == 0:
-		return nil, &Error{File: name, Err: errEmpty}
+		return nil, &table.Error{File: name, Err: table.ErrEmpty}
 	case bytes.HasPrefix(content, []byte("PK\x03\x04")):
 		read, encoding = (*customerReader).readWorkbook, ""
 	case bytes.HasPrefix(content, []byte("\xd0\xcf\x11\xe0")):
-		return nil, &Error{File: name, Err: formatErrorf("the file is an .xls workbook or has a password: save it as .xlsx without a password")}
+		return nil, &table.Error{File: name, Err: table.Errorf("the file is an .xls workbook or has a password: save it as .xlsx without a password")}
 	case encoding == textfile.UTF8 && !utf8.Valid(content) && !textfile.HasMark(content):
 		encoding = cmp.Or(o.Meanings.Encoding, textfile.Windows1252)
 	}
@@ -141,79 +144,83 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 	o.Survey = cmp.Or(o.Survey, &Survey{})
 	for order, numbered := "", map[string]bool{}; ; {
 		*o.Survey = Survey{Encoding: encoding, Values: map[string]map[string]*Value{}, Dates: map[string]string{}}
-		g := &builder{countries: country.NewNames(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
-		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name, keepAll: o.History}, dates: dateReader{order: order}}
-		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(usual), first: map[string]int{}, now: now}
+		own := &party.Reader{
+			Reading:   party.Reading{Encoding: encoding, File: name, KeepAll: o.History},
+			Mapping:   &table.Mapping{},
+			Countries: country.NewNames(),
+			Dates:     party.DateReader{Order: order},
+		}
+		r := &customerReader{Options: o, own: own, fieldOf: o.Mapping.Over(usual), first: map[string]int{}, now: now}
 		r.bad, r.numbered = map[int]BadRow{}, numbered
 		r.prefixes = cleanPrefixes(o.Meanings.Paths)
 		r.innerRoots, r.outerRoots = map[string]int{}, map[string]int{}
 		err := read(r, ctx, f)
-		if unknown := (*ColumnsError)(nil); errors.As(err, &unknown) {
+		if unknown := (*table.ColumnsError)(nil); errors.As(err, &unknown) {
 			resolveReference(unknown.Columns)
 			o.Survey.Columns = unknown.Columns
 		}
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case errors.As(err, new(*Error)):
-			return nil, own.withFindings(err)
+		case errors.As(err, new(*table.Error)):
+			return nil, own.WithFindings(err)
 		case err != nil:
-			return nil, own.withFindings(&Error{name, own.line, err})
+			return nil, own.WithFindings(&table.Error{File: name, Line: own.Line, Err: err})
 		case o.Cells != nil:
 			return nil, nil
-		case len(r.all) == 0 && own.found == 0:
-			return nil, &Error{File: name, Err: formatErrorf("the file has a header, but no customers")}
-		case own.dates.guessed != "" && own.dates.order == MonthFirst:
-			order = MonthFirst
+		case len(r.all) == 0 && own.Found == 0:
+			return nil, &table.Error{File: name, Err: table.Errorf("the file has a header, but no customers")}
+		case own.Dates.Guessed != "" && own.Dates.Order == party.MonthFirst:
+			order = party.MonthFirst
 		case r.findNumbered(): // the file is read again
 		case o.History:
 			return r.withoutBadRows()
 		default:
-			if err := cmp.Or(own.checkDateOrder(), (&List{Reading: &own.Reading}).Check(now)); err != nil {
+			if err := cmp.Or(own.CheckDateOrder(), own.Check(now)); err != nil {
 				return nil, err
 			}
-			return &CustomerFile{Customers: r.all, Columns: r.columns, Totals: r.totals}, nil
+			return &File{Customers: r.all, Columns: r.columns, Totals: r.totals}, nil
 		}
 	}
 }
 
-func (r *customerReader) readText(ctx context.Context, f File) error {
-	head, err := readHead(ctx, decoded(f, r.own.Encoding))
+func (r *customerReader) readText(ctx context.Context, f table.File) error {
+	head, err := table.ReadHead(ctx, table.Decoded(f, r.own.Encoding))
 	if err != nil {
-		return ErrEncoding
+		return table.ErrEncoding
 	}
 	l, header, err := r.findHeader(textfile.TrimMark(head))
 	if err != nil {
 		return err
 	}
-	t, err := l.open(ctx, decoded(f, r.own.Encoding))
+	t, err := l.Open(ctx, table.Decoded(f, r.own.Encoding))
 	if err != nil {
 		return err
 	}
 	defer t.Close()
-	if err := r.setHeader(t.header[:t.width]); err != nil {
-		return t.withLine(err)
+	if err := r.setHeader(t.Header[:t.Width]); err != nil {
+		return t.WithLine(err)
 	}
-	if r.Survey.Header = t.header[:t.width]; len(header) >= len(r.Survey.Header) {
-		r.Survey.Header = header[:t.width] // in its own case
+	if r.Survey.Header = t.Header[:t.Width]; len(header) >= len(r.Survey.Header) {
+		r.Survey.Header = header[:t.Width] // in its own case
 	}
-	t.badRow = func(line int, err error) {
-		if totalLabelAt(t.row) < 0 {
-			r.refuseRow(line, t.row, err)
+	t.BadRow = func(line int, err error) {
+		if totalLabelAt(t.Row) < 0 {
+			r.refuseRow(line, t.Row, err)
 			return
 		}
 		r.totals = append(r.totals, line)
 	}
 	for {
-		more, err := t.next()
-		if errors.Is(err, ErrCutOff) {
-			return t.errorf("the last row is incomplete: save or copy the file again")
+		more, err := t.Next()
+		if errors.Is(err, table.ErrCutOff) {
+			return t.Errorf("the last row is incomplete: save or copy the file again")
 		}
 		if err != nil || !more {
 			return err
 		}
-		if err := r.addRow(t.line, t.row); err != nil {
-			return t.withLine(err)
+		if err := r.addRow(t.Line, t.Row); err != nil {
+			return t.WithLine(err)
 		}
 	}
 }
@@ -224,62 +231,62 @@ func (r *customerReader) refuseRow(line int, cells []string, err error) {
 		r.Cells(line, cells)
 		return
 	}
-	r.own.reportAt(line, err)
+	r.own.ReportAt(line, err)
 	if r.History {
 		r.noteBadRow(line, cells)
 	}
 }
 
-func (r *customerReader) readWorkbook(ctx context.Context, f File) error {
-	w, err := openWorkbook(ctx, f)
+func (r *customerReader) readWorkbook(ctx context.Context, f table.File) error {
+	w, err := table.OpenWorkbook(ctx, f)
 	if err != nil {
 		return err
 	}
 	if name := r.Meanings.Sheet; name != "" {
-		if w.sheets = slices.DeleteFunc(w.sheets, func(s sheet) bool { return s.Name != name }); len(w.sheets) == 0 {
-			return formatErrorf("the workbook has no sheet %.40q: correct the sheet in the mapping", name)
+		if w.Sheets = slices.DeleteFunc(w.Sheets, func(s table.Sheet) bool { return s.Name != name }); len(w.Sheets) == 0 {
+			return table.Errorf("the workbook has no sheet %.40q: correct the sheet in the mapping", name)
 		}
 	}
-	for _, s := range w.sheets {
-		if err := r.readSheet(ctx, w, s); err != nil && !errors.Is(err, errNoHeader) {
+	for _, s := range w.Sheets {
+		if err := r.readSheet(ctx, w, s); err != nil && !errors.Is(err, table.ErrNoHeader) {
 			return err
 		}
-		r.own.line = 0
+		r.own.Line = 0
 	}
 	if r.own.Sheet == "" {
-		return newColumnsError(errNoNameColumn, r.own.likely, r.fieldOf)
+		return table.NewColumnsError(party.ErrNoNameColumn, r.likely, r.fieldOf)
 	}
 	return nil
 }
 
-func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) error {
+func (r *customerReader) readSheet(ctx context.Context, w *table.Workbook, s table.Sheet) error {
 	header, titles := 0, 0
 	var above []string // the fullest row before the header
-	return w.eachRow(ctx, s, func(row int, cells []string) error {
-		switch r.own.line = row; {
+	return w.EachRow(ctx, s, func(row int, cells []string) error {
+		switch r.own.Line = row; {
 		case header > 0 && len(cells) > len(r.fields):
 			r.showReferences(w, cells)
-			r.refuseRow(row, cells, errHeadless(cells))
+			r.refuseRow(row, cells, table.ErrHeadless(cells))
 			return nil
 		case header > 0:
 			r.showReferences(w, cells)
 			return r.addRow(row, cells)
-		case r.fieldOf.count(cells) == 0 || (r.History && isBelowHeader(cells, above)):
-			above = fullerRow(above, cells)
-			if len(above) > len(r.own.likely) && r.own.Sheet == "" && len(w.sheets) > 1 {
+		case party.CountFields(r.fieldOf, cells) == 0 || (r.History && isBelowHeader(cells, above)):
+			above = table.FullerRow(above, cells)
+			if len(above) > len(r.likely) && r.own.Sheet == "" && len(w.Sheets) > 1 {
 				r.Survey.Sheet = s.Name
 			}
-			r.own.likely = fullerRow(r.own.likely, cells)
-			if titles++; titles == maxOwnTitleRows {
-				return errNoHeader
+			r.likely = table.FullerRow(r.likely, cells)
+			if titles++; titles == table.MaxTitleRows {
+				return table.ErrNoHeader
 			}
 			return nil
 		case r.own.Sheet != "":
-			return formatErrorf("the sheets %.40q and %.40q both hold names: put the rows on one sheet, or send each as a file of its own", r.own.Sheet, s.Name)
+			return table.Errorf("the sheets %.40q and %.40q both hold names: put the rows on one sheet, or send each as a file of its own", r.own.Sheet, s.Name)
 		}
 		header, r.own.Sheet = row, s.Name
 		r.Survey.Header = cells
-		if len(w.sheets) > 1 {
+		if len(w.Sheets) > 1 {
 			r.Survey.Sheet = s.Name
 		}
 		return r.setHeader(cells)
@@ -287,24 +294,24 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 		if header == 0 || first <= header || first == last {
 			return nil
 		}
-		r.own.line = first
+		r.own.Line = first
 		if r.History { // the rows below the first lack the value, and would pass
-			return errMerged
+			return table.ErrMerged
 		}
-		return r.own.refuse(errMerged)
+		return r.own.Refuse(table.ErrMerged)
 	})
 }
 
 // showReferences replaces the references in a row of a workbook by what their cells show.
-func (r *customerReader) showReferences(w *workbook, cells []string) {
+func (r *customerReader) showReferences(w *table.Workbook, cells []string) {
 	r.earlier = ""
 	for i, field := range r.fields[:min(len(r.fields), len(cells))] {
 		if field != "reference" && field != "other_reference" {
 			continue
 		}
-		shown, format := w.shown(i, cells[i])
+		shown, format := w.Shown(i, cells[i])
 		if format != "" {
-			r.own.report("the reference %.40q has the number format %.40q, so what it shows is unclear: format the column as text", cells[i], format)
+			r.own.Report("the reference %.40q has the number format %.40q, so what it shows is unclear: format the column as text", cells[i], format)
 		}
 		if field == "reference" && trimmed(shown) != trimmed(cells[i]) {
 			r.earlier = trimmed(cells[i])
@@ -320,7 +327,7 @@ func trimmed(cell string) string { return strings.Clone(strings.TrimSpace(cell))
 // counts the rows and would tie them to unrelated customers.
 func customerField(header string) string {
 	word, _, _ := strings.Cut(header, "(")
-	switch wordKey(word) {
+	switch party.WordKey(word) {
 	case "reference", "ref", "subjectref", "customerid", "customerno", "customernumber", "customerref", "customerreference", "clientid", "clientno",
 		"clientnumber", "clientref", "clientreference", "cif", "cifno", "cifnumber", "referenz", "kundennummer", "kundennr", "numeroclient",
 		"numerodeclient", "referencia", "numerodecliente":
@@ -343,8 +350,8 @@ func customerField(header string) string {
 	case "customertype", "clienttype", "kundentyp":
 		return "type"
 	}
-	field := fieldOfHeader(header)
-	if field == "" && partyHeader.MatchString(wordKey(header)) && !detailHeader.MatchString(wordKey(header)) {
+	field := party.FieldOfHeader(header)
+	if field == "" && partyHeader.MatchString(party.WordKey(header)) && !detailHeader.MatchString(party.WordKey(header)) {
 		return "party"
 	}
 	if slices.Contains([]string{"category", "position", "source", "valid_until"}, field) {
@@ -354,16 +361,16 @@ func customerField(header string) string {
 }
 
 func (r *customerReader) setHeader(cells []string) error {
-	if err := r.Mapping.check(cells, r.fieldOf); err != nil {
-		return newColumnsError(err, cells, r.fieldOf)
+	if err := r.Mapping.Check(cells, r.fieldOf, party.IsRepeatable); err != nil {
+		return table.NewColumnsError(err, cells, r.fieldOf)
 	}
 	var headers []string
 	for _, cell := range cells {
 		field := r.fieldOf(cell)
-		if field != "" && field != "id" && !IsRepeatable(field) && slices.Contains(r.fields, field) {
-			return newColumnsError(formatErrorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
+		if field != "" && field != "id" && !party.IsRepeatable(field) && slices.Contains(r.fields, field) {
+			return table.NewColumnsError(table.Errorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
 		}
-		r.fields, r.columns = append(r.fields, field), append(r.columns, Column{strings.Clone(headerKey(cell)), field})
+		r.fields, r.columns = append(r.fields, field), append(r.columns, table.Column{Header: strings.Clone(table.HeaderKey(cell)), Field: field})
 		if slices.Contains(HistoryFields(), field) {
 			field = ""
 		}
@@ -375,19 +382,19 @@ func (r *customerReader) setHeader(cells []string) error {
 		case "given_name", "middle_name", "surname":
 			headers = append(headers, strings.ReplaceAll(field, "_", " "))
 		default:
-			headers = append(headers, field+" ("+headerKey(cell)+")")
+			headers = append(headers, field+" ("+table.HeaderKey(cell)+")")
 		}
 	}
 	resolveReference(r.columns)
 	r.Survey.Columns = r.columns
 	if err := r.findGroups(); err != nil {
-		return newColumnsError(err, cells, r.fieldOf)
+		return table.NewColumnsError(err, cells, r.fieldOf)
 	}
 	for i, cell := range cells {
 		r.fields[i] = r.columns[i].Field
 		// Release 0.6.0 ignored the standing, and an import that it began must find the same rows.
-		isIgnored := (r.fields[i] == "" && r.columns[i].Header != ProblemColumn) || isStandingField(r.fields[i])
-		if isIgnored && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
+		isIgnored := (r.fields[i] == "" && r.columns[i].Header != ProblemColumn) || party.IsStandingField(r.fields[i])
+		if isIgnored && (!detailHeader.MatchString(party.WordKey(cell)) || nameHeader.MatchString(party.WordKey(cell))) {
 			r.unknown = append(r.unknown, i)
 		}
 	}
@@ -395,13 +402,13 @@ func (r *customerReader) setHeader(cells []string) error {
 	if !slices.Contains(r.fields, "name") { // for a company's name
 		r.fields, headers = append(r.fields, "name"), append(headers, "name")
 	}
-	r.cells = make([]string, len(headers)+2)
-	return r.own.setHeader(append(headers, "id", "type"))
+	r.cells = make([]string, len(headers)+1)
+	return r.own.SetHeader(append(headers, "type"))
 }
 
 // resolveReference reads the first id or account number as the reference if no other column is, and ignores the others.
-func resolveReference(columns []Column) {
-	taken := slices.ContainsFunc(columns, func(c Column) bool { return c.Field == "reference" })
+func resolveReference(columns []table.Column) {
+	taken := slices.ContainsFunc(columns, func(c table.Column) bool { return c.Field == "reference" })
 	for i := range columns {
 		switch c := &columns[i]; {
 		case c.Field == "id" && taken:
@@ -422,22 +429,22 @@ func (r *customerReader) cell(field string) string {
 
 func (r *customerReader) addCustomer(line int, cells []string) error {
 	if len(r.all) == MaxCustomers {
-		return fmt.Errorf("%w: it has more than %d customers; split it", ErrTooLarge, MaxCustomers)
+		return fmt.Errorf("%w: it has more than %d customers; split it", table.ErrTooLarge, MaxCustomers)
 	}
 	clear(r.cells)
 	copy(r.cells, cells)
 	r.clearPlaceholders()
 	c := Customer{Line: line, Reference: trimmed(cmp.Or(r.cell("reference"), r.cell("other_reference"))), EarlierReference: r.earlier}
-	r.own.line = line
+	r.own.Line = line
 	if r.History {
-		c.Kind, c.History = Kind(r.readOptionalCode("type")), r.readHistory()
-	} else if c.Kind = kindOfWord(r.cell("type")); c.Kind == "" && r.cell("type") != "" {
-		r.own.report("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type"))
+		c.Kind, c.History = party.Kind(r.readOptionalCode("type")), r.readHistory()
+	} else if c.Kind = party.ParseKind(r.cell("type")); c.Kind == "" && r.cell("type") != "" {
+		r.own.Report("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type"))
 	}
 	if company := r.cell("company"); r.cell("name")+r.cell("given_name")+r.cell("surname") == "" {
 		r.cells[slices.Index(r.fields, "name")] = company
 	} else if strings.ContainsFunc(company, unicode.IsLetter) {
-		c.Parties = append(c.Parties, strings.Clone(clean(company)))
+		c.Parties = append(c.Parties, strings.Clone(table.Clean(company)))
 	}
 	if r.Pilot {
 		c.Surname = strings.Clone(r.cell("surname"))
@@ -451,34 +458,29 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 			r.standardBirths(i)
 		}
 		if field == "birth_date" && placeholderYear.MatchString(r.cells[i]) {
-			r.cells[i], c.PlaceholderBirth = strings.Join(slices.DeleteFunc(splitField(r.cells[i]), placeholderYear.MatchString), ";"), true
+			r.cells[i], c.PlaceholderBirth = strings.Join(slices.DeleteFunc(party.SplitField(r.cells[i]), placeholderYear.MatchString), ";"), true
 		}
 	}
 	checkedAs := c.Kind
 	if checkedAs == "" {
-		checkedAs = Organisation // its name may have any punctuation
+		checkedAs = party.Organisation // its name may have any punctuation
 	}
-	r.cells[len(r.fields)], r.cells[len(r.fields)+1] = strconv.Itoa(line), string(checkedAs)
-	g := r.own.builder
-	g.list.Entries = g.list.Entries[:0]
-	clear(g.at)
-	if err := r.own.addRow(line, r.cells); err != nil || len(g.list.Entries) == 0 {
+	r.cells[len(r.fields)] = string(checkedAs)
+	p, err := r.own.Read(line, r.cells)
+	if p == nil {
 		return err
 	}
-	e := &g.list.Entries[0]
-	c.Nationalities = e.Nationalities
-	for _, d := range e.Births {
-		if d == (Date{Year: 1901, Month: 1, Day: 1}) {
+	r.own.Inspect(p)
+
+	c.Names = p.Names
+	c.Nationalities = p.Nationalities
+	c.Documents = p.Documents
+	for _, d := range p.Births {
+		if d == (party.Date{Year: 1901, Month: 1, Day: 1}) {
 			c.PlaceholderBirth = true
 		} else {
 			c.Births = append(c.Births, d)
 		}
-	}
-	for _, n := range e.Names {
-		c.Names = append(c.Names, n.Text)
-	}
-	for _, d := range e.Documents {
-		c.Documents = append(c.Documents, d.Number)
 	}
 	r.inspect(&c)
 	r.checkUnique(&c)
@@ -490,7 +492,7 @@ func (r *customerReader) addCustomer(line int, cells []string) error {
 func (r *customerReader) keepKnownCountries(c *Customer, cell string) string {
 	var codes []string
 	for text := range strings.FieldsFuncSeq(cell, func(r rune) bool { return strings.ContainsRune(";\r\n", r) }) {
-		if text = clean(text); isPlaceholder(text, "nationalities") {
+		if text = table.Clean(text); party.IsPlaceholder(text, "nationalities") {
 			continue
 		}
 		parts := []string{text}
@@ -499,7 +501,7 @@ func (r *customerReader) keepKnownCountries(c *Customer, cell string) string {
 		}
 		for _, part := range parts {
 			// A number may be the bank's own code, and not that of ISO 3166-1.
-			if code := country.Parse(part).Alpha2(); r.own.countries.Alpha2(code) != "" && strings.ContainsFunc(part, unicode.IsLetter) {
+			if code := country.Parse(part).Alpha2(); r.own.Countries.Alpha2(code) != "" && strings.ContainsFunc(part, unicode.IsLetter) {
 				codes = append(codes, code)
 			} else {
 				c.UnknownNationality = true
@@ -522,29 +524,35 @@ func (r *customerReader) checkUnique(c *Customer) {
 	}
 	if o := &r.all[i]; o.Kind != c.Kind || !slices.Equal(o.Names, c.Names) || !slices.Equal(o.Births, c.Births) ||
 		!slices.Equal(o.Nationalities, c.Nationalities) || !slices.Equal(o.Documents, c.Documents) || !slices.Equal(o.Parties, c.Parties) {
-		r.own.report("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases", o.Line, c.Reference)
+		r.own.Report("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases", o.Line, c.Reference)
 	}
 }
 
 // inspect reports a damaged reference, and values beyond the limits.
 func (r *customerReader) inspect(c *Customer) {
-	if damage := r.own.numberDamage(c.Reference); damage != "" {
-		r.own.report("the reference %.40q %s", c.Reference, damage)
+	if damage := r.own.NumberDamage(c.Reference); damage != "" {
+		r.own.Report("the reference %.40q %s", c.Reference, damage)
 	}
-	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, isUnloggable) {
-		r.own.report("the reference %.40q must have at most %d characters, on one line", c.Reference, maxReference)
+	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, party.IsUnloggable) {
+		r.own.Report("the reference %.40q must have at most %d characters, on one line", c.Reference, maxReference)
 	}
 	if len(c.Names)+len(c.Parties)+len(c.Births)+len(c.Nationalities)+len(c.Documents) > maxCustomerValues {
-		r.own.report("the row has more than %d names, dates, nationalities and documents", maxCustomerValues)
+		r.own.Report("the row has more than %d names, dates, nationalities and documents", maxCustomerValues)
 	}
-	for _, party := range c.Parties {
-		if damage := r.own.textDamage(party); damage != "" {
-			r.own.report("the company or party %.60q %s", party, damage)
+	for _, name := range c.Parties {
+		if damage := r.own.TextDamage(name); damage != "" {
+			r.own.Report("the company or party %.60q %s", name, damage)
 		}
 	}
 	for _, value := range slices.Concat(c.Names, c.Documents, c.Parties) {
 		if utf8.RuneCountInString(value) > maxCustomerValue {
-			r.own.report("%.40q has more than %d characters", value, maxCustomerValue)
+			r.own.Report("%.40q has more than %d characters", value, maxCustomerValue)
 		}
 	}
+}
+
+// Fields returns what a column of a file of customers can be read as.
+func Fields() []string {
+	return []string{"reference", "type", "name", "given_name", "middle_name", "surname", "company", "party", "aliases", "birth_date", "nationalities",
+		"documents"}
 }

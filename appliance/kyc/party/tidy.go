@@ -1,4 +1,4 @@
-package list
+package party
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"gatehouse/appliance/kyc/table"
 )
 
 // tally counts the places of one kind in a file.
@@ -43,37 +45,39 @@ func (r *Reading) Notes(now time.Time) (all []string) {
 }
 
 // noteExpiry records the current row's last day for Notes.
-func (r *ownReader) noteExpiry(day string) {
+func (r *Reader) noteExpiry(day string) {
 	if r.expiries == nil {
 		r.expiries = map[string]tally{}
 	}
 	t := r.expiries[day]
-	t.add(tally{1, r.line, "valid until " + day})
+	t.add(tally{1, r.Line, "valid until " + day})
 	r.expiries[day] = t
 }
 
 // tidyRow drops the placeholders of the current row, and puts semicolons between the lines of a cell that takes
 // several values. A semicolon at a cell's end shows that its line breaks separate nothing.
-func (r *ownReader) tidyRow() {
-	t := &r.table
-	for i, field := range t.header {
-		cell := strings.TrimSpace(t.row[i])
-		if cell == "" || !takesSeveral(field) && !isNamePart(field) && field != "valid_until" {
+func (r *Reader) tidyRow() {
+	t := &r.Record
+	for i, field := range t.Header {
+		cell := strings.TrimSpace(t.Row[i])
+		if cell == "" || (!takesSeveral(field) && !IsNamePart(field) && field != "valid_until") {
 			continue
 		}
 		values := []string{cell}
 		if takesSeveral(field) {
-			values = splitField(cell)
+			values = SplitField(cell)
 		}
 		note := func(kind *tally, text string) {
-			kind.add(tally{1, r.line, fmt.Sprintf("%.40q in the column %.40q", text, r.Columns[r.from[i]].Header)})
-			t.row[i], r.list.Tidied, r.list.Extended = strings.Join(values, ";"), true, true
+			kind.add(tally{1, r.Line, fmt.Sprintf("%.40q in the column %.40q", text, r.Columns[r.from[i]].Header)})
+			t.Row[i] = strings.Join(values, ";")
+			r.Tidied = true
+			r.Extended = true
 		}
 		if takesSeveral(field) && !strings.HasSuffix(cell, ";") && strings.ContainsAny(strings.Join(values, ""), "\r\n") {
-			values = splitField(strings.NewReplacer("\r", ";", "\n", ";").Replace(cell))
+			values = SplitField(strings.NewReplacer("\r", ";", "\n", ";").Replace(cell))
 			note(&r.multiline, cell)
 		}
-		is := func(value string) bool { return isPlaceholder(value, field) }
+		is := func(value string) bool { return IsPlaceholder(value, field) }
 		if at := slices.IndexFunc(values, is); at >= 0 {
 			first := values[at]
 			values = slices.DeleteFunc(values, is)
@@ -82,17 +86,18 @@ func (r *ownReader) tidyRow() {
 	}
 }
 
-func isNamePart(field string) bool {
+// IsNamePart reports whether a field holds a part of the name.
+func IsNamePart(field string) bool {
 	return field == "given_name" || field == "middle_name" || field == "surname"
 }
 
-// isPlaceholder reports whether people write value into a field to say that they have nothing to enter.
-func isPlaceholder(value, field string) bool {
-	if clean(value) == "" {
+// IsPlaceholder reports whether people write value into a field to say that they have nothing to enter.
+func IsPlaceholder(value, field string) bool {
+	if table.Clean(value) == "" {
 		return false // it is empty in every release
 	}
-	isName := field == "name" || isNamePart(field)
-	switch lower := strings.ToLower(clean(value)); lower {
+	isName := field == "name" || IsNamePart(field)
+	switch lower := strings.ToLower(table.Clean(value)); lower {
 	case "n/a", "n.a.", "n.a", "n. a.", "n/k", "n/d", "none", "(none)", "none known", "unknown", "not known", "not available", "not applicable",
 		"no alias", "no aliases", "no data", "tbd", "tbc", "k.a.", "k. a.", "keine", "unbekannt", "inconnu", "inconnue", "aucun", "aucune", "néant",
 		"desconocido", "ninguno", "ninguna":

@@ -1,4 +1,4 @@
-package list_test
+package customerfile_test
 
 import (
 	"io/fs"
@@ -9,15 +9,15 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
 )
 
 func midnight(year int, month time.Month, day int) time.Time {
 	return time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 }
 
-func readHistory(t testing.TB, text string, groupBy ...string) (*list.CustomerFile, error) {
-	return list.ReadCustomers(t.Context(), "c.csv", []byte(text), list.CustomerOptions{History: true, Unique: true, GroupBy: groupBy}, midnight(2026, 1, 1))
+func readHistory(t testing.TB, text string, groupBy ...string) (*customerfile.File, error) {
+	return customerfile.Read(t.Context(), "c.csv", []byte(text), customerfile.Options{History: true, Unique: true, GroupBy: groupBy}, midnight(2026, 1, 1))
 }
 
 const historyFile = `Name;Document (front);Document (back);Photo file;Customer since;Decision;Risk rating;Last review;Expiry date;Branch
@@ -28,19 +28,19 @@ Total;;;;;;;;;1
 func TestHistoryIsReadAsPeopleSaveIt(t *testing.T) {
 	f, err := readHistory(t, historyFile, "BRANCH")
 	require.NoError(t, err)
-	assert.Equal(t, &list.History{
+	assert.Equal(t, &customerfile.History{
 		Front:      "pictures/a.jpg",
 		Selfie:     "pictures/b.jpg",
 		Onboarded:  midnight(2021, 3, 4),
 		LastReview: midnight(2023, 1, 1),
 		Expiry:     midnight(2024, 4, 25),
-		Outcome:    list.Approved,
+		Outcome:    customerfile.Approved,
 		Risk:       "high",
 		Groups:     []string{"Ulm"},
 	}, f.Customers[0].History)
 	assert.Equal(t, []int{3}, f.Totals, "the total row")
 
-	f, err = list.ReadCustomers(t.Context(), "c.csv", []byte("name,risk\nAnna Berg,7\n"), list.CustomerOptions{}, midnight(2026, 1, 1))
+	f, err = customerfile.Read(t.Context(), "c.csv", []byte("name,risk\nAnna Berg,7\n"), customerfile.Options{}, midnight(2026, 1, 1))
 	require.NoError(t, err)
 	assert.Nil(t, f.Customers[0].History, "the history without the option")
 	assert.Empty(t, f.Columns[1].Field, "the column risk without the option")

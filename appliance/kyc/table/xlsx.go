@@ -1,4 +1,4 @@
-package list
+package table
 
 import (
 	"archive/zip"
@@ -30,25 +30,26 @@ const (
 	stringOverhead = 16
 )
 
-// workbook reads the values of an Office Open XML workbook (.xlsx). It evaluates no formula and follows no link.
-type workbook struct {
+// Workbook reads the values of an Office Open XML workbook (.xlsx). It evaluates no formula and follows no link.
+type Workbook struct {
 	parts   map[string]*zip.File
 	left    int64 // bytes that may still be unpacked or copied into cells
-	sheets  []sheet
+	Sheets  []Sheet
 	shared  []string
 	formats []numberFormat // by a cell's style
 	row     []cell         // of the row that eachRow is at, by column, up to its last value
 	is1904  bool           // days count from 1904, as on old Macs
 }
 
-// sheet is a sheet of a workbook.
-type sheet struct {
+// Sheet is a sheet of a workbook.
+type Sheet struct {
 	Name     string `xml:"name,attr"`
 	Relation string `xml:"id,attr"`
 	part     string
 }
 
-func openWorkbook(ctx context.Context, f File) (*workbook, error) {
+// OpenWorkbook reads a workbook into memory, and parses all but the cells of its sheets.
+func OpenWorkbook(ctx context.Context, f File) (*Workbook, error) {
 	r, err := f.Open(ctx)
 	if err != nil {
 		return nil, err
@@ -65,22 +66,22 @@ func openWorkbook(ctx context.Context, f File) (*workbook, error) {
 	if err != nil {
 		return nil, damagedWorkbook(err)
 	}
-	w := &workbook{parts: map[string]*zip.File{}, left: min(maxUnpacked, minUnpacked+maxUnpackRatio*int64(len(b)))}
+	w := &Workbook{parts: map[string]*zip.File{}, left: min(maxUnpacked, minUnpacked+maxUnpackRatio*int64(len(b)))}
 	for _, part := range z.File {
 		w.parts[strings.ToLower(part.Name)] = part
 	}
 	if w.parts["xl/workbook.xml"] == nil {
-		return nil, formatErrorf("the file is an archive, or a workbook that is not .xlsx: unpack it, or save it as .xlsx")
+		return nil, Errorf("the file is an archive, or a workbook that is not .xlsx: unpack it, or save it as .xlsx")
 	}
 	return w, w.readIndex(ctx)
 }
 
 func damagedWorkbook(cause error) error {
-	return formatErrorf("the workbook is damaged or truncated (%.100v): save it again", cause)
+	return Errorf("the workbook is damaged or truncated (%.100v): save it again", cause)
 }
 
 // spend counts n bytes against the workbook's limit.
-func (w *workbook) spend(n uint64) error {
+func (w *Workbook) spend(n uint64) error {
 	if n > uint64(w.left) {
 		return fmt.Errorf("%w: the workbook unpacks to too much data; save it as CSV UTF-8", ErrTooLarge)
 	}
@@ -89,7 +90,7 @@ func (w *workbook) spend(n uint64) error {
 }
 
 // readIndex reads everything but the sheets' cells.
-func (w *workbook) readIndex(ctx context.Context) error {
+func (w *Workbook) readIndex(ctx context.Context) error {
 	var relations struct {
 		All []struct {
 			ID     string `xml:"Id,attr"`
@@ -101,7 +102,7 @@ func (w *workbook) readIndex(ctx context.Context) error {
 		Properties struct {
 			Is1904 bool `xml:"date1904,attr"`
 		} `xml:"workbookPr"`
-		Sheets []sheet `xml:"sheets>sheet"`
+		Sheets []Sheet `xml:"sheets>sheet"`
 	}
 	err := w.walk(ctx, "xl/_rels/workbook.xml.rels", func(_ string, decode func(any) error) error { return decode(&relations) })
 	if err != nil {
@@ -127,17 +128,17 @@ func (w *workbook) readIndex(ctx context.Context) error {
 			return err
 		}
 	}
-	w.sheets, w.is1904 = book.Sheets, book.Properties.Is1904
-	for i, s := range w.sheets {
+	w.Sheets, w.is1904 = book.Sheets, book.Properties.Is1904
+	for i, s := range w.Sheets {
 		if s.Name == "" {
 			return damagedWorkbook(errors.New("a sheet has no name"))
 		}
-		w.sheets[i].part = targets[s.Relation]
+		w.Sheets[i].part = targets[s.Relation]
 	}
 	return nil
 }
 
-func (w *workbook) readShared(ctx context.Context, part string) error {
+func (w *Workbook) readShared(ctx context.Context, part string) error {
 	w.shared = nil
 	size := 0
 	return w.walk(ctx, part, func(element string, decode func(any) error) error {
@@ -157,7 +158,7 @@ func (w *workbook) readShared(ctx context.Context, part string) error {
 	})
 }
 
-func (w *workbook) readStyles(ctx context.Context, part string) error {
+func (w *Workbook) readStyles(ctx context.Context, part string) error {
 	type format struct {
 		ID   int    `xml:"numFmtId,attr"`
 		Code string `xml:"formatCode,attr"`
@@ -197,16 +198,16 @@ func (w *workbook) readStyles(ctx context.Context, part string) error {
 }
 
 // walk calls do for each element of a part. If do calls decode, the element's children are skipped.
-func (w *workbook) walk(ctx context.Context, name string, do func(element string, decode func(any) error) error) error {
+func (w *Workbook) walk(ctx context.Context, name string, do func(element string, decode func(any) error) error) error {
 	part := w.parts[strings.ToLower(name)]
 	if part == nil {
 		return damagedWorkbook(fmt.Errorf("%q is missing", name))
 	}
 	// Package zip fails if a part is longer than it claims. Opening one costs a buffer.
-	if err := errors.Join(w.spend(part.UncompressedSize64), w.spend(sniffLen)); err != nil {
+	if err := errors.Join(w.spend(part.UncompressedSize64), w.spend(SniffLen)); err != nil {
 		return err
 	}
-	s, err := open(ctx, File{Name: name, Open: func(context.Context) (io.ReadCloser, error) { return part.Open() }})
+	s, err := Open(ctx, File{Name: name, Open: func(context.Context) (io.ReadCloser, error) { return part.Open() }})
 	if err != nil {
 		return damagedWorkbook(err)
 	}
@@ -244,9 +245,9 @@ func (w *workbook) walk(ctx context.Context, name string, do func(element string
 	}
 }
 
-// eachRow calls do with the number and the cells of each row that is not empty, up to its last value. It then
+// EachRow calls do with the number and the cells of each row that is not empty, up to its last value. It then
 // calls merged with the first and last row of each merged range.
-func (w *workbook) eachRow(ctx context.Context, s sheet, do func(row int, cells []string) error, merged func(first, last int) error) error {
+func (w *Workbook) EachRow(ctx context.Context, s Sheet, do func(row int, cells []string) error, merged func(first, last int) error) error {
 	number := 0
 	return w.walk(ctx, s.part, func(element string, decode func(any) error) error {
 		if element != "row" && element != "mergeCell" {
@@ -275,7 +276,7 @@ func (w *workbook) eachRow(ctx context.Context, s sheet, do func(row int, cells 
 }
 
 // texts returns the values of a row's cells by column.
-func (w *workbook) texts(cells []cell) (all []string, err error) {
+func (w *Workbook) texts(cells []cell) (all []string, err error) {
 	column := 0
 	w.row = w.row[:0]
 	for _, c := range cells {
@@ -303,4 +304,15 @@ func (w *workbook) texts(cells []cell) (all []string, err error) {
 		w.row = append(append(w.row, make([]cell, gap)...), c)
 	}
 	return all, nil
+}
+
+// ErrNoHeader stops the reading of a sheet that holds no table.
+var ErrNoHeader = errors.New("the sheet has no header")
+
+// ErrMerged reports a range of merged cells among the rows.
+const ErrMerged = FormatError("a cell is merged with the rows below it, which leaves theirs empty: unmerge it and fill in each row")
+
+// ErrHeadless reports a row that is longer than the header.
+func ErrHeadless(cells []string) error {
+	return Errorf("the cell %.40q is in a column without a header: give the column one", cells[len(cells)-1])
 }

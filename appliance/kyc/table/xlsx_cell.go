@@ -1,4 +1,4 @@
-package list
+package table
 
 import (
 	"cmp"
@@ -76,7 +76,7 @@ func parseNumberFormat(code string) numberFormat {
 }
 
 // text returns a cell's value. What the workbook has lost is spelled so that the row's checks refuse it.
-func (w *workbook) text(c cell) (string, error) {
+func (w *Workbook) text(c cell) (string, error) {
 	switch {
 	case c.Type == "inlineStr":
 		return c.Inline.String(), nil
@@ -107,7 +107,7 @@ func (w *workbook) text(c cell) (string, error) {
 	return w.number(n, f), nil
 }
 
-func (w *workbook) number(n float64, f numberFormat) string {
+func (w *Workbook) number(n float64, f numberFormat) string {
 	const lastDay = 2_958_465 // 9999-12-31
 	if math.Abs(n) >= 1e15 {  // spreadsheets keep 15 digits
 		return strconv.FormatFloat(n, 'E', -1, 64)

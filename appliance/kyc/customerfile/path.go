@@ -1,4 +1,4 @@
-package list
+package customerfile
 
 import (
 	"io/fs"
@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"gatehouse/appliance/kyc/party"
 )
 
 const (
@@ -28,15 +30,15 @@ func IsInside(name string) bool { return fs.ValidPath(name) && !driveOrScheme.Ma
 
 func (r *customerReader) readPath(field string) string {
 	text := r.cell(field)
-	if text != "0" && isPlaceholder(text, field) {
+	if text != "0" && party.IsPlaceholder(text, field) {
 		return ""
 	}
 	if text = strings.Trim(text, `"`); text == "" { // Windows copies a path with quotes
 		return ""
 	}
 	name := CleanPath(text)
-	if len(name) > maxPath || strings.ContainsFunc(name, unicode.IsControl) || formulaError.MatchString(name) {
-		r.own.report("the %s %.60q is no path of a file", field, text)
+	if len(name) > maxPath || strings.ContainsFunc(name, unicode.IsControl) || party.IsFormulaError(name) {
+		r.own.Report("the %s %.60q is no path of a file", field, text)
 		return ""
 	}
 	name, isReplaced := r.replacePrefix(name)
@@ -44,7 +46,7 @@ func (r *customerReader) readPath(field string) string {
 		r.notePath(text, name)
 	}
 	if !IsInside(name) {
-		r.own.report("the %s %.60q is outside the folder of pictures: give its prefix in the mapping, or write a path like pictures/K-1.jpg", field, text)
+		r.own.Report("the %s %.60q is outside the folder of pictures: give its prefix in the mapping, or write a path like pictures/K-1.jpg", field, text)
 	}
 	return strings.Clone(name)
 }

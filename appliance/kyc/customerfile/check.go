@@ -1,4 +1,4 @@
-package list
+package customerfile
 
 import (
 	"errors"
@@ -8,9 +8,10 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/kyc/country"
+	"gatehouse/appliance/kyc/party"
 )
 
-// Check refuses a customer whom ReadCustomers could not have returned. Its errors quote no value.
+// Check refuses a customer whom Read could not have returned. Its errors quote no value.
 func (c *Customer) Check() error {
 	values := slices.Concat(c.Names, c.Parties, c.Documents)
 	for _, cell := range c.Unread {
@@ -22,9 +23,10 @@ func (c *Customer) Check() error {
 	switch {
 	case len(c.Names) == 0:
 		return errors.New("the name is missing")
-	case c.Kind != "" && kindOfWord(string(c.Kind)) != c.Kind:
+	case c.Kind != "" && party.ParseKind(string(c.Kind)) != c.Kind:
 		return errors.New("the type must be person or organisation")
-	case utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, isUnloggable) || c.Reference != strings.TrimSpace(c.Reference):
+	case utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, party.IsUnloggable) ||
+		c.Reference != strings.TrimSpace(c.Reference):
 		return fmt.Errorf("the reference must have at most %d characters, on one line", maxReference)
 	case len(values)+len(c.Births)+len(c.Nationalities) > 2*maxCustomerValues || slices.ContainsFunc(values, isOdd):
 		return fmt.Errorf("a row can have %d values, each of 1 to %d characters", maxCustomerValues, maxCustomerValue)

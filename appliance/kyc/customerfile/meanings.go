@@ -1,9 +1,11 @@
-package list
+package customerfile
 
 import (
 	"regexp"
-	"slices"
 	"strings"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // ProblemColumn is the header of the first column in a file of rows that an import has left out. The column is never read.
@@ -30,7 +32,7 @@ type Survey struct {
 	Encoding string   // of a text file
 	Sheet    string   // only of a workbook that has several
 	Header   []string // as the file has it
-	Columns  []Column
+	Columns  []table.Column
 	Values   map[string]map[string]*Value // by column and text, up to maxValues in a column
 	// Dates holds the columns whose dates depend on an order, with the one that the file shows, or Unknown.
 	Dates map[string]string
@@ -58,7 +60,7 @@ var (
 )
 
 // SeemsToHold returns the field status, closed, fraud or pep if an ignored column's header suggests it, and "" otherwise.
-func (c Column) SeemsToHold() string {
+func SeemsToHold(c table.Column) string {
 	switch {
 	case c.Field != "" || personalHeader.MatchString(c.Header):
 		return ""
@@ -75,21 +77,8 @@ func (c Column) SeemsToHold() string {
 }
 
 // IsAccountNumber reports whether a header names an account, which serves as the reference if no other column does.
-func (c Column) IsAccountNumber() bool {
-	return customerField(c.Header) == "id" && wordKey(c.Header) != "id"
-}
-
-// HeaderKey returns a header as a Column has it.
-func HeaderKey(header string) string { return headerKey(header) }
-
-// IsRepeatable reports whether several columns can be read as a field.
-func IsRepeatable(field string) bool {
-	return field == "party" || takesSeveral(field) || isStandingField(field)
-}
-
-// isStandingField reports whether a field says what a person is to the bank today.
-func isStandingField(field string) bool {
-	return slices.Contains([]string{"status", "closed", "fraud", "pep"}, field)
+func IsAccountNumber(c table.Column) bool {
+	return customerField(c.Header) == "id" && party.WordKey(c.Header) != "id"
 }
 
 // escapedFormula matches the apostrophe that keeps a spreadsheet from running a cell of a file with a ProblemColumn.

@@ -1,12 +1,15 @@
-package list
+package customerfile
 
 import (
 	"cmp"
 	"slices"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
-// standingField returns the field that a header names, if it is one of isStandingField.
+// standingField returns the field that a header names, if it is one of party.IsStandingField.
 func standingField(key string) string {
 	switch key {
 	case "status", "accountstatus", "customerstatus", "clientstatus", "kontostatus", "kundenstatus", "statutducompte", "statutclient", "estadodelacuenta":
@@ -53,7 +56,7 @@ func (r *customerReader) readStanding(h *History) {
 		}
 	}
 	says := func(meaning string) bool { return outcome == meaning || slices.Contains(said, meaning) }
-	if !closed.After(r.now.Add(maxUTCOffset)) { // a later day is a notice, or stands for "never"
+	if !closed.After(r.now.Add(party.MaxUTCOffset)) { // a later day is a notice, or stands for "never"
 		h.Ended = closed
 	}
 	switch {
@@ -67,7 +70,7 @@ func (r *customerReader) readStanding(h *History) {
 		h.Status = StatusFormer
 	}
 	h.Outcome = pastOutcome(outcome, said)
-	r.outcome = BadRow{Line: r.own.line, Outcome: h.Outcome}
+	r.outcome = BadRow{Line: r.own.Line, Outcome: h.Outcome}
 
 	const advice = "correct the row, or map that status to none"
 	switch isActive := slices.Contains(said, StatusCustomer) && !slices.Contains(said, StatusFormer); {
@@ -116,7 +119,7 @@ func (r *customerReader) noteBadRow(line int, cells []string) {
 			case "other_reference":
 				other = trimmed(text)
 			case "outcome", "status", "fraud":
-				meaning := r.meaningOf(c, clean(text))
+				meaning := r.meaningOf(c, table.Clean(text))
 				b.Fraud = b.Fraud || slices.Contains([]string{StatusFraud, Yes, Perpetrator}, meaning)
 			}
 		}

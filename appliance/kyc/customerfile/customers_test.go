@@ -1,4 +1,4 @@
-package list_test
+package customerfile_test
 
 import (
 	"errors"
@@ -10,11 +10,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"golang.org/x/text/encoding/unicode"
 
-	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/customerfile"
+	"gatehouse/appliance/kyc/table"
 )
 
 func readCustomers(t testing.TB, text string) (string, error) {
-	file, err := list.ReadCustomers(t.Context(), "c.csv", []byte(text), list.CustomerOptions{}, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	file, err := customerfile.Read(t.Context(), "c.csv", []byte(text), customerfile.Options{}, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	if err != nil {
 		return "", err
 	}
@@ -98,7 +99,7 @@ func FuzzReadCustomers(f *testing.F) {
 	f.Add("name\nAnna Berg\n")
 	f.Add("Title\nref;first name;surname;company;type;dob;nationality\n1;Anna;Berg;;person;25.08.1974;SE\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		if rows, err := readCustomers(t, text); err == nil && rows == "" || err != nil && !errors.As(err, new(*list.Error)) {
+		if rows, err := readCustomers(t, text); (err == nil && rows == "") || (err != nil && !errors.As(err, new(*table.Error))) {
 			t.Errorf("got %q, %v", rows, err)
 		}
 	})

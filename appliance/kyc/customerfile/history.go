@@ -1,10 +1,13 @@
-package list
+package customerfile
 
 import (
 	"cmp"
 	"slices"
 	"strings"
 	"time"
+
+	"gatehouse/appliance/kyc/party"
+	"gatehouse/appliance/kyc/table"
 )
 
 // These are the outcomes of an earlier onboarding.
@@ -36,7 +39,7 @@ type History struct {
 	Onboarded, LastReview, Expiry time.Time
 	Outcome                       string   // Approved, Rejected or Review
 	Risk                          string   // low, medium or high
-	Groups                        []string // the cells of CustomerOptions.GroupBy, in that order
+	Groups                        []string // the cells of Options.GroupBy, in that order
 	// Status is one of Statuses. Empty means StatusCustomer.
 	Status string
 	// Ended is the day on which the relationship or the application ended. It is zero for a customer, and if it is unknown.
@@ -60,7 +63,7 @@ type BadRow struct {
 	Fraud      bool   // the row, or another of its customer, is marked as fraud
 }
 
-// HistoryFields returns what a column can be read as with CustomerOptions.History, beside CustomerFields.
+// HistoryFields returns what a column can be read as with Options.History, beside Fields.
 func HistoryFields() []string {
 	return []string{"document_front", "document_back", "selfie", "onboarded", "outcome", "risk", "last_review", "document_expiry",
 		"status", "closed", "fraud", "pep", "other_reference"}
@@ -69,10 +72,10 @@ func HistoryFields() []string {
 // historyField is customerField with the headers of a History. "Status" is no outcome, because it is usually the account's.
 func historyField(header string) string {
 	word, remark, _ := strings.Cut(header, "(")
-	if side := wordKey(remark); side == "front" || side == "back" {
+	if side := party.WordKey(remark); side == "front" || side == "back" {
 		word = header
 	}
-	switch key := wordKey(word); strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(key, "filename"), "file"), "path") {
+	switch key := party.WordKey(word); strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(key, "filename"), "file"), "path") {
 	case "documentfront", "front", "frontimage", "idfront", "docfront", "scan", "scanfront", "documentscan", "idscan", "passportscan", "documentimage",
 		"idimage", "vorderseite", "ausweiskopie", "recto", "anverso":
 		return "document_front"
@@ -93,15 +96,15 @@ func historyField(header string) string {
 		"validuntil", "gultigbis", "ablaufdatum", "datedexpiration", "fechadecaducidad":
 		return "document_expiry"
 	}
-	return cmp.Or(customerField(header), standingField(wordKey(word)))
+	return cmp.Or(customerField(header), standingField(party.WordKey(word)))
 }
 
 // findGroups finds the columns of GroupBy.
 func (r *customerReader) findGroups() error {
 	for _, header := range r.GroupBy {
-		i := slices.IndexFunc(r.columns, func(c Column) bool { return c.Header == headerKey(header) })
+		i := slices.IndexFunc(r.columns, func(c table.Column) bool { return c.Header == table.HeaderKey(header) })
 		if i < 0 {
-			return formatErrorf("the file has no column %.40q to group by", header)
+			return table.Errorf("the file has no column %.40q to group by", header)
 		}
 		r.groups = append(r.groups, i)
 	}
@@ -121,7 +124,7 @@ func (r *customerReader) readHistory() *History {
 	}
 	r.readStanding(h)
 	for _, i := range r.groups {
-		h.Groups = append(h.Groups, strings.Clone(clean(r.cells[i])))
+		h.Groups = append(h.Groups, strings.Clone(table.Clean(r.cells[i])))
 	}
 	return h
 }
@@ -129,13 +132,13 @@ func (r *customerReader) readHistory() *History {
 // reportIn records a finding in a field of the current row, unless the file is read for a pilot, which can do without that field.
 func (r *customerReader) reportIn(field, format string, args ...any) {
 	if !r.Pilot || field == "onboarded" || field == "outcome" || field == "fraud" {
-		r.own.report(format, args...)
+		r.own.Report(format, args...)
 	}
 }
 
 func (r *customerReader) readPastDay(field string) time.Time {
 	day := r.readDay(slices.Index(r.fields, field))
-	if day.After(r.now.Add(maxUTCOffset)) {
+	if day.After(r.now.Add(party.MaxUTCOffset)) {
 		r.reportIn(field, "the %s %s is in the future: correct it, or leave it empty", field, day.Format(time.DateOnly))
 	}
 	return day
@@ -153,24 +156,24 @@ func (r *customerReader) readOptionalCode(field string) string {
 
 // withoutBadRows returns the file with the rows that have findings moved to Bad. An unknown order of day and month
 // refuses the file, because it concerns every row.
-func (r *customerReader) withoutBadRows() (*CustomerFile, error) {
-	before := r.own.found
+func (r *customerReader) withoutBadRows() (*File, error) {
+	before := r.own.Found
 	r.settleOrders()
-	if err := r.own.checkDateOrder(); err != nil {
+	if err := r.own.CheckDateOrder(); err != nil {
 		return nil, err
 	}
-	if r.own.found > before {
-		return nil, markOwn(r.own.findings[before])
+	if r.own.Found > before {
+		return nil, r.own.Findings[before]
 	}
-	f := &CustomerFile{Columns: r.columns, Totals: r.totals}
+	f := &File{Columns: r.columns, Totals: r.totals}
 	for _, i := range r.groups {
 		f.Groups = append(f.Groups, r.columns[i])
 	}
-	findings, _ := r.own.findingsAt(r.now)
-	for _, b := range r.own.births { // they are found to be in the future only now
-		if i, found := slices.BinarySearchFunc(r.all, b.line, func(c Customer, line int) int { return c.Line - line }); found {
+	findings, _ := r.own.FindingsAt(r.now)
+	for _, b := range r.own.LateBirths { // they are found to be in the future only now
+		if i, found := slices.BinarySearchFunc(r.all, b.Line, func(c Customer, line int) int { return c.Line - line }); found {
 			h := r.all[i].History
-			r.bad[b.line] = BadRow{References: []string{r.all[i].Reference}, Outcome: h.Outcome, Fraud: h.Status == StatusFraud}
+			r.bad[b.Line] = BadRow{References: []string{r.all[i].Reference}, Outcome: h.Outcome, Fraud: h.Status == StatusFraud}
 		}
 	}
 	isBad := map[int]bool{}
