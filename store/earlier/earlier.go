@@ -25,7 +25,10 @@ const (
 )
 
 // Previous is the commit of the release before this one, from which upgrades are tried.
-const Previous = Version7
+const Previous = "84d77c28" // 0.7.0
+
+// PreviousCommands is the command version of that release.
+const PreviousCommands = 8
 
 // ExtractSource extracts a commit, or the given paths of it, into dir. The calling test must be in a package
 // two folders below the repository root.

@@ -3,7 +3,7 @@ package state_test
 import (
 	"bytes"
 	"encoding/gob"
-	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,173 +21,169 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// everythingElse applies the types that every, everyMember and everyEpoch omit, except SEAL_SEGMENT, and an
-// event of each action.
-func everythingElse(w *world) {
-	w.ok(w.rotate("certificate", step{next: "next"}))
-	for _, a := range audit.Actions() {
-		c := w.command(command.Type_RECORD, "ten_b", nil)
-		c.Events[0].Action = string(a)
-		w.ok(c)
+var recordTo = flag.String("record", "", "file to which TestThePreviousReleaseAppliesTheSame writes its logs and the release's hashes")
+
+// releasedBudget is the number of rows that an entry may delete. A release's state machine cannot be given another.
+const releasedBudget = 4096
+
+// The previous release and this build must apply a log identically. Any difference would make states diverge in a
+// rolling upgrade, unless it is gated on a version that the release does not know.
+func TestThePreviousReleaseAppliesTheSame(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
+
+	release := buildRelease(t, earlier.Previous, earlier.PreviousCommands)
+	release.applyExamples(t)
+	release.applyGenerated(t, testtier.Sweep(4, 40))
+	require.Empty(t, missingCommands(t, release.logs, release.version), "commands that no log holds")
+
+	for _, log := range release.logs {
+		t.Run(log.name, log.replay)
+	}
+	if *recordTo != "" {
+		writeLogs(t, *recordTo, release.logs)
 	}
 }
 
-// oldRelease applies logs with the state machine of a released version.
+// oldRelease applies logs with the state machine of a release, and keeps the hashes.
 type oldRelease struct {
 	version uint32 // command version
 	program string
-	tried   map[command.Type]bool
+	logs    []recordedLog
 }
 
 func buildRelease(t *testing.T, commit string, version uint32) *oldRelease {
 	dir := t.TempDir()
 	earlier.ExtractSource(t, commit, dir, "go.mod", "go.sum", "store")
-	must(t, os.CopyFS(filepath.Join(dir, "store", "replay"), os.DirFS("testdata/replay")))
+	require.NoError(t, os.CopyFS(filepath.Join(dir, "store", "replay"), os.DirFS("testdata/replay")), "copying the replayer")
+
 	replay := filepath.Join(dir, "replay")
 	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", replay, "./store/replay")
 	build.Dir = dir
 	out, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return &oldRelease{version, replay, map[command.Type]bool{}}
+	require.NoError(t, err, "building the replayer: %s", out)
+	return &oldRelease{version: version, program: replay}
 }
 
-// compare applies a log with the release and with this build. The hashes must match after each entry, and the
-// release must stop exactly at this build's first fault.
-func (r *oldRelease) compare(t *testing.T, name string, log []state.Entry) {
-	t.Run(name, func(t *testing.T) {
-		w := empty(t)
-		var sums []string
-		var stream, errs bytes.Buffer
-		var fault *state.Fault
-		to := gob.NewEncoder(&stream)
-		for _, e := range log {
-			c, _, err := command.Decode(e.Data)
-			must(t, err)
-			if c, err = command.Downgrade(c, r.version); err != nil {
-				continue // never proposed
-			}
-			r.tried[c.Type] = true
-			e.Data, err = command.Encode(c)
-			must(t, err)
-			must(t, to.Encode(e))
-			if _, err = w.s.Apply([]state.Entry{e}); errors.As(err, &fault) {
-				break
-			}
-			must(t, err)
-			_, sum := w.s.Applied()
-			sums = append(sums, fmt.Sprintf("entry %d, %v: %x", e.Index, c.Type, sum))
+// apply gives the release a log, without the commands and fields that its nodes would not have proposed.
+func (r *oldRelease) apply(t *testing.T, name string, entries []state.Entry) {
+	log := recordedLog{name: name}
+	var stream, complaint bytes.Buffer
+	encoder := gob.NewEncoder(&stream)
+	for _, entry := range entries {
+		c, _, err := command.Decode(entry.Data)
+		require.NoError(t, err, "%s: decoding entry %d", name, entry.Index)
+		if c, err = command.Downgrade(c, r.version); err != nil {
+			continue
 		}
-		c := exec.Command(r.program, filepath.Join(t.TempDir(), "state.db"))
-		c.Stdin, c.Stderr = &stream, &errs
-		out, err := c.Output()
-		theirs := strings.Fields(string(out))
-		if (err != nil) != (fault != nil) || len(theirs) != len(sums) || len(sums) == 0 {
-			t.Fatalf("the release has applied %d entries (%v: %s), this program %d (%v)", len(theirs), err, &errs, len(sums), fault)
-		}
-		for i, ours := range sums {
-			if !strings.HasSuffix(ours, theirs[i]) {
-				t.Fatalf("%s, by the release %s", ours, theirs[i])
-			}
-		}
-	})
-}
-
-// untried returns the release's commands that no compared log has held.
-func (r *oldRelease) untried() (types []command.Type) {
-	for n := range command.Type_name {
-		if typ := command.Type(n); typ != command.Type_NONE && command.MinVersion(typ) <= r.version && !r.tried[typ] {
-			types = append(types, typ)
-		}
+		entry.Data, err = command.Encode(c)
+		require.NoError(t, err, "%s: encoding entry %d", name, entry.Index)
+		require.NoError(t, encoder.Encode(entry), "%s: sending entry %d", name, entry.Index)
+		log.entries = append(log.entries, entry)
 	}
-	return types
+
+	replay := exec.Command(r.program, filepath.Join(t.TempDir(), "state.db"))
+	replay.Stdin = &stream
+	replay.Stderr = &complaint
+	out, err := replay.Output()
+	for hash := range strings.FieldsSeq(string(out)) {
+		log.hashes = append(log.hashes, hash[:2*hashPrefix])
+	}
+	require.NotEmpty(t, log.hashes, "%s: the release's hashes: %v: %s", name, err, &complaint)
+	if err != nil {
+		log.hashes = append(log.hashes, stopped)
+		log.entries = log.entries[:len(log.hashes)]
+	}
+	require.Len(t, log.hashes, len(log.entries), "%s: the release's hashes", name)
+	r.logs = append(r.logs, log)
 }
 
-// Each release and this build must apply a log identically. Any difference would make states diverge in a
-// rolling upgrade, unless it is gated on a version that the release does not know.
-func TestTheReleaseAppliesTheSame(t *testing.T) {
-	testtier.Sequential(t)
-	testtier.Full(t)
-	logs := map[string][]state.Entry{}
+// applyExamples applies the logs that are written out in the tests: those of the golden hashes, a sealed segment, the
+// commands that a random history seldom reaches, and the import of a tenant.
+func (r *oldRelease) applyExamples(t *testing.T) {
 	w := empty(t)
 	every(w)
 	everyMember(w)
 	everyEpoch(w)
-	everythingElse(w)
-	logs["every command and action"] = w.log
+	w.ok(w.rotate("certificate", step{next: "next"}))
+	for _, action := range audit.Actions() {
+		c := w.command(command.Type_RECORD, "ten_b", nil)
+		c.Events[0].Action = string(action)
+		w.ok(c)
+	}
+	r.apply(t, "every command and action", w.log)
+
 	w, _ = grown(t)
 	for until := state.MaxLeavesPerSeal; until <= segment.Leaves; until += state.MaxLeavesPerSeal {
 		w.ok(w.seal("ten_a", until))
 	}
-	logs["a segment"] = w.log
-	for seed := range uint64(3) { // founded at the versions 1, 1 and 2
-		st, _ := tell(t, seed, 1500)
-		logs[fmt.Sprint("story ", seed)] = st.entries
-	}
-	compareAll := func(t *testing.T, r *oldRelease) {
-		for name, log := range logs {
-			r.compare(t, name, log)
-		}
-	}
-	t.Run("0.2.0", func(t *testing.T) {
-		r := buildRelease(t, earlier.Version3, 3)
-		compareAll(t, r)
-		require.Empty(t, r.untried(), "commands that were not tried")
-	})
+	r.apply(t, "a segment", w.log)
 
-	for _, d := range defects() {
-		w, fatal := d.provoke(t, 4)
-		if fatal != nil {
-			w.entry(fatal)
+	r.generate(t, "rare commands", 0, func(g *generator) {
+		g.kind = ""
+		g.found(r.version)
+		g.rareMoves()
+	})
+	r.generate(t, "an imported tenant", 1, func(g *generator) {
+		g.kind = ""
+		g.found(r.version)
+		for range 10 {
+			g.verification()
+			g.caseMove()
 		}
-		logs[d.name] = w.log
-	}
-	t.Run("0.3.0", func(t *testing.T) {
-		r := buildRelease(t, earlier.Version4, 4)
-		compareAll(t, r)
-		const seeds = 60
-		for seed := range seeds {
-			if seed >= testtier.Sweep(10, seeds) && len(r.untried()) == 0 {
-				break
+		export := g.export()
+		now := g.now
+
+		require.NoError(t, g.s.Close(), "closing the exporter's state")
+		g.world = empty(t)
+		g.now = now
+		g.ok(g.command(command.Type_FOUND, "", &command.Found{Cluster: "clu_b", Node: "nod_a", SetupCode: hash("code"), Version: r.version}))
+		g.ok(g.command(command.Type_SETUP, "", &command.Setup{SetupCode: hash("code"), Tenant: tenant("ten_b"), Admin: admin("ten_b", "cli_b")}))
+		g.advance(0)
+		g.ok(g.beginImport("file"))
+		g.ok(g.abandonImport())
+		g.advance(0)
+		g.importTenant(export)
+	})
+}
+
+// applyGenerated applies at least so many random histories, and more until they hold every command. One more history
+// begins at each earlier version, and is upgraded halfway.
+func (r *oldRelease) applyGenerated(t *testing.T, histories int) {
+	const firstGenerated, mostHistories = 4, 60
+
+	for from := uint32(firstGenerated); from < r.version; from++ {
+		r.generate(t, fmt.Sprint("upgraded from ", from), 100+uint64(from), func(g *generator) {
+			g.found(from)
+			g.moves(movesPerRun)
+			for _, member := range g.present() {
+				g.step(g.change(&command.ChangeMember{Node: member, Commands: &r.version}))
 			}
-			g := newGenerator(t, uint64(seed))
-			g.s.SetBudget(4096) // the release's fixed budget
-			g.lenient, g.noRestore = true, true
-			must(t, play(func() { g.found(4); g.moves(2 * movesPerRun) }))
-			must(t, g.s.Close())
-			r.compare(t, fmt.Sprint("generated ", seed), g.log)
-		}
-		require.Empty(t, r.untried(), "commands that were not tried")
-	})
-}
-
-// Until the upgrade is finalised, this build and 0.4.0 reach the same state from the same log.
-func TestStateOfVersion5(t *testing.T) {
-	testtier.Sequential(t)
-	testtier.Full(t)
-	compareGenerated(t, buildRelease(t, earlier.Version5, 5))
-}
-
-// So do this build and 0.5.0.
-func TestStateOfVersion6(t *testing.T) {
-	testtier.Sequential(t)
-	testtier.Full(t)
-	compareGenerated(t, buildRelease(t, earlier.Version6, 6))
-}
-
-// So do this build and 0.6.0.
-func TestStateOfVersion7(t *testing.T) {
-	testtier.Sequential(t)
-	testtier.Full(t)
-	compareGenerated(t, buildRelease(t, earlier.Version7, 7))
-}
-
-func compareGenerated(t *testing.T, release *oldRelease) {
-	for seed := range uint64(testtier.Sweep(10, 40)) {
-		g := newGenerator(t, seed)
-		g.s.SetBudget(4096) // the release's fixed budget
-		g.noRestore = true
-		must(t, play(func() { g.found(release.version); g.moves(2 * movesPerRun) }))
-		must(t, g.s.Close())
-		release.compare(t, fmt.Sprint("generated ", seed), g.log)
+			require.True(t, g.done(g.finalise(r.version)), "the upgrade from %d is finalised", from)
+			g.advance(0)
+			g.moves(movesPerRun)
+		})
 	}
+
+	for seed := range mostHistories {
+		if seed >= histories && len(missingCommands(t, r.logs, r.version)) == 0 {
+			break
+		}
+		r.generate(t, fmt.Sprint("generated ", seed), uint64(seed), func(g *generator) {
+			g.found(r.version)
+			g.moves(2 * movesPerRun)
+		})
+	}
+}
+
+// generate applies the log that some moves make. It leaves the invariants to TestGenerator.
+func (r *oldRelease) generate(t *testing.T, name string, seed uint64, moves func(g *generator)) {
+	g := newGenerator(t, seed)
+	g.s.SetBudget(releasedBudget)
+	g.lenient = true
+	g.noRestore = true
+
+	require.NoError(t, play(func() { moves(g) }), "generating %s", name)
+	require.NoError(t, g.s.Close(), "closing the state of %s", name)
+	r.apply(t, name, g.log)
 }
