@@ -14,7 +14,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/cluster/raftlog"
-	"gatehouse/store/disk"
 	"gatehouse/store/state"
 )
 
@@ -24,24 +23,20 @@ type raftStore interface {
 	raft.LogStore
 	raft.StableStore
 	io.Closer
+	Cut(index uint64) (to uint64, waits bool)
 }
-
-// logVersion is the first active version that uses package raftlog. Until then, an earlier release must still
-// be able to read the log.
-const logVersion = 2
 
 // File names in the Raft directory.
 const (
 	logDir   = "log"     // raftlog
 	voteFile = "vote.db" // term and vote: a bbolt file
-	oldLog   = "log.db"  // version 1: log, term and vote in one bbolt file
 
 	promisesFile = "promises.json"
 )
 
 // HasLog reports whether dir contains a Raft log.
 func HasLog(dir string) bool {
-	return exists(filepath.Join(dir, logDir)) || exists(filepath.Join(dir, oldLog))
+	return exists(filepath.Join(dir, logDir))
 }
 
 func exists(path string) bool {
@@ -58,39 +53,14 @@ type splitStore struct {
 
 func (s *splitStore) Close() error { return errors.Join(s.Log.Close(), s.vote.Close()) }
 
-// legacyStore keeps everything in one bbolt file, as version 1 did.
-type legacyStore struct{ *raftboltdb.BoltStore }
-
-func (legacyStore) IsMonotonic() bool { return false }
-
-// openFiles opens Raft's files, or creates them for a new node. Version 1 files are migrated once the cluster
-// has finalised a later version.
+// openFiles opens Raft's files, or creates them for a new node.
 func openFiles(c Config, start StartMode) (raftStore, error) {
 	if err := removePartialSnapshots(c.Dir); err != nil {
 		return nil, err
 	}
-	old, log, vote := filepath.Join(c.Dir, oldLog), filepath.Join(c.Dir, logDir), filepath.Join(c.Dir, voteFile)
-	if exists(old) && !exists(log) {
-		version, err := state.Read(c.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
-		if err != nil {
-			return nil, err
-		}
-		if version < logVersion {
-			b, err := openBolt(old)
-			if err != nil {
-				return nil, err
-			}
-			return legacyStore{b}, nil
-		}
-		if err := migrateLog(c, old, log, vote); err != nil {
-			return nil, fmt.Errorf("migrating the log %s: %w", old, err)
-		}
-	}
+
+	log, vote := filepath.Join(c.Dir, logDir), filepath.Join(c.Dir, voteFile)
 	switch {
-	case exists(old): // a crash interrupted the end of the migration
-		if err := errors.Join(os.Remove(old), disk.SyncDir(c.Dir)); err != nil {
-			return nil, err
-		}
 	case exists(log) && !exists(vote):
 		return nil, fmt.Errorf("%w: %s is missing: this node may have voted in a term that it no longer knows", ErrHistory, vote)
 	case exists(log):
@@ -124,59 +94,6 @@ func openSplitStore(c Config, log, vote string, create bool) (raftStore, error) 
 		return nil, errors.Join(fmt.Errorf("%w: %w", ErrHistory, err), b.Close())
 	}
 	return &splitStore{l, b, b}, nil
-}
-
-// migrateBatch is the number of entries copied at a time.
-const migrateBatch = 512
-
-// migrateLog converts a version 1 log to raftlog. After a crash it starts over; the old log is deleted last.
-func migrateLog(c Config, old, log, vote string) error {
-	from, err := openBolt(old)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	temp := log + ".new"
-	if err := os.RemoveAll(temp); err != nil {
-		return err
-	}
-	to, err := raftlog.Open(raftlog.Config{Dir: temp, Cluster: c.Cluster, Create: true})
-	if err != nil {
-		return err
-	}
-	err = copyLog(from, to)
-	if err = errors.Join(err, to.Close()); err != nil {
-		return err
-	}
-	if err := createVoteFile(vote, from); err != nil {
-		return err
-	}
-	return errors.Join(os.Rename(temp, log), disk.SyncDir(c.Dir))
-}
-
-func copyLog(from raft.LogStore, to *raftlog.Log) error {
-	first, err := from.FirstIndex()
-	if err != nil {
-		return err
-	}
-	last, err := from.LastIndex()
-	if err != nil || last == 0 {
-		return err
-	}
-	for i := first; i <= last; {
-		var batch []*raft.Log
-		for ; i <= last && len(batch) < migrateBatch; i++ {
-			e := new(raft.Log)
-			if err := from.GetLog(i, e); err != nil {
-				return err
-			}
-			batch = append(batch, e)
-		}
-		if err := to.StoreLogs(batch); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // createVoteFile creates the file for term and vote, copying them if from is not nil. It writes a temporary

@@ -56,13 +56,6 @@ func openOffline(c Config) (*offlineNode, error) {
 		}
 		return nil, cmp.Or(os.Rename(recoveredDir(c.Dir), c.Dir), disk.SyncDir(filepath.Dir(c.Dir)), ErrRecovered)
 	}
-	version, err := state.Read(c.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
-	if err != nil {
-		return nil, err
-	}
-	if version < logVersion {
-		return nil, fmt.Errorf("%w: the node was never part of a multi-node cluster", ErrHistory)
-	}
 	log, err := openFiles(c, Restart)
 	if err != nil {
 		return nil, err

@@ -437,13 +437,7 @@ func (s *snapshotSink) Cancel() error {
 // entry that all other members have; later entries are kept, or a member would need a full snapshot. If
 // Compact returns false, some entries remain and the caller should retry.
 func (n *Node) Compact(index, others uint64) (gone bool, err error) {
-	log, separate := n.store.(interface {
-		Cut(uint64) (uint64, bool)
-	})
-	if !separate {
-		return false, nil // a version 1 log; it is migrated at the next start
-	}
-	to, waits := log.Cut(index)
+	to, waits := n.store.Cut(index)
 	switch applied, _ := n.config.State.Applied(); {
 	case to == 0:
 		return true, nil
