@@ -41,24 +41,13 @@ func introducedIn(from, to uint32) (types []commands.Type, actions []audit.Actio
 func TestEverythingBesideTheRelease(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	t.Run("0.2.0", func(t *testing.T) { runBesideRelease(t, earlier.Version3, 3) })
-	t.Run("0.3.0", func(t *testing.T) { runBesideRelease(t, earlier.Version4, 4) })
-	t.Run("0.4.0", func(t *testing.T) { runBesideRelease(t, earlier.Version5, 5) })
-	t.Run("0.5.0", func(t *testing.T) { runBesideRelease(t, earlier.Version6, 6) })
-	t.Run("0.6.0", func(t *testing.T) { runBesideRelease(t, earlier.Version7, 7) })
-}
-
-// runBesideRelease runs this build beside a release with the given command version.
-func runBesideRelease(t *testing.T, commit string, released uint32) {
-	t.Parallel()
-	old := earlier.Program(t, commit)
+	const released = earlier.PreviousCommands
+	old := earlier.Program(t)
 	c := startCluster(t, old)
 	for _, s := range c.nodes {
-		if released >= 4 {
-			s.stop(t)
-			s.Flags = append(s.Flags, "--webhook-allow", "127.0.0.1")
-			s.start(t)
-		}
+		s.stop(t)
+		s.Flags = append(s.Flags, "--webhook-allow", "127.0.0.1")
+		s.start(t)
 	}
 	first, third := c.nodes[0], c.nodes[2]
 	third.stop(t)
@@ -76,39 +65,16 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	// it prints progress meanwhile
 	o := first.runAs(t, "admin", "cluster", "rotate-authority")
 	assert.Zero(t, o.code, "exit code: %+v", o)
-	if released >= 4 {
-		c.useVersion4(third)
-	}
-	if released >= 5 {
-		c.useVersion5(third)
-	}
-	if released == 4 {
-		// The earlier release could not compile rules that name a new signal.
-		rules := filepath.Join(t.TempDir(), "rules.yaml")
-		writeFile(t, rules, []byte(ownRules+"without: [document.ghost.failed]\n"))
-		o := third.runAs(t, "office", "rules", "activate", rules)
-		assert.NotZero(t, o.code, "rules with a new signal: exit code: %+v", o)
-		assert.Contains(t, o.stderr, "finalise", "rules with a new signal")
-		for _, line := range []string{"cluster invite --no-vote", "cluster resize server-2 --workers 1"} {
-			o := third.runAs(t, "admin", words(line)...)
-			assert.NotZero(t, o.code, "%s: exit code: %+v", line, o)
-			assert.Contains(t, o.stderr, "finalise", line)
-		}
-	}
+	c.useVersion4(third)
+	c.useVersion5(third)
 
 	third.stop(t)
 	v := c.startVoter(third)
 	v.recordEveryAction(1, released)
 	v.proposeEveryCommand(released)
-	if released >= 4 {
-		v.proposeRestOfVersion4()
-	}
-	if released >= 5 {
-		v.proposeRestOfVersion5()
-	}
-	if released >= 6 {
-		v.proposeSinceVersion6(released)
-	}
+	v.proposeRestOfVersion4()
+	v.proposeRestOfVersion5()
+	v.proposeSinceVersion6(released)
 	v.assertNewCommandsRefused(released)
 	v.stop()
 	c.assertAllCommandsLogged(third, all.Index, 1, released)
@@ -120,9 +86,7 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 
 	for _, s := range c.nodes {
 		s.stop(t)
-		if s.Binary = binary; released < 4 {
-			s.Flags = append(s.Flags, "--webhook-allow", "127.0.0.1")
-		}
+		s.Binary = binary
 		s.start(t)
 	}
 	c.transferLeadership(third)
@@ -130,21 +94,9 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	third.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	c.assertActiveVersion(commands.Version)
 	c.useReleasedProgram(old, third)
-	if released < 4 {
-		c.useVersion4(third)
-	}
-	if released < 5 {
-		c.useVersion5(third)
-	}
 	third.stop(t)
 	v = c.startVoter(third)
 	v.recordEveryAction(released+1, commands.Version)
-	if released < 4 {
-		v.proposeRestOfVersion4()
-	}
-	if released < 5 {
-		v.proposeRestOfVersion5()
-	}
 	v.proposeSinceVersion6(commands.Version)
 	v.stop()
 	c.assertAllCommandsLogged(third, all.Index, released+1, commands.Version)

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -29,7 +28,7 @@ import (
 func TestMixedReleases(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := earlier.Program(t, earlier.Version2)
+	old := earlier.Program(t)
 	c := startCluster(t, old)
 	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
 	c.assertServing("all old", third)
@@ -77,13 +76,13 @@ func TestMixedReleases(t *testing.T) {
 	c.replaceBinary(third, binary)
 	second.stop(t)     // a node that is down may return with the old release
 	c.waitForWrites(3) // another one leads, if it did
-	third.runAs(t, "admin", "cluster", "finalise", "--json").assertProblem(t, 3, "", "server-2", "version, 2")
+	third.runAs(t, "admin", "cluster", "finalise", "--json").assertProblem(t, 3, "", "server-2", fmt.Sprint("version, ", earlier.PreviousCommands))
 	knowing := fmt.Sprintf("all members support version %d", commands.Version)
 	assert.NotContains(t, third.runAs(t, "admin", "cluster", "status").stdout, knowing)
 	second.Binary = binary
 	second.start(t)
 	c.transferLeadership(third)
-	c.assertActiveVersion(2)
+	c.assertActiveVersion(earlier.PreviousCommands)
 	third.runAs(t, "admin", "cluster", "status").assertAdvice(t, knowing)
 	third.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	c.assertActiveVersion(commands.Version)
@@ -94,13 +93,9 @@ func TestMixedReleases(t *testing.T) {
 	// A rollback now fails, without affecting the other nodes.
 	second.stop(t)
 	o = run(t, exec.Command(old, append([]string{"run", "--data", second.Data, "--json"}, second.Flags...)...))
-	// It stops at the version change or at a command of that version, unless the rows have checksums already.
-	code, text := 13, fmt.Sprintf("version %d of the commands|a newer release of gatehouse wrote", commands.Version)
-	if strings.Contains(o.stderr, "state.db") && o.code != code {
-		code, text = 12, "format .*this program reads 1"
-	}
-	assert.Equal(t, code, o.code, "the release before, after the end: exit code: %+v", o)
-	assert.Regexp(t, text, o.stderr, "the release before, after the end")
+	assert.Equal(t, 13, o.code, "the release before, after the end: exit code: %+v", o)
+	assert.Regexp(t, fmt.Sprintf("version %d of the commands|a newer release of gatehouse wrote", commands.Version), o.stderr,
+		"the release before, after the end")
 	c.waitForWrites(5)
 	c.assertServing("one is away")
 	second.start(t)
@@ -141,12 +136,11 @@ func (c *testCluster) assertFinaliseBlocked(now, old *testNode) {
 	c.Helper()
 	name := filepath.Base(old.Data)
 	now.runAs(c.T, "admin", "cluster", "status").assertAdvice(c.T, name)
-	now.runAs(c.T, "admin", "cluster", "finalise", "--json").assertProblem(c.T, 3, "", name, "version, 2")
-	now.runAs(c.T, "admin", "cluster", "rotate-authority", "--json").assertProblem(c.T, 3, "", "cluster finalise")
+	now.runAs(c.T, "admin", "cluster", "finalise", "--json").assertProblem(c.T, 3, "", name, fmt.Sprint("version, ", earlier.PreviousCommands))
 	if o := old.runAs(c.T, "admin", "cluster", "finalise"); o.code != 3 {
 		c.Errorf("finalise at a node of the earlier release: %+v", o)
 	}
-	c.assertActiveVersion(2)
+	c.assertActiveVersion(earlier.PreviousCommands)
 }
 
 // assertCanJoin checks that a server can be replaced mid-upgrade: a node of one release admits a binary of the other.

@@ -233,7 +233,7 @@ func TestUpgradeOfANode(t *testing.T) {
 func TestUpgradeFromTheRelease(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := earlier.Program(t, earlier.Previous)
+	old := earlier.Program(t)
 	c := startCluster(t, old)
 	version := func(program string) string {
 		var v struct{ Version string }

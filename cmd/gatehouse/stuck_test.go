@@ -1,22 +1,13 @@
 package main_test
 
 import (
-	"errors"
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/ops/exitcode"
-	commands "gatehouse/store/command"
-	"gatehouse/store/earlier"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -82,78 +73,4 @@ func TestStuckDirectory(t *testing.T) {
 		t.Error("the log does not extend that of the release")
 	}
 	s.stop(t)
-}
-
-// Three nodes of 0.3.0 stop at the same entry, and go on under this release.
-func TestStuckCluster(t *testing.T) {
-	testtier.Chaos(t)
-	t.Parallel()
-	c := startCluster(t, earlier.Program(t, earlier.Version4))
-	first := c.nodes[0]
-	first.createClient(t, "staff", "operator", "reviewer", "compliance")
-	first.createClient(t, "auditor", "auditor")
-	do := func(args ...string) { t.Helper(); first.runAs(t, "staff", args...).requireSuccess(t) }
-	rows := "id,type,name\n"
-	for i, seed := range []string{"7", "15"} {
-		document := filepath.Join(first.dir, seed+".jpg")
-		holder := decodeOne[struct{ Fields map[string]any }](t,
-			mustRun(t, "specimen", "--portrait", samples+"obama.jpg", "--seed", seed, "--out", document, "--json")).Fields
-		rows += fmt.Sprintf("p-%d,person,%s %s\n", i, holder["given_names"], holder["surname"])
-		selfie := []string{obama2, samples + "obama3.jpg"}[i]
-		s := first.waitForDecision(t, "staff", decodeOne[sessionJSON](t,
-			first.runAs(t, "staff", append([]string{"session", "verify", "--document", document, "--selfie", selfie, "--json"}, consentFlags...)...).stdout))
-		if id := "cas_" + strings.TrimPrefix(s.ID, "ses_"); s.State == "review" { // the second has the face of the first
-			do("case", "claim", id)
-			do("case", "decide", id, "--outcome", "approved", "--reason", "other_on_file")
-		}
-	}
-	list := filepath.Join(first.dir, "own.csv")
-	writeFile(t, list, []byte(rows))
-	do("lists", "import", list)
-	do("lists", "activate", "own")
-	var cases []api.Case
-	testwait.For(t, "both customers have a case", func() bool {
-		cases = runJSON[api.Cases](t, first, "staff", "case", "list", "--desk", "compliance").Cases
-		return len(cases) == 2
-	})
-	staff, err := first.Client(first.key(t, "staff"))
-	require.NoError(t, err)
-	for i, of := range cases {
-		do("case", "claim", of.Id)
-		judged := 0
-		for _, entry := range []string{"p-0", "p-1"} { // one of them is this case's
-			if _, err := staff.JudgeHit(t.Context(), "", of.Id, api.HitJudgement{List: "own", Entry: entry, Judgement: api.JudgementOther}); err == nil {
-				judged++
-			}
-		}
-		o := first.runAs(t, "staff", "case", "decide", of.Id, "--outcome", "approved", "--reason", "not_listed")
-		require.Equal(t, 1, judged, "%d hits judged; approval %d: judged", judged, i)
-		require.Equal(t, i == 0, o.code == 0, "%d hits judged; approval %d: exit code == 0: %+v", judged, i, o)
-	}
-	stuck := 0
-	for _, s := range c.nodes { // a node may lose its quorum before it learns of the entry
-		if exit := new(exec.ExitError); errors.As(s.Wait(10*time.Second), &exit) && exit.ExitCode() == exitcode.History {
-			stuck++
-		}
-		s.Kill()
-		s.Node, s.Binary = nil, binary
-	}
-	if stuck == 0 {
-		t.Fatal("no node of the release has stopped")
-	}
-	for _, s := range c.nodes {
-		n, err := s.Begin()
-		require.NoError(t, err)
-		s.Node = n
-	}
-	for _, s := range c.nodes {
-		require.NoError(t, s.Serves(t.Context()))
-	}
-	c.waitForEqualStates()
-	first.repairCommandFault(t)
-	c.assertActiveVersion(commands.Version)
-	c.assertServing("after the repair", c.nodes...)
-	for _, s := range c.nodes {
-		s.stop(t)
-	}
 }

@@ -5,7 +5,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 GOBIN=$work go install "$APIDIFF"
 broken=0
-for commit in $(sed -n 's/.*= "\([0-9a-f]*\)" \/\/ .*[0-9]\.[0-9]*\.[0-9]*$/\1/p' store/earlier/earlier.go); do
+# The releases from 0.2.0 on.
+for commit in 5f62412 c3a82fd a92ac2e 88991ed 6a46424 84d77c28; do
 	git cat-file -e "$commit" 2>/dev/null || { echo "NOT RUN: apidiff: needs a clone whose history has commit $commit"; continue; }
 	mkdir "$work/$commit"
 	git archive "$commit" | tar -x -C "$work/$commit"

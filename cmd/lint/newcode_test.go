@@ -12,12 +12,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"gatehouse/store/earlier"
 )
 
 // exemptCommit is the release whose lines the lints for new code leave alone, until somebody changes them.
-const exemptCommit = earlier.Version7
+const exemptCommit = "6a46424" // 0.6.0
 
 // lineRange includes both of its ends.
 type lineRange struct{ first, last int }

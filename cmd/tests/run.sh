@@ -133,7 +133,7 @@ chaos-races)
 	sh cmd/deps.sh test full
 	race $slow $(libraries '"sync' | grep -vxFf <(raced)) | report
 	;;
-chaos-releases) # upgrades and rollbacks, which build other releases, and the slow repairs of the runbook
+chaos-releases) # upgrades and rollbacks, which build the previous release, and the slow repairs of the runbook
 	sh cmd/deps.sh test full
 	hangs=90m GATEHOUSE_TEST_TIER=chaos gotest -json ./cmd/gatehouse | report
 	;;

@@ -1,4 +1,5 @@
-// Package earlier provides the sources and binaries of earlier releases, for compatibility tests.
+// Package earlier provides the sources and the program of the previous release, for tests of mixed clusters. Releases
+// before it are not built: their data is tested with recordings.
 package earlier
 
 import (
@@ -11,17 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
-)
-
-// The last commit of each command version.
-const (
-	Version1 = "4de6c69" // this version kept the Raft log in one file
-	Version2 = "5451689"
-	Version3 = "5f62412" // the first release, 0.2.0
-	Version4 = "c3a82fd" // 0.3.0
-	Version5 = "a92ac2e" // 0.4.0
-	Version6 = "88991ed" // 0.5.0
-	Version7 = "6a46424" // 0.6.0
 )
 
 // Previous is the commit of the release before this one, from which upgrades are tried.
@@ -58,11 +48,11 @@ func Environment(root string) ([]string, error) {
 	return []string{"MODELS=" + models, "ORT_DISABLE_TELEMETRY=1", "GOFLAGS="}, err
 }
 
-// Program returns the program of a commit, which it builds once and keeps in build/earlier. It has its own models. The other
-// assets are the current ones, because the inference library pinned by 0.2.0 sends telemetry to its vendor.
-func Program(t testing.TB, commit string) string {
+// Program returns the previous release's program, which it builds once and keeps in build/earlier. It has its own models, and
+// shares the other assets with this build.
+func Program(t testing.TB) string {
 	t.Helper()
-	dir, err := filepath.Abs("../../build/earlier/" + commit)
+	dir, err := filepath.Abs("../../build/earlier/" + Previous)
 	require.NoError(t, err)
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	lock, err := os.Open(dir)
@@ -76,7 +66,7 @@ func Program(t testing.TB, commit string) string {
 	sources, err := os.MkdirTemp(dir, "sources-")
 	require.NoError(t, err)
 	defer os.RemoveAll(sources)
-	ExtractSource(t, commit, sources)
+	ExtractSource(t, Previous, sources)
 	const script = `go run ./cmd/assets --out build/own && cp -al ../../../assets build/assets && mv build/own/default.pack build/assets/ &&
 		mkdir -p cmd/internal/assets/built && cp -al build/assets/* assets.lock cmd/internal/assets/built &&
 		go build -tags embed -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse && mv gatehouse ..`
@@ -85,6 +75,6 @@ func Program(t testing.TB, commit string) string {
 	require.NoError(t, err)
 	build.Dir, build.Env = sources, append(os.Environ(), env...)
 	out, err := build.CombinedOutput()
-	require.NoError(t, err, "building %s: %s", commit, out)
+	require.NoError(t, err, "building %s: %s", Previous, out)
 	return program
 }
