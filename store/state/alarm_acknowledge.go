@@ -6,6 +6,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -19,7 +20,7 @@ const (
 // acknowledgeAlarm records that an administrator knows of some past events.
 func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
 	if len(p.Occurrences) == 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.refuseEmergencyActor(p.Home); err != nil {
 		return err
@@ -32,7 +33,7 @@ func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
 		return err
 	}
 	all := slices.Concat(row.GetOccurrences(), p.Occurrences)
-	a.answer.Id = string(table.MetaAcknowledged)
+	a.Answer.Id = string(table.MetaAcknowledged)
 	return a.Store(table.Meta, table.MetaAcknowledged, &command.Acknowledgements{Occurrences: all[max(0, len(all)-maxAcknowledgements):]})
 }
 
@@ -41,12 +42,12 @@ func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
 func (a *applier) refuseEmergencyActor(home string) error {
 	a.Tenant = home
 	defer func() { a.Tenant = "" }()
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	persons, _, err := a.personsBehind(a.Actor.GetId(), a.monotonicTime()-int64(emergencyAlarmPeriod))
+	persons, _, err := a.personsBehind(a.Actor.GetId(), a.MonotonicTime()-int64(emergencyAlarmPeriod))
 	if slices.Contains(persons, emergencyPerson) {
-		return refuse(EmergencyActor)
+		return rule.Refuse(EmergencyActor)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -13,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/audit"
-	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -25,14 +24,9 @@ const IdempotencyTTL = 24 * time.Hour
 // VersionID is the id in the response to a FINALISE command.
 const VersionID = "version"
 
-// applier holds the context of one command while it is applied. All checks run before its events are
-// recorded, and its writes are discarded if it is refused.
+// applier adds to a command's context what the rules of this package share.
 type applier struct {
-	db.Tx
-	*command.Command
-	entry    Entry
-	answer   *command.Answer
-	segments *segment.Store
+	rule.Context
 	entryCounters
 	clockSteady bool         // the clock has not jumped recently
 	fault       error        // first fault in a task of this TICK
@@ -44,9 +38,19 @@ type entryCounters struct {
 	rowBudget    int    // rows of personal data that this entry may still delete
 	linked       int    // linked subjects erased together with the requested subject
 	expiryEvents uint64 // events written for expired data
-	eventIDs     uint64 // number of event ids derived
 	applicants   int    // number of applicants enrolled
 	enrolled     bool   // a customer or blocked face was enrolled under the entry's index
+}
+
+// newApplier returns an applier of the command c, which is the entry e.
+func newApplier(tx db.Tx, c *command.Command, e Entry) *applier {
+	return &applier{Context: rule.Context{
+		Tx:      tx,
+		Command: c,
+		Index:   e.Index,
+		Term:    e.Term,
+		Answer:  &command.Answer{Index: e.Index},
+	}}
 }
 
 func (a *applier) run(payload proto.Message) error {
@@ -57,15 +61,15 @@ func (a *applier) run(payload proto.Message) error {
 		return err
 	}
 	// A recovering node has no peers to finalise with, so START_EPOCH raises the version itself.
-	if !a.isVersionActive(command.MinVersion(a.Type)) && a.Type != command.Type_START_EPOCH {
-		return refuse(VersionUnsupported)
+	if !a.IsVersionActive(command.MinVersion(a.Type)) && a.Type != command.Type_START_EPOCH {
+		return rule.Refuse(VersionUnsupported)
 	}
-	if !a.isVersionActive(sinceIncrementalErase) {
+	if !a.IsVersionActive(sinceIncrementalErase) {
 		a.rowBudget = math.MaxInt
 	}
-	a.Corrected = a.isVersionActive(sinceRuleFixes)
-	if a.Tenant != "" && isImporting(a, a.Tenant) {
-		return refuse(NoTenant)
+	a.Corrected = a.IsVersionActive(sinceRuleFixes)
+	if a.Tenant != "" && rule.IsImporting(a, a.Tenant) {
+		return rule.Refuse(NoTenant)
 	}
 	if err := a.checkTenantStatus(); err != nil {
 		return err
@@ -83,15 +87,9 @@ func (a *applier) run(payload proto.Message) error {
 		return err
 	}
 	if a.Type == command.Type_FINALISE { // set last: in earlier releases the idempotency record has no id
-		a.answer.Id = VersionID
+		a.Answer.Id = VersionID
 	}
 	return nil
-}
-
-// isVersionActive reports whether all members support a command version. A changed rule must keep its old
-// behaviour until they do, or their states would diverge.
-func (a *applier) isVersionActive(version uint32) bool {
-	return uint64(version) <= max(1, db.MetaUint64(a, table.MetaVersion))
 }
 
 // recordOnly is the rule of RECORD, which changes nothing but the record of availability. Its purpose is its events.
@@ -99,9 +97,9 @@ func (a *applier) recordOnly(p *command.Tick) error {
 	if err := a.recordProbe(p.Probe); err != nil || a.Tenant == "" {
 		return err
 	}
-	_, err := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(a.Tenant))
+	_, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoTenant)
+		return rule.Refuse(NoTenant)
 	}
 	return err
 }
@@ -120,9 +118,9 @@ func (a *applier) answerDuplicate() (bool, error) {
 	case err != nil:
 		return false, err
 	case string(r.Request) != string(id.Request):
-		return false, refuse(KeyReused)
+		return false, rule.Refuse(KeyReused)
 	}
-	a.answer.Replay, a.answer.Id = r, r.Id
+	a.Answer.Replay, a.Answer.Id = r, r.Id
 	return true, nil
 }
 
@@ -131,7 +129,7 @@ func (a *applier) storeIdempotencyKey() error {
 	if id == nil {
 		return nil
 	}
-	r := &command.Replay{Request: id.Request, Id: a.answer.Id, Answer: id.Answer, AtNs: a.ProposedAtNs, Type: a.Type, Index: a.entry.Index}
+	r := &command.Replay{Request: id.Request, Id: a.Answer.Id, Answer: id.Answer, AtNs: a.ProposedAtNs, Type: a.Type, Index: a.Index}
 	a.Put(table.ReplaysByTime, table.Key(table.Uint64Key(uint64(r.AtNs))+id.Principal, string(id.Key)), nil)
 	return a.Store(table.Replays, table.Key(id.Principal, string(id.Key)), r)
 }
@@ -151,7 +149,7 @@ func (a *applier) recordEvents(events []*command.Event) error {
 			return err
 		}
 		if i == 0 {
-			a.answer.Log, a.answer.Seq = a.logName(), seq
+			a.Answer.Log, a.Answer.Seq = a.logName(), seq
 		}
 	}
 	return nil
@@ -213,7 +211,7 @@ func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Even
 	}
 	l := audit.Leaf{
 		V: audit.LeafVersion, Seq: int64(seq), Log: log, ID: e.Id, TS: audit.Time(a.ProposedAtNs), TSMono: audit.Time(mono),
-		Node: a.Proposer, Term: a.entry.Term, Index: a.entry.Index,
+		Node: a.Proposer, Term: a.Term, Index: a.Index,
 		Actor:  audit.Actor{Type: a.Actor.GetType(), ID: a.Actor.GetId(), Authn: a.Actor.GetAuthn()},
 		Action: audit.Action(e.Action), Object: audit.Object{Type: e.ObjectType, ID: e.ObjectId, SHA256: hex.EncodeToString(e.ObjectSha256)},
 		SubjectRef: e.Subject, Result: audit.Result(e.Result), Reason: e.Reason,
@@ -224,7 +222,7 @@ func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Even
 	}
 	for field, c := range e.Commitments {
 		if len(c) != 32 {
-			return nil, refuse(LeafRefused)
+			return nil, rule.Refuse(LeafRefused)
 		}
 		l.PII[field] = audit.Commitment(c)
 	}
@@ -239,7 +237,7 @@ func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Even
 	}
 	b, err := l.Encode()
 	if err != nil { // the proposer's event is not a valid leaf
-		return nil, refuse(LeafRefused)
+		return nil, rule.Refuse(LeafRefused)
 	}
 	return b, nil
 }
@@ -247,37 +245,25 @@ func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Even
 // recordRefusal logs the refusal of the command instead of its events.
 func (a *applier) recordRefusal(code Refusal) error {
 	log := a.logName()
-	if a.Tenant != "" && (a.Get(table.Tenants, table.Key(a.Tenant)) == nil || isTenantDeleted(a, a.Tenant)) {
+	if a.Tenant != "" && (a.Get(table.Tenants, table.Key(a.Tenant)) == nil || rule.IsTenantDeleted(a, a.Tenant)) {
 		log = audit.System
 	}
 	if a.Get(table.Meta, table.MetaFound) == nil {
 		return fmt.Errorf("%w: %v command before the cluster was bootstrapped", ErrUnusable, a.Type)
 	}
-	e := &command.Event{Id: a.deriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code),
+	e := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code),
 		Facts: map[string]string{"command": a.Type.String()}}
 	if len(a.Events) > 0 {
 		first := a.Events[0]
 		e.ObjectType, e.ObjectId, e.RequestId, e.Route = first.ObjectType, first.ObjectId, first.RequestId, first.Route
 	}
 	seq, err := a.appendEvent(log, e)
-	var r refusalError
+	var r rule.RefusalError
 	if errors.As(err, &r) { // the refusal event was invalid too: retry without the values from the command
-		e = &command.Event{Id: a.deriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code)}
+		e = &command.Event{Id: a.DeriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code)}
 		a.Actor, a.Proposer, a.ProposedAtNs = &command.Actor{Type: "unknown"}, "unknown", max(a.ProposedAtNs, 1)
 		seq, err = a.appendEvent(log, e)
 	}
-	a.answer.Log, a.answer.Seq = log, seq
+	a.Answer.Log, a.Answer.Seq = log, seq
 	return err
-}
-
-// deriveEventID returns the id of an event that the state machine generates itself. Up to version 4 the
-// caller numbers the event within the entry. The corrected rules use a counter instead, so that no two events
-// get the same id.
-func (a *applier) deriveEventID(n uint64) string {
-	if a.Corrected {
-		n = a.eventIDs
-		a.eventIDs++
-	}
-	sum := sha256.Sum256([]byte(a.Id + table.Uint64Key(a.entry.Index) + table.Uint64Key(n)))
-	return fmt.Sprintf("evt_%x", sum[:16])
 }

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -60,7 +61,7 @@ func (s *State) ReplayWith(entries []Entry, applied func(*command.Answer)) error
 // isFault reports whether an error from applying a command may occur on every node. That excludes a row that
 // does not decode, a failing disk and a command from a newer release.
 func isFault(err error) bool {
-	var r refusalError
+	var r rule.RefusalError
 	var d db.DanglingRefError
 	switch {
 	case err == nil, errors.As(err, &r), errors.Is(err, command.ErrUnknown):
@@ -107,7 +108,7 @@ const faultRecordSize = 32 + 8 + 8 + 4
 
 func (a *applier) recordFault(f *Fault) {
 	b := append([]byte(nil), f.Digest[:]...)
-	b = binary.BigEndian.AppendUint64(b, uint64(a.monotonicTime()))
+	b = binary.BigEndian.AppendUint64(b, uint64(a.MonotonicTime()))
 	b = binary.BigEndian.AppendUint64(b, db.MetaUint64(a, table.MetaVersion))
 	a.Put(table.Meta, faultKey(f.Index), binary.BigEndian.AppendUint32(b, uint32(f.Type)))
 }

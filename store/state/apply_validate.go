@@ -3,34 +3,22 @@ package state
 import (
 	"crypto/sha256"
 	"errors"
-	"strings"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
-
-// maxName limits the length of a part of a row key. Ids have 30 bytes, and blob names and blind indexes 64.
-// bbolt accepts keys of up to 32 KiB.
-const maxName = 256
-
-// isValidName reports whether s can be a part of a key. Zero bytes separate the parts.
-func isValidName(s string) bool {
-	return s != "" && len(s) <= maxName && strings.IndexByte(s, 0) < 0
-}
-
-// isHashOrEmpty reports whether b is empty or has the length of a SHA-256 hash.
-func isHashOrEmpty(b []byte) bool { return len(b) == 0 || len(b) == sha256.Size }
 
 // checkWellFormed refuses a command that lacks a required field. A proposer's mistake must not stop every
 // node.
 func (a *applier) checkWellFormed() error {
 	id := a.Idempotency
-	if a.ProposedAtNs <= 0 || id != nil && (!isValidName(id.Principal) || len(id.Key) != sha256.Size) {
-		return refuse(Malformed)
+	if a.ProposedAtNs <= 0 || id != nil && (!rule.IsValidName(id.Principal) || len(id.Key) != sha256.Size) {
+		return rule.Refuse(Malformed)
 	}
 	if command.IsClusterWide(a.Type) && a.Tenant != "" {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	// Every change needs an audit event. These commands create their own, or only record progress.
 	switch a.Type {
@@ -39,7 +27,7 @@ func (a *applier) checkWellFormed() error {
 		command.Type_REPEAT_SCREENING, command.Type_REWRAP_SUBJECTS, command.Type_EXTEND_TICKET, command.Type_EXPIRE_SESSION:
 	default:
 		if len(a.Events) == 0 {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 	}
 	return nil

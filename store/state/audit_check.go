@@ -54,23 +54,23 @@ func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]an
 	if errors.Is(err, ErrNotFound) {
 		head = &command.Head{}
 	} else if err != nil {
-		return nil, c.addFinding("row", table.DescribeRow(table.Heads, table.Key(name)), "the log head cannot be read: %v", err)
+		return nil, c.AddFinding("row", table.DescribeRow(table.Heads, table.Key(name)), "the log head cannot be read: %v", err)
 	}
 	l := &logChecker{checker: c, name: name, dropped: head.Sealed, anchors: map[string][]anchorRecord{}}
 	if l.origin, err = logOrigin(c, name); err != nil {
-		return nil, c.addFinding("log", name, "cannot determine the log's origin: %v", err)
+		return nil, c.AddFinding("log", name, "cannot determine the log's origin: %v", err)
 	}
 	if err := l.checkSegments(head.Sealed); err != nil {
 		return nil, err
 	}
 	prefix := table.TenantPrefix(name)
-	err = c.eachRow(table.Leaves, prefix, func(k, v []byte) error {
+	err = c.EachRow(table.Leaves, prefix, func(k, v []byte) error {
 		seq, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok || seq >= head.Size {
-			return c.addFinding("log", table.DescribeRow(table.Leaves, k), "leaf is beyond the log's size of %d", head.Size)
+			return c.AddFinding("log", table.DescribeRow(table.Leaves, k), "leaf is beyond the log's size of %d", head.Size)
 		}
 		if seq < head.Sealed {
-			return c.addFinding("log", table.DescribeRow(table.Leaves, k), "leaf is still in the state although the first %d leaves were sealed", head.Sealed)
+			return c.AddFinding("log", table.DescribeRow(table.Leaves, k), "leaf is still in the state although the first %d leaves were sealed", head.Sealed)
 		}
 		for ; l.next < seq; l.next++ {
 			if err := l.reportMissingLeaf(); err != nil {
@@ -88,7 +88,7 @@ func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]an
 			return nil, err
 		}
 	}
-	if err := c.expect(head.TsMonoNs == int64(l.mono), "log", name, "the head's timestamp does not match the last leaf"); err != nil {
+	if err := c.Expect(head.TsMonoNs == int64(l.mono), "log", name, "the head's timestamp does not match the last leaf"); err != nil {
 		return nil, err
 	}
 	if err := l.checkStrayHashes(head); err != nil {
@@ -101,13 +101,13 @@ func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]an
 }
 
 func (l *logChecker) checkCosignatures(size uint64) error {
-	return l.eachRow(table.Cosignatures, table.TenantPrefix(l.name), func(k, v []byte) error {
+	return l.EachRow(table.Cosignatures, table.TenantPrefix(l.name), func(k, v []byte) error {
 		c := &command.Cosignature{}
-		if ok, err := l.decode(table.Cosignatures, k, v, c); !ok {
+		if ok, err := l.Decode(table.Cosignatures, k, v, c); !ok {
 			return err
 		}
 		ok := c.Size <= size && string(cosignatureKey(l.name, c)) == string(k)
-		return l.expect(ok, "log", table.DescribeRow(table.Cosignatures, k), "cosignature does not match its key, or is beyond the log's size of %d", size)
+		return l.Expect(ok, "log", table.DescribeRow(table.Cosignatures, k), "cosignature does not match its key, or is beyond the log's size of %d", size)
 	})
 }
 
@@ -121,13 +121,13 @@ func (l *logChecker) checkSegments(until uint64) error {
 			err = l.segments.Verify(l.origin, root, n)
 		}
 		if err != nil {
-			if err := l.addFinding("log", fmt.Sprintf("%s, segment %d", l.name, n), "%v", err); err != nil {
+			if err := l.AddFinding("log", fmt.Sprintf("%s, segment %d", l.name, n), "%v", err); err != nil {
 				return err
 			}
 		}
 		var stopped error
 		unread := l.segments.Scan(l.origin, root, n, int64(l.next), int64(end), func(seq int64, leaf []byte) error {
-			if stopped = l.ctx.Err(); stopped == nil {
+			if stopped = l.Ctx.Err(); stopped == nil {
 				stopped = l.checkLeaf(uint64(seq), leaf)
 			}
 			l.next++
@@ -161,7 +161,7 @@ func (l *logChecker) describeLeaf(seq uint64) string { return fmt.Sprintf("%s, l
 // reportMissingLeaf reports that leaf l.next is missing. Its stored hash, if present, lets the check
 // continue.
 func (l *logChecker) reportMissingLeaf() error {
-	if err := l.addFinding("log", l.describeLeaf(l.next), "leaf is missing"); err != nil {
+	if err := l.AddFinding("log", l.describeLeaf(l.next), "leaf is missing"); err != nil {
 		return err
 	}
 	h, err := newRowHashes(l, l.name).Hash(tlog.StoredHashIndex(0, int64(l.next)))
@@ -177,7 +177,7 @@ func (l *logChecker) checkLeaf(seq uint64, b []byte) error {
 	}
 	leaf, err := l.decodeLeaf(b)
 	if err != nil {
-		return l.addFinding("log", l.describeLeaf(seq), "%v", err)
+		return l.AddFinding("log", l.describeLeaf(seq), "%v", err)
 	}
 	var wrong []string
 	if uint64(leaf.Seq) != seq {
@@ -190,7 +190,7 @@ func (l *logChecker) checkLeaf(seq uint64, b []byte) error {
 		wrong = append(wrong, "ts_mono does not follow from the preceding leaves")
 	}
 	for _, what := range wrong {
-		if err := l.addFinding("log", l.describeLeaf(seq), "%s", what); err != nil {
+		if err := l.AddFinding("log", l.describeLeaf(seq), "%s", what); err != nil {
 			return err
 		}
 	}
@@ -232,7 +232,7 @@ func (l *logChecker) checkTreeHashes(seq uint64, leaf tlog.Hash) error {
 		}
 		stored, err := newRowHashes(l, l.name).Hash(first + int64(i))
 		if err != nil || stored != h {
-			return l.addFinding("log", l.describeLeaf(seq), "the stored hash %d does not follow from the leaves", first+int64(i))
+			return l.AddFinding("log", l.describeLeaf(seq), "the stored hash %d does not follow from the leaves", first+int64(i))
 		}
 	}
 	return nil
@@ -240,14 +240,14 @@ func (l *logChecker) checkTreeHashes(seq uint64, leaf tlog.Hash) error {
 
 func (l *logChecker) checkStrayHashes(head *command.Head) error {
 	prefix := table.TenantPrefix(l.name)
-	return l.eachRow(table.Hashes, prefix, func(k, _ []byte) error {
+	return l.EachRow(table.Hashes, prefix, func(k, _ []byte) error {
 		index, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok || index >= uint64(tlog.StoredHashCount(int64(head.Size))) {
-			return l.addFinding("log", table.DescribeRow(table.Hashes, k), "hash is beyond the %d leaves of the log", head.Size)
+			return l.AddFinding("log", table.DescribeRow(table.Hashes, k), "hash is beyond the %d leaves of the log", head.Size)
 		}
 		level, n := tlog.SplitStoredHashIndex(int64(index))
 		if level < segment.Height && uint64(n+1)<<level <= head.Sealed {
-			return l.addFinding("log", table.DescribeRow(table.Hashes, k), "hash is still in the state although its leaves are sealed")
+			return l.AddFinding("log", table.DescribeRow(table.Hashes, k), "hash is still in the state although its leaves are sealed")
 		}
 		return nil
 	})
@@ -267,7 +267,7 @@ func (l *logChecker) collectAnchor(leaf *audit.Leaf) error {
 	}
 	want, originErr := logOrigin(l, row)
 	if system != audit.System || err != nil || originErr != nil || name != want || uint64(own) > epoch {
-		return l.addFinding("anchor", l.describeLeaf(uint64(leaf.Seq)), "invalid anchor event")
+		return l.AddFinding("anchor", l.describeLeaf(uint64(leaf.Seq)), "invalid anchor event")
 	}
 	l.anchors[row] = append(l.anchors[row], anchorRecord{epoch, leaf.Seq, n, root})
 	return nil
@@ -280,7 +280,7 @@ func (l *logChecker) checkAnchors(head *command.Head, anchors []anchorRecord) er
 	for _, a := range anchors {
 		at := fmt.Sprintf("%s, leaf %d", logRowName(audit.System, a.epoch), a.seq)
 		if a.size <= last || a.size > head.Size {
-			if err := l.addFinding("anchor", at, "anchor says that %s has %d leaves, but the previous anchor has %d and the log has %d",
+			if err := l.AddFinding("anchor", at, "anchor says that %s has %d leaves, but the previous anchor has %d and the log has %d",
 				l.name, a.size, last, head.Size); err != nil {
 				return err
 			}
@@ -288,17 +288,17 @@ func (l *logChecker) checkAnchors(head *command.Head, anchors []anchorRecord) er
 		}
 		last = a.size
 		if (a.epoch != own || isImportedLog(l.name)) && (a.epoch != head.AnchorEpoch || uint64(a.seq) != head.AnchorSeq) {
-			if err := l.addFinding("anchor", at, "the head of %s does not refer to this anchor", l.name); err != nil {
+			if err := l.AddFinding("anchor", at, "the head of %s does not refer to this anchor", l.name); err != nil {
 				return err
 			}
 		}
 		root, err := audit.Root(int64(a.size), l.hashes(head))
-		if err := l.expect(err == nil && root.String() == a.root, "anchor", at, "the first %d leaves of %s have another root hash than the anchor",
+		if err := l.Expect(err == nil && root.String() == a.root, "anchor", at, "the first %d leaves of %s have another root hash than the anchor",
 			a.size, l.name); err != nil {
 			return err
 		}
 	}
-	return l.expect(head.Anchored == last, "anchor", l.name, "the log head is anchored at %d leaves, but the system log says %d", head.Anchored, last)
+	return l.Expect(head.Anchored == last, "anchor", l.name, "the log head is anchored at %d leaves, but the system log says %d", head.Anchored, last)
 }
 
 // hashes returns a reader for the log's hashes, in the state or in segment files.

@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -62,7 +63,7 @@ func logOrigin(r db.Reader, row string) (string, error) {
 
 // logOrigin is like the function logOrigin, but does not decode the bootstrap record for every event.
 func (a *applier) logOrigin(row string) (string, error) {
-	f, _ := db.LoadShared[command.Found](&a.Tx, table.Meta, table.MetaFound) // originOf reports a nil record
+	f, _ := db.LoadShared[command.Found](a, table.Meta, table.MetaFound) // originOf reports a nil record
 	return originOf(f, row)
 }
 
@@ -83,12 +84,12 @@ func originOf(f *command.Found, row string) (string, error) {
 func (a *applier) startEpoch(p *command.StartEpoch) error {
 	epoch := db.MetaUint64(a, table.MetaEpoch)
 	if a.Tenant != "" || p.Epoch != epoch+1 || p.Reason == "" {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	beyond := map[string]*command.Signed{}
 	for _, s := range p.Beyond {
 		if _, err := tlog.ParseHash(s.Root); err != nil || beyond[s.Log] != nil {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		beyond[s.Log] = s
 	}
@@ -109,7 +110,7 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 	if p.Reason != QuorumLost && a.Get(table.Meta, table.MetaRollback) != nil { // a recovery brings nothing back
 		a.Del(table.Meta, table.MetaRollback)
 	}
-	a.answer.Id = strconv.FormatUint(p.Epoch, 10)
+	a.Answer.Id = strconv.FormatUint(p.Epoch, 10)
 	return a.detachTier(p.Reason)
 }
 
@@ -153,7 +154,7 @@ func (a *applier) logEpochStart(log, closed, reason string, beyond *command.Sign
 			facts["shared_size"] = strconv.FormatUint(*beyond.Shared, 10)
 		}
 	}
-	_, err = a.appendEvent(log, &command.Event{Id: a.deriveEventID(n), Action: string(audit.LogEpochStart), ObjectType: "log", ObjectId: log,
+	_, err = a.appendEvent(log, &command.Event{Id: a.DeriveEventID(n), Action: string(audit.LogEpochStart), ObjectType: "log", ObjectId: log,
 		Result: string(audit.OK), Reason: reason, Facts: facts})
 	return err
 }

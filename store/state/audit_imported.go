@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -63,7 +64,7 @@ func (v *View) ImportedLogs(log string) ([]*command.ImportedLog, error) {
 // continueImportedLogs anchors a tenant's imported logs in the system log, and makes the command's event say how the
 // last of them ended, as the first event of an epoch does.
 func (a *applier) continueImportedLogs(t *command.Tenant) error {
-	own, err := db.LoadShared[command.Found](&a.Tx, table.Meta, table.MetaFound)
+	own, err := db.LoadShared[command.Found](a, table.Meta, table.MetaFound)
 	if err != nil {
 		return err
 	}
@@ -75,18 +76,18 @@ func (a *applier) continueImportedLogs(t *command.Tenant) error {
 		if table.RowTenant(table.Heads, table.Key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 ||
 			head.Size > audit.MaxSize ||
 			head.Anchored+head.Sealed != 0 {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		root, err := audit.Root(int64(head.Size), newRowHashes(a, log))
 		if err != nil {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if err := a.anchorLog(t.Id, log, true, 0); err != nil {
 			return err
 		}
-		addFact(a.Events[0], "origin", t.Imported.Logs[i].Origin)
-		addFact(a.Events[0], "size", strconv.FormatUint(head.Size, 10))
-		addFact(a.Events[0], "root", root.String())
+		rule.AddFact(a.Events[0], "origin", t.Imported.Logs[i].Origin)
+		rule.AddFact(a.Events[0], "size", strconv.FormatUint(head.Size, 10))
+		rule.AddFact(a.Events[0], "root", root.String())
 	}
 	return nil
 }
@@ -95,7 +96,7 @@ func (a *applier) continueImportedLogs(t *command.Tenant) error {
 func (c *checker) isKnownLog(row string) bool {
 	log, epoch, ok := parseLogRowName(row)
 	if importedLogCluster(row) != "" {
-		return slices.Contains(importedLogNames(loadOrNil[command.Tenant](c, table.Tenants, log)), row)
+		return slices.Contains(importedLogNames(rule.LoadOrNil[command.Tenant](c, table.Tenants, log)), row)
 	}
 	return ok && epoch <= db.MetaUint64(c, table.MetaEpoch)
 }

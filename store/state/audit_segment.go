@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,7 +28,7 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 	log := resolveLogRow(a, p.Log)
 	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if err != nil && a.Get(table.Heads, table.Key(log)) == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err != nil {
 		return err
@@ -35,7 +36,7 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 	n := head.Sealed >> segment.Height
 	end := (n + 1) << segment.Height
 	if a.Tenant != "" || head.Size < end || p.Until <= head.Sealed || p.Until > min(end, head.Sealed+MaxLeavesPerSeal) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	name, err := logOrigin(a, log)
 	if err != nil {
@@ -46,7 +47,7 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 		return err
 	}
 	if head.Sealed == n<<segment.Height {
-		if err := a.segments.Write(name, int64(n), root, a.leafSource(log)); err != nil {
+		if err := a.Segments.Write(name, int64(n), root, a.leafSource(log)); err != nil {
 			return fmt.Errorf("%w: cannot write segment %d of %s: %w", ErrUnusable, n, name, err)
 		}
 	}
@@ -62,7 +63,7 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 		return err
 	}
 	_, err = a.appendEvent(audit.System, &command.Event{
-		Id: a.deriveEventID(0), Action: string(audit.LogSegmentSeal), ObjectType: "log", ObjectId: p.Log, Result: string(audit.OK),
+		Id: a.DeriveEventID(0), Action: string(audit.LogSegmentSeal), ObjectType: "log", ObjectId: p.Log, Result: string(audit.OK),
 		Facts: map[string]string{"origin": name, "segment": strconv.FormatUint(n, 10), "root": root.String()},
 	})
 	return err
@@ -90,11 +91,11 @@ func (a *applier) storeCosignature(p *command.Cosign) error {
 	log := resolveLogRow(a, a.logName())
 	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if err != nil || c.GetSize() == 0 || c.Size > head.Size || c.Witness == "" || c.Line == "" {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	k := cosignatureKey(log, c)
 	if a.Get(table.Cosignatures, k) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	n := 0
 	a.Scan(table.Cosignatures, table.Key(log, table.Uint64Key(c.Size)), nil, func(_, _ []byte) bool {
@@ -102,9 +103,9 @@ func (a *applier) storeCosignature(p *command.Cosign) error {
 		return n < maxCosignatures
 	})
 	if n == maxCosignatures {
-		return refuse(Cosigned)
+		return rule.Refuse(Cosigned)
 	}
-	a.answer.Id = c.Witness
+	a.Answer.Id = c.Witness
 	return a.Store(table.Cosignatures, k, c)
 }
 

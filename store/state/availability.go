@@ -20,7 +20,7 @@ const sinceAvailability = 5
 // recordProbe extends the covered period to the command's time. Whatever the probe has not seen to be up is an
 // outage, so the time in which no node ran counts without anybody having to report it.
 func (a *applier) recordProbe(p *command.Probe) error {
-	if p == nil || !a.isVersionActive(sinceAvailability) {
+	if p == nil || !a.IsVersionActive(sinceAvailability) {
 		return nil
 	}
 	if len(p.ChangesNs) > MaxProbeChanges || !slices.IsSorted(p.ChangesNs) || len(p.ChangesNs) > 0 && p.ChangesNs[0] <= 0 {

@@ -6,16 +6,13 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 const (
-	// maxFolder is PATH_MAX (limits.h).
-	maxFolder = 4096
 	// maxBackupKey is large enough for a sealed key or a receiver's key of 1,216 bytes (see store/keys).
 	maxBackupKey = 2 << 10
-	// maxAccess is large enough for a CA certificate (the API's limit) and two pairs of credentials.
-	maxAccess = 20 << 10
 	// maxRetired limits the retired backups that are recorded. A bank that moves its backup every year
 	// reaches it in 32 years.
 	maxRetired = 32
@@ -51,11 +48,11 @@ func (b Backups) keyTargets() (all []string) {
 // setBackup replaces or disables the first or the second backup. Version 4 has one backup,
 // which it can only replace.
 func (a *applier) setBackup(p *command.SetBackup) error {
-	if !a.isVersionActive(sinceSecondBackup) {
+	if !a.IsVersionActive(sinceSecondBackup) {
 		if !isValidBackup(p.Backup) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
-		a.answer.Id = BackupID
+		a.Answer.Id = BackupID
 		return a.Store(table.Meta, table.MetaBackup, p.Backup)
 	}
 	both, err := loadBackups(a)
@@ -83,12 +80,12 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 			return err
 		}
 	default:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if both[0] == nil || both.Overlap() {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	a.answer.Id = BackupID
+	a.Answer.Id = BackupID
 	after := both.keyTargets()
 	if p.SameAs != "" {
 		after = append(after, p.SameAs)
@@ -118,9 +115,9 @@ func (a *applier) retireBackups(before, after []string) error {
 }
 
 func isValidBackup(b *command.Backup) bool {
-	named := func(folder string) bool { return folder != "" && len(folder) <= maxFolder }
+	named := func(folder string) bool { return folder != "" && len(folder) <= rule.MaxFolder }
 	sized := func(key []byte) bool { return len(key) > 0 && len(key) <= maxBackupKey }
-	return named(b.GetTarget()) && named(b.GetKeys()) && b.Target != b.Keys && sized(b.Key) && sized(b.Receiver) && len(b.Access) <= maxAccess
+	return named(b.GetTarget()) && named(b.GetKeys()) && b.Target != b.Keys && sized(b.Key) && sized(b.Receiver) && len(b.Access) <= rule.MaxAccess
 }
 
 func loadBackups(r db.Reader) (both Backups, err error) {

@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -29,14 +30,14 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 	}
 	action := audit.ConfigPropose
 	switch n := p.Proposal; {
-	case n != nil && (!isValidName(n.Id) || !isValidName(n.Home) || len(n.Target) > maxFolder || len(n.Keys) > maxFolder):
-		return refuse(Malformed)
+	case n != nil && (!rule.IsValidName(n.Id) || !rule.IsValidName(n.Home) || len(n.Target) > rule.MaxFolder || len(n.Keys) > rule.MaxFolder):
+		return rule.Refuse(Malformed)
 	case n != nil && b != nil && b.By.GetId() != a.Actor.GetId():
-		return refuse(ProposalPending)
+		return rule.Refuse(ProposalPending)
 	case n != nil:
-		b = &command.BackupProposal{Id: n.Id, Target: n.Target, Keys: n.Keys, Receiver: n.Receiver, Home: n.Home, By: a.Actor, AtNs: a.monotonicTime()}
+		b = &command.BackupProposal{Id: n.Id, Target: n.Target, Keys: n.Keys, Receiver: n.Receiver, Home: n.Home, By: a.Actor, AtNs: a.MonotonicTime()}
 	case b == nil || b.Id != p.Id:
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	case !p.Approve:
 		action = audit.ConfigReject
 	default:
@@ -46,8 +47,8 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 		b.ApprovedBy, action = a.Actor, audit.ConfigApprove
 	}
 	e := a.Events[0]
-	e.Action, e.ObjectType, e.ObjectId, a.answer.Id = string(action), "backup", b.Id, b.Id
-	addFact(e, "proposed_by", b.By.GetId())
+	e.Action, e.ObjectType, e.ObjectId, a.Answer.Id = string(action), "backup", b.Id, b.Id
+	rule.AddFact(e, "proposed_by", b.By.GetId())
 	if action == audit.ConfigReject {
 		a.Del(table.Meta, table.MetaBackupProposal)
 		return nil
@@ -65,14 +66,14 @@ func (a *applier) useBackupApproval(old, next *command.Backup, both Backups) err
 		return err
 	}
 	change := &command.BackupProposal{By: a.Actor, Target: next.Target, Keys: next.Keys, Receiver: next.Receiver}
-	b, err := loadBackupProposal(a, a.monotonicTime())
+	b, err := loadBackupProposal(a, a.MonotonicTime())
 	if b.GetTarget() == "" && old.GetTarget() == next.Target && old.Keys == next.Keys {
 		change.Target, change.Keys = "", ""
 	}
 	if err != nil || !IsSameBackupChange(b, change) || b.ApprovedBy == nil {
-		return cmp.Or(err, refuse(SecondPerson))
+		return cmp.Or(err, rule.Refuse(SecondPerson))
 	}
-	addFact(a.Events[0], "approved_by", b.ApprovedBy.GetId())
+	rule.AddFact(a.Events[0], "approved_by", b.ApprovedBy.GetId())
 	awaitsSecret := func(o *command.Backup) bool { return o.GetEnabledNs() != 0 && !bytes.Equal(o.Receiver, next.Receiver) }
 	if b.Target != "" || !slices.ContainsFunc(both[:], awaitsSecret) { // one approval changes the secret of both backups
 		a.Del(table.Meta, table.MetaBackupProposal)

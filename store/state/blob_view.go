@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -29,7 +30,7 @@ func (v *View) keysAfter(t table.Table, after string, limit int) (keys []string)
 // BlobOwner returns the session that has the blob as evidence. Error: ErrNotFound.
 func (v *View) BlobOwner(blob string) (*command.Session, error) {
 	of := v.Get(table.Blobs, table.Key(blob))
-	if of == nil || isImporting(v, table.FirstPart(of)) {
+	if of == nil || rule.IsImporting(v, table.FirstPart(of)) {
 		return nil, ErrNotFound
 	}
 	return db.Load[command.Session](v, table.Sessions, of)

@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -63,22 +64,16 @@ const (
 // CaseID returns the id of a session's case. A session never has more than one.
 func CaseID(session string) string { return id.WithKind(id.Case, session) }
 
-// monotonicTime returns the command time, which never goes backwards, so that a lease expires on all nodes at
-// once.
-func (a *applier) monotonicTime() int64 {
-	return max(a.ProposedAtNs, int64(db.MetaUint64(a, table.MetaTime)))
-}
-
 // loadCase returns the case of a session of the command's tenant.
 func (a *applier) loadCase(session string) (*command.Case, error) {
 	c, err := db.Load[command.Case](a, table.Cases, table.Key(a.Tenant, session))
 	if errors.Is(err, ErrNotFound) {
 		if s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, session)); err == nil && s.State == Erased {
-			return nil, refuse(SubjectErased)
+			return nil, rule.Refuse(SubjectErased)
 		}
-		return nil, refuse(NoCase)
+		return nil, rule.Refuse(NoCase)
 	}
-	a.answer.Id = CaseID(session)
+	a.Answer.Id = CaseID(session)
 	return c, err
 }
 
@@ -89,28 +84,28 @@ func (a *applier) loadClaimedCase(session string) (*command.Case, error) {
 	case err != nil:
 		return nil, err
 	case c.State != CaseOpen:
-		return nil, refuse(CaseClosed)
+		return nil, rule.Refuse(CaseClosed)
 	case !a.isClaimed(c):
-		return nil, refuse(NotClaimed)
+		return nil, rule.Refuse(NotClaimed)
 	case c.Holder.GetId() != a.Actor.GetId():
-		return nil, refuse(CaseClaimed)
+		return nil, rule.Refuse(CaseClaimed)
 	}
-	return c, a.markOverdue(c, a.deriveEventID(0))
+	return c, a.markOverdue(c, a.DeriveEventID(0))
 }
 
 // isClaimed reports whether a case has an unexpired lease.
-func (a *applier) isClaimed(c *command.Case) bool { return c.LeaseNs > a.monotonicTime() }
+func (a *applier) isClaimed(c *command.Case) bool { return c.LeaseNs > a.MonotonicTime() }
 
 func (a *applier) saveCase(c *command.Case) error {
 	return a.Store(table.Cases, table.Key(c.Tenant, c.Session), c)
 }
 
 func (a *applier) claimCase(p *command.ClaimCase) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	if !isValidName(a.Actor.GetId()) {
-		return refuse(Malformed)
+	if !rule.IsValidName(a.Actor.GetId()) {
+		return rule.Refuse(Malformed)
 	}
 	c, err := a.findClaimableCase(p)
 	if err != nil {
@@ -119,7 +114,7 @@ func (a *applier) claimCase(p *command.ClaimCase) error {
 	if !a.isClaimed(c) {
 		mine := 0
 		for _, queueName := range []string{QueueReview, QueueCompliance} {
-			eachClaim(a, a.Tenant, queueName, a.monotonicTime(), func(_, holder string) bool {
+			eachClaim(a, a.Tenant, queueName, a.MonotonicTime(), func(_, holder string) bool {
 				if holder == a.Actor.Id {
 					mine++
 				}
@@ -127,16 +122,16 @@ func (a *applier) claimCase(p *command.ClaimCase) error {
 			})
 		}
 		if mine >= MaxClaims {
-			return refuse(TooManyClaims)
+			return rule.Refuse(TooManyClaims)
 		}
 	}
 	a.releaseClaim(c)
-	c.Holder, c.LeaseNs = a.Actor, a.monotonicTime()+int64(ClaimLease)
+	c.Holder, c.LeaseNs = a.Actor, a.MonotonicTime()+int64(ClaimLease)
 	a.Put(table.Claims, claimKey(c), []byte(c.Holder.Id))
-	a.answer.Id = CaseID(c.Session)
+	a.Answer.Id = CaseID(c.Session)
 	for _, e := range a.Events { // the proposer may not have known which case it would get
-		e.ObjectType, e.ObjectId, e.Subject = "case", a.answer.Id, c.Subject
-		addFact(e, "session", c.Session)
+		e.ObjectType, e.ObjectId, e.Subject = "case", a.Answer.Id, c.Subject
+		rule.AddFact(e, "session", c.Session)
 	}
 	return a.saveCase(c)
 }
@@ -153,13 +148,13 @@ func (a *applier) findClaimableCase(p *command.ClaimCase) (*command.Case, error)
 	case err != nil:
 		return nil, err
 	case c.State != CaseOpen:
-		return nil, refuse(CaseClosed)
+		return nil, rule.Refuse(CaseClosed)
 	case !slices.Contains(p.Desks, c.Desk):
-		return nil, refuse(OtherQueue)
+		return nil, rule.Refuse(OtherQueue)
 	case a.isClaimed(c) && c.Holder.GetId() != a.Actor.Id:
-		return nil, refuse(CaseClaimed)
+		return nil, rule.Refuse(CaseClaimed)
 	case hasVoted(c, a.Actor.Id):
-		return nil, refuse(SamePerson)
+		return nil, rule.Refuse(SamePerson)
 	}
 	return c, nil
 }
@@ -182,7 +177,7 @@ func (a *applier) mostUrgentCase(queueNames []string) (first *command.Case, err 
 				return true
 			}
 			if _, err = a.checkFourEyes(ProposedDecision, votesAsProposals(c)); err != nil {
-				if !errors.As(err, &refusalError{}) {
+				if !errors.As(err, &rule.RefusalError{}) {
 					return false
 				}
 				err = nil // the actor could not vote on this case
@@ -196,7 +191,7 @@ func (a *applier) mostUrgentCase(queueNames []string) (first *command.Case, err 
 		}
 	}
 	if first == nil {
-		return nil, refuse(NoCaseFree)
+		return nil, rule.Refuse(NoCaseFree)
 	}
 	return first, nil
 }
@@ -220,7 +215,7 @@ func (a *applier) escalateCase(p *command.EscalateCase) error {
 		return err
 	}
 	if c.Desk == QueueCompliance {
-		return refuse(CaseClosed)
+		return rule.Refuse(CaseClosed)
 	}
 	a.addStep(c, &command.Step{Action: StepEscalate, Note: p.Note})
 	if err := a.moveToCompliance(c); err != nil {
@@ -255,7 +250,7 @@ const sinceDoubtedApprovals = 6
 
 // loadDecidedCase is loadCase, but treats a decision by the rules as a decided case of compliance.
 func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
-	if !a.isVersionActive(sinceDoubtedApprovals) || a.Get(table.Cases, table.Key(a.Tenant, session)) != nil {
+	if !a.IsVersionActive(sinceDoubtedApprovals) || a.Get(table.Cases, table.Key(a.Tenant, session)) != nil {
 		return a.loadCase(session)
 	}
 	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
@@ -272,9 +267,9 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 		return a.loadCase(session) // which says why there is none
 	}
 	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
-		return nil, cmp.Or(err, refuse(SubjectErased))
+		return nil, cmp.Or(err, rule.Refuse(SubjectErased))
 	}
-	a.answer.Id = CaseID(session)
+	a.Answer.Id = CaseID(session)
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, State: CaseDecided, Desk: QueueCompliance, Reasons: []string{ReasonDoubted},
 		Triage: &command.Triage{Priority: 2, WithinNs: int64(30 * time.Minute), Desk: QueueCompliance}}
 	if s.State == Rejected || keepsFinding { // nobody is let in meanwhile, so it is not urgent
@@ -287,7 +282,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 // guardRejection makes two people decide the reopened case of a rejected session, because one must not turn a rejection
 // into an approval.
 func (a *applier) guardRejection(c *command.Case, s *command.Session) {
-	if s.State == Rejected && a.isVersionActive(sinceCustomerRecords) {
+	if s.State == Rejected && a.IsVersionActive(sinceCustomerRecords) {
 		c.Triage.Second = true
 	}
 }
@@ -299,10 +294,10 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 		return err
 	}
 	if c.State != CaseDecided {
-		return refuse(CaseClosed)
+		return rule.Refuse(CaseClosed)
 	}
 	if len(c.Steps) >= maxSteps {
-		return refuse(TooManySteps)
+		return rule.Refuse(TooManySteps)
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	if err != nil {
@@ -340,7 +335,7 @@ const StepReasonCorrection = "correction"
 // openCorrection reopens an approval that nobody doubts. What its case has accepted, and has decided for other sessions, stays.
 func (a *applier) openCorrection(c *command.Case, s *command.Session, note []byte) error {
 	if s.State != Approved || IsReauthentication(s) {
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	}
 	if err := a.demoteToApplicant(s); err != nil {
 		return err
@@ -360,19 +355,11 @@ func (a *applier) openCorrection(c *command.Case, s *command.Session, note []byt
 func (a *applier) returnToReview(c *command.Case, s *command.Session, step *command.Step) error {
 	a.addStep(c, step)
 	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	if err := a.startReview(c); err != nil {
 		return err
 	}
 	return a.saveAndNotify(s)
-}
-
-// addFact adds a name and value to an audit event.
-func addFact(e *command.Event, name, value string) {
-	if e.Facts == nil {
-		e.Facts = map[string]string{}
-	}
-	e.Facts[name] = value
 }
 
 // caseOpenedEvent returns the audit event for a case that has entered a queue.

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -18,18 +19,18 @@ func (a *applier) assignCase(p *command.AssignCase) error {
 	switch {
 	case err != nil:
 		return err
-	case p.Assignee != "" && !isValidName(p.Assignee):
-		return refuse(Malformed)
+	case p.Assignee != "" && !rule.IsValidName(p.Assignee):
+		return rule.Refuse(Malformed)
 	case c.State != CaseOpen:
-		return refuse(CaseClosed)
+		return rule.Refuse(CaseClosed)
 	case !slices.Contains(p.Desks, c.Desk):
-		return refuse(OtherQueue)
+		return rule.Refuse(OtherQueue)
 	case p.Assignee != "" && hasVoted(c, p.Assignee):
-		return refuse(SamePerson)
+		return rule.Refuse(SamePerson)
 	}
 	if p.Assignee != "" && a.isClaimed(c) && c.Holder.GetId() != p.Assignee {
 		if c.Holder.GetId() != a.Actor.GetId() {
-			return refuse(CaseClaimed)
+			return rule.Refuse(CaseClaimed)
 		}
 		a.releaseClaim(c)
 	}
@@ -40,8 +41,8 @@ func (a *applier) assignCase(p *command.AssignCase) error {
 // isKeptForAnother reports whether a claim for the next case must leave c to its assignee. That ends at the
 // deadline, so that an absent colleague cannot hold up a customer.
 func (a *applier) isKeptForAnother(c *command.Case) bool {
-	return c.Assignee != "" && c.Assignee != a.Actor.GetId() && c.DueNs > a.monotonicTime() &&
-		!(a.isVersionActive(sinceCustomerRecords) && hasAssigneeLeft(a, c))
+	return c.Assignee != "" && c.Assignee != a.Actor.GetId() && c.DueNs > a.MonotonicTime() &&
+		!(a.IsVersionActive(sinceCustomerRecords) && hasAssigneeLeft(a, c))
 }
 
 // hasAssigneeLeft reports whether a case's assignee was revoked or disabled, or may no longer work on its queue. The case
@@ -75,9 +76,9 @@ func (a *applier) noteCase(p *command.NoteCase) error {
 	case err != nil:
 		return err
 	case len(p.Note) == 0:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case len(c.Comments) >= MaxNotes:
-		return refuse(TooManySteps)
+		return rule.Refuse(TooManySteps)
 	}
 	c.Comments = append(c.Comments, &command.Step{By: a.Actor, AtNs: a.ProposedAtNs, Note: p.Note})
 	return a.saveCase(c)

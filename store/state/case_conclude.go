@@ -55,7 +55,7 @@ func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string
 	a.cancelSimulatedReview(s)
 	outcome = concludedState(s, outcome)
 	s.State, s.Outcome, s.FinishedNs = outcome, outcome, a.ProposedAtNs
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	if err := a.settleAttempts(s); err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ const sinceDecided = 5
 // rememberDecision adds a case that people have decided to the ring. Readers check each case, so nothing needs to be
 // removed when one is reopened, erased or rolled back.
 func (a *applier) rememberDecision(c *command.Case) {
-	if !a.isVersionActive(sinceDecided) || len(Votes(c)) == 0 {
+	if !a.IsVersionActive(sinceDecided) || len(Votes(c)) == 0 {
 		return
 	}
 	n := db.MetaUint64(a, table.Key(table.MetaDecided, c.Tenant))

@@ -3,6 +3,7 @@ package state
 import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -19,14 +20,14 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 		return err
 	}
 	if len(p.Identity) == 0 || len(p.Typed) == 0 || p.Screened == nil || (p.Triage == nil) != (p.Reason == "") {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, c.Session))
 	if err == nil && (IsMonitoring(s) || IsReauthentication(s)) {
-		return refuse(SessionClosed) // the next file would replace the typed identity, and a re-authentication has no document
+		return rule.Refuse(SessionClosed) // the next file would replace the typed identity, and a re-authentication has no document
 	}
 	if len(c.Steps) >= maxSteps {
-		return refuse(TooManySteps)
+		return rule.Refuse(TooManySteps)
 	}
 	if err := a.checkScreenedVersions(p.Screened); err != nil {
 		return err
@@ -42,7 +43,7 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if err := a.saveCase(c); err != nil {
 		return err
 	}
-	if s != nil && a.isVersionActive(sinceCustomerRecords) {
+	if s != nil && a.IsVersionActive(sinceCustomerRecords) {
 		if err := a.notifyWebhooksOf(s, EventRectified); err != nil {
 			return err
 		}
@@ -56,15 +57,15 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 // requireScreening refuses an approval unless the name was compared with the active version of every list
 // that applies. Without such a list, no name is needed.
 func (a *applier) requireScreening(with *command.Screened) error {
-	if !a.isVersionActive(sinceScreenedApproval) {
+	if !a.IsVersionActive(sinceScreenedApproval) {
 		return nil
 	}
 	if with != nil {
 		return a.checkScreenedVersions(with)
 	}
 	err := a.checkScreenedVersions(&command.Screened{})
-	if err == refuse(ScreenAgain) {
-		return refuse(NotScreened)
+	if err == rule.Refuse(ScreenAgain) {
+		return rule.Refuse(NotScreened)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -163,7 +164,7 @@ func (a *applier) mayFollow(c *command.Case) (bool, error) {
 // joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
 // a case that cannot follow, or else the oldest.
 func (a *applier) joinCases(s *command.Session) error {
-	if !a.isVersionActive(sinceJoinedCases) || a.standsAlone(s) {
+	if !a.IsVersionActive(sinceJoinedCases) || a.standsAlone(s) {
 		return nil
 	}
 	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
@@ -265,7 +266,7 @@ func (a *applier) passToLeader(c *command.Case) error {
 }
 
 func (a *applier) followerEvent(action audit.Action, f, leader *command.Case) *command.Event {
-	return &command.Event{Id: a.deriveEventID(0), Action: string(action), ObjectType: "case", ObjectId: CaseID(f.Session), Subject: f.Subject,
+	return &command.Event{Id: a.DeriveEventID(0), Action: string(action), ObjectType: "case", ObjectId: CaseID(f.Session), Subject: f.Subject,
 		Result: string(audit.OK), Facts: map[string]string{"session": f.Session, "case": CaseID(leader.Session)}}
 }
 
@@ -283,14 +284,14 @@ func (a *applier) logCaseEvent(tenant string, e *command.Event) (err error) {
 // An approval covers the followers that the proposer has checked. A rejection covers them if the case was
 // only about hits; otherwise it says nothing about them. A rejection as listed covers the whole person.
 func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) error {
-	if !a.isVersionActive(sinceJoinedCases) || c.Desk != QueueCompliance {
+	if !a.IsVersionActive(sinceJoinedCases) || c.Desk != QueueCompliance {
 		return a.concludeCase(c, p.Outcome)
 	}
 	covered, err := loadFollowers(a, c)
 	if err != nil {
 		return err
 	}
-	if p.Outcome == Approved || a.isVersionActive(sinceComparedFollowers) {
+	if p.Outcome == Approved || a.IsVersionActive(sinceComparedFollowers) {
 		covered = slices.DeleteFunc(covered, func(f *command.Case) bool { return !slices.Contains(p.Followers, f.Session) })
 	}
 	onlyHits, err := isOnlyAboutHits(a, c)
@@ -338,7 +339,7 @@ func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*comman
 			return nil, err
 		}
 		isRival := f.State == CaseJoined && f.Follows == c.Session && !IsOnFile(s) && !slices.Contains(same, id)
-		if (isRival && a.isVersionActive(sinceComparedFollowers)) || a.isContested(s) {
+		if (isRival && a.IsVersionActive(sinceComparedFollowers)) || a.isContested(s) {
 			continue
 		}
 		if f.State == CaseOpen {
@@ -387,7 +388,7 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 	f.State, f.Follows, f.Desk = CaseDecided, leader.Session, QueueCompliance
 	if p.Outcome == Approved { // an entry can enrol one customer, so a TICK moves the face
 		if a.Get(table.Templates, k) != nil {
-			a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
+			a.Put(table.Deadlines, rule.DeadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
 		}
 	} else if err := errors.Join(a.demoteToApplicant(s), a.restoreDeadlines(s)); err != nil {
 		return err
@@ -401,7 +402,7 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 
 // releaseFollowers queues the first of the cases that still wait for c, and makes the others follow that one.
 func (a *applier) releaseFollowers(c *command.Case) error {
-	if !a.isVersionActive(sinceJoinedCases) {
+	if !a.IsVersionActive(sinceJoinedCases) {
 		return nil
 	}
 	waiting, err := loadFollowers(a, c)
@@ -420,13 +421,13 @@ func (a *applier) queueAlone(c *command.Case) error {
 	if err := a.startReview(c); err != nil {
 		return err
 	}
-	return a.logCaseEvent(c.Tenant, caseOpenedEvent(c, a.deriveEventID(0), "released"))
+	return a.logCaseEvent(c.Tenant, caseOpenedEvent(c, a.DeriveEventID(0), "released"))
 }
 
 // reopenFollowers revokes the decision that other sessions got from c, which is being reopened. It must be called
 // while c is still decided.
 func (a *applier) reopenFollowers(c *command.Case) error {
-	if !a.isVersionActive(sinceJoinedCases) {
+	if !a.IsVersionActive(sinceJoinedCases) {
 		return nil
 	}
 	settled, err := loadFollowers(a, c)
@@ -458,7 +459,7 @@ func (a *applier) reopenFollowers(c *command.Case) error {
 			return err
 		}
 		s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
-		a.answer.Sessions = append(a.answer.Sessions, s.Id)
+		a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 		if err := a.saveAndNotify(s); err != nil {
 			return err
 		}
@@ -485,16 +486,16 @@ func (a *applier) promoteFollower(row []byte, tenant, session string) error {
 
 // awaitsPromotion reports whether the face of an approved follower is about to move to the customers.
 func awaitsPromotion(r db.Reader, s *command.Session) bool {
-	return hasCustomerFace(s) && r.Get(table.Deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s)) != nil
+	return hasCustomerFace(s) && r.Get(table.Deadlines, rule.DeadlineKey(s.FinishedNs, deadlinePromote, s)) != nil
 }
 
 // hasLeader reports whether a joined case follows an undecided case of the same person at compliance. An erasure
 // in progress may have deleted it.
 func (c *checker) hasLeader(f *command.Case) bool {
-	u := loadOrNil[command.Subject](c, table.Subjects, f.Tenant, f.Subject)
-	leader := loadOrNil[command.Case](c, table.Cases, f.Tenant, f.Follows)
+	u := rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, f.Subject)
+	leader := rule.LoadOrNil[command.Case](c, table.Cases, f.Tenant, f.Follows)
 	if leader == nil {
-		return u != nil && loadOrNil[command.Subject](c, table.Subjects, f.Tenant, personID(u)).GetErasedNs() != 0
+		return u != nil && rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, personID(u)).GetErasedNs() != 0
 	}
 	return (leader.State == CaseOpen || leader.State == CaseWaiting) && leader.Desk == QueueCompliance &&
 		slices.Contains(linkedSubjects(c, f.Tenant, f.Subject), leader.Subject)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -24,7 +25,7 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 		t.WithinNs = int64(defaultReviewTime)
 	}
 	if t.Priority > lowestPriority || t.WithinNs < 0 || t.Desk != QueueReview && t.Desk != QueueCompliance {
-		return nil, refuse(Malformed)
+		return nil, rule.Refuse(Malformed)
 	}
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: t, Desk: t.Desk, Reasons: s.Reasons}
 	if had, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id)); err == nil {
@@ -34,7 +35,7 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 		}
 		// A retake must not lower the priority or the number of reviewers that the first pictures required.
 		if t.Second = t.Second || had.Triage.Second; had.Triage.Priority < t.Priority {
-			if t.Priority = had.Triage.Priority; why != listChanged || !a.isVersionActive(sinceCustomerRecords) { // nobody waits at a counter for an alert
+			if t.Priority = had.Triage.Priority; why != listChanged || !a.IsVersionActive(sinceCustomerRecords) { // nobody waits at a counter for an alert
 				t.WithinNs = had.Triage.WithinNs
 			}
 		}
@@ -48,7 +49,7 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 // openOldCases opens cases for the sessions that were in review when the version became active, a bounded
 // number per entry. Version 4 gives them all the lowest priority.
 func (a *applier) openOldCases() error {
-	if !a.isVersionActive(sinceCases) {
+	if !a.IsVersionActive(sinceCases) {
 		return nil
 	}
 	n := uint64(0)
@@ -62,7 +63,7 @@ func (a *applier) openOldCases() error {
 		if a.Corrected {
 			t = legacyTriage(s.Reasons)
 		}
-		e, err := a.openCase(s, t, a.deriveEventID(migratedCaseEventBase+n), "")
+		e, err := a.openCase(s, t, a.DeriveEventID(migratedCaseEventBase+n), "")
 		if err != nil {
 			return false, err
 		}

@@ -6,6 +6,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -24,12 +25,12 @@ func claimKey(c *command.Case) []byte {
 }
 
 func caseDeadlineKey(c *command.Case) []byte {
-	return deadlineKey(c.DueNs, deadlineCase, &command.Session{Tenant: c.Tenant, Id: c.Session})
+	return rule.DeadlineKey(c.DueNs, deadlineCase, &command.Session{Tenant: c.Tenant, Id: c.Session})
 }
 
 // startReview opens a case, sets its deadline from now, and queues it.
 func (a *applier) startReview(c *command.Case) error {
-	c.State, c.OpenedNs, c.DueNs, c.Late = CaseOpen, a.monotonicTime(), a.monotonicTime()+c.Triage.WithinNs, false
+	c.State, c.OpenedNs, c.DueNs, c.Late = CaseOpen, a.MonotonicTime(), a.MonotonicTime()+c.Triage.WithinNs, false
 	if err := a.enqueueCase(c); err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (a *applier) adjustQueueCounts(c *command.Case, n int) error {
 
 // markOverdue marks a case whose deadline has passed, and logs that once.
 func (a *applier) markOverdue(c *command.Case, event string) error {
-	if c.State != CaseOpen || c.Late || c.DueNs > a.monotonicTime() {
+	if c.State != CaseOpen || c.Late || c.DueNs > a.MonotonicTime() {
 		return nil
 	}
 	if err := a.adjustQueueCounts(c, -1); err != nil {

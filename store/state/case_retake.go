@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -18,10 +19,10 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 		return err
 	}
 	if len(p.Retakes) == 0 || p.TtlNs <= 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if len(c.Steps) >= maxSteps {
-		return refuse(TooManySteps)
+		return rule.Refuse(TooManySteps)
 	}
 	k := table.Key(a.Tenant, p.Session)
 	s, err := db.Load[command.Session](a, table.Sessions, k)
@@ -38,7 +39,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	}
 	slots := slices.Sorted(maps.Keys(p.Retakes))
 	if found < len(slots) || IsMonitoring(s) { // only two people replace imported pictures
-		return refuse(EvidenceMissing)
+		return rule.Refuse(EvidenceMissing)
 	}
 	if _, asked := p.Retakes[SlotSelfie]; asked {
 		renewChallenge(s)
@@ -51,9 +52,9 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	c.State = CaseWaiting
 	a.cancelSimulatedReview(s)
 	s.Deaths = 0
-	s.State, s.Failure, s.ExpiresNs = Collecting, p.Retakes[slots[0]]+":"+slots[0], a.monotonicTime()+p.TtlNs
-	a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	s.State, s.Failure, s.ExpiresNs = Collecting, p.Retakes[slots[0]]+":"+slots[0], a.MonotonicTime()+p.TtlNs
+	a.Put(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	if err := a.saveCase(c); err != nil {
 		return err
 	}

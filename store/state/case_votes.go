@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -45,10 +46,10 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		return err
 	}
 	if p.Outcome != Approved && p.Outcome != Rejected || p.Reason == "" {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	if !isHashOrEmpty(p.ChangeSum) || (p.EarlierHolder != "" && !slices.Contains(EarlierHolderAnswers(), p.EarlierHolder)) {
-		return refuse(Malformed)
+	if !rule.IsHashOrEmpty(p.ChangeSum) || (p.EarlierHolder != "" && !slices.Contains(EarlierHolderAnswers(), p.EarlierHolder)) {
+		return rule.Refuse(Malformed)
 	}
 	if p.Location, err = a.acceptLocation(p.Location); err != nil {
 		return err
@@ -86,13 +87,13 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		return a.saveCase(c)
 	}
 	e.Reason = p.Reason
-	addFact(e, "vote", p.Outcome)
+	rule.AddFact(e, "vote", p.Outcome)
 	if vote.EarlierHolder != "" {
-		addFact(e, "earlier_holder", vote.EarlierHolder)
+		rule.AddFact(e, "earlier_holder", vote.EarlierHolder)
 	}
 	a.revealVotes(c)
 	if len(before) == 1 {
-		first, seen := before[0], &command.Event{Id: a.deriveEventID(1), Action: string(audit.ReviewConfirm), ObjectType: e.ObjectType, ObjectId: e.ObjectId,
+		first, seen := before[0], &command.Event{Id: a.DeriveEventID(1), Action: string(audit.ReviewConfirm), ObjectType: e.ObjectType, ObjectId: e.ObjectId,
 			Subject: e.Subject, Result: string(audit.OK), RequestId: e.RequestId, Route: e.Route}
 		seen.Reason, seen.Facts = first.Reason, map[string]string{"session": c.Session, "vote": first.Outcome, "by": first.By.GetId()}
 		a.Events = append(a.Events, seen)
@@ -113,7 +114,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		}
 		return a.saveCase(c)
 	}
-	addFact(e, "outcome", p.Outcome)
+	rule.AddFact(e, "outcome", p.Outcome)
 	if err := a.settleAcceptance(c, accepting, vote, e); err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ const ReasonSameOnFile = "same_on_file"
 
 // undoLink separates the subject that an earlier decision of a case has linked, if the new one says that it is another person.
 func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
-	if p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson || !a.isVersionActive(sinceCustomerRecords) ||
+	if p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson || !a.IsVersionActive(sinceCustomerRecords) ||
 		!slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Reason == ReasonSameOnFile }) {
 		return nil
 	}
@@ -143,7 +144,7 @@ func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
 	if err != nil || u.Person == "" || a.isErased(u) {
 		return err
 	}
-	e := &command.Event{Id: a.deriveEventID(0), Action: string(audit.SubjectUnlink), ObjectType: "subject", ObjectId: u.Id, Subject: u.Id,
+	e := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.SubjectUnlink), ObjectType: "subject", ObjectId: u.Id, Subject: u.Id,
 		Result: string(audit.OK), Reason: p.Reason}
 	a.Events = append(a.Events, e)
 	return a.unlink(u, e)
@@ -156,17 +157,17 @@ const sinceReviewedLinks = 5
 // so that erasure, export and holds cover both. It links nobody if an approving vote gave another reason,
 // that person was erased meanwhile, or the customer already has links.
 func (a *applier) linkApprovedSubject(c *command.Case, p *command.DecideCase, e *command.Event) error {
-	if p.SameAs == "" || !a.isVersionActive(sinceReviewedLinks) {
+	if p.SameAs == "" || !a.IsVersionActive(sinceReviewedLinks) {
 		return nil
 	}
 	if p.Outcome != Approved {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	disputed := slices.ContainsFunc(Votes(c), func(s *command.Step) bool { return s.Outcome == Approved && s.Reason != p.Reason })
 	if known, err := a.isLiveSubject(p.SameAs); err != nil || !known || disputed || len(linkedSubjects(a, a.Tenant, c.Subject)) > 1 {
 		return err
 	}
-	addFact(e, "same_as", p.SameAs)
+	rule.AddFact(e, "same_as", p.SameAs)
 	return a.linkSubject(c.Subject, p.SameAs)
 }
 
@@ -177,7 +178,7 @@ func (a *applier) recordSecretVote(vote *command.Step, e *command.Event) (err er
 	if vote.Seq, err = a.appendEvent(a.logName(), e); err != nil {
 		return err
 	}
-	a.answer.Log, a.answer.Seq, a.Events = a.logName(), vote.Seq, a.Events[1:]
+	a.Answer.Log, a.Answer.Seq, a.Events = a.logName(), vote.Seq, a.Events[1:]
 	return nil
 }
 

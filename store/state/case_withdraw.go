@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 // VoteOf returns somebody's valid vote on a case, or nil.
@@ -26,11 +27,11 @@ func (a *applier) withdrawVote(p *command.WithdrawVote) error {
 	vote := VoteOf(c, a.Actor.GetId())
 	switch {
 	case c.State != CaseOpen:
-		return refuse(CaseClosed)
+		return rule.Refuse(CaseClosed)
 	case vote == nil:
-		return refuse(NoVote)
+		return rule.Refuse(NoVote)
 	case len(c.Steps) >= maxSteps:
-		return refuse(TooManySteps)
+		return rule.Refuse(TooManySteps)
 	}
 
 	vote.Action = StepWithdrawnVote

@@ -4,60 +4,39 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"iter"
-
-	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
-// maxFindings is the number of findings at which a check stops.
-const maxFindings = 1000
-
 // Finding describes one inconsistency in the state.
-type Finding struct {
-	// Kind is one of file, row, tenant, log, anchor, client, subject, session, evidence, enrolment,
-	// blocklist, replay, member, invitation, webhook, case, user, provider, policy and list.
-	Kind  string `json:"kind"`
-	Where string `json:"where"`
-	What  string `json:"what"`
-}
-
-func (f Finding) String() string { return f.Kind + " " + f.Where + ": " + f.What }
-
-var errTooManyFindings = errors.New("too many findings")
+type Finding = rule.Finding
 
 // Check verifies the invariants of the state: the tables agree with each other, each audit log is complete in
 // the state and its segment files, its Merkle tree recomputes, and blob (if not nil) finds every object that
 // evidence refers to. It blocks Apply, so it is meant for a node that is not serving. It stops after 1,000
 // findings. Errors: ErrUnusable, or the context's.
 func (s *State) Check(ctx context.Context, blob func(name string) error, progress func(done, total int)) ([]Finding, error) {
-	c := &checker{ctx: ctx, blob: blob, progress: progress, segments: s.segments, decodeLeaf: s.decodeLeaf}
-	err := s.ReadChecked(func(fault error) error { return c.addFinding("file", "", "%v", fault) }, c.run)
-	if errors.Is(err, errTooManyFindings) {
+	c := &checker{Checker: &rule.Checker{Ctx: ctx, Progress: progress}, blob: blob, segments: s.segments, decodeLeaf: s.decodeLeaf}
+	err := s.ReadChecked(func(fault error) error { return c.AddFinding("file", "", "%v", fault) }, c.run)
+	if errors.Is(err, rule.ErrTooManyFindings) {
 		err = nil
 	}
-	return c.findings, err
+	return c.Findings, err
 }
 
 // checker holds the state of a running consistency check.
 type checker struct {
-	*db.Tables
-	ctx         context.Context
-	blob        func(name string) error
-	progress    func(done, total int)
-	done, total int
-	findings    []Finding
-	segments    *segment.Store
-	decodeLeaf  func([]byte) (*audit.Leaf, error)
-	logged      map[string]sessionEvents           // what the current tenant's audit log records about each session
-	importing   map[string]bool                    // the tenants of unfinished imports
-	deleted     map[string]*command.TenantDeletion // by tenant
+	*rule.Checker
+	blob       func(name string) error
+	segments   *segment.Store
+	decodeLeaf func([]byte) (*audit.Leaf, error)
+	logged     map[string]sessionEvents // what the current tenant's audit log records about each session
 }
 
 // sessionEvents is the set of events that the audit log has for a session.
@@ -69,7 +48,7 @@ const (
 )
 
 func (c *checker) run(r *db.Tables) (err error) {
-	c.Tables, c.total = r, r.CountRows()
+	c.Start(r)
 	if c.Get(table.Meta, table.MetaFound) == nil {
 		return c.checkEmpty()
 	}
@@ -94,11 +73,11 @@ func (c *checker) run(r *db.Tables) (err error) {
 			anchors[row] = append(anchors[row], more...)
 		}
 	}
-	err = c.eachRow(table.Tenants, nil, func(k, v []byte) error {
+	err = c.EachRow(table.Tenants, nil, func(k, v []byte) error {
 		r := &command.Tenant{}
-		ok, err := c.decode(table.Tenants, k, v, r)
+		ok, err := c.Decode(table.Tenants, k, v, r)
 		if ok {
-			err = c.expect(r.Id == string(k), "tenant", table.DescribeRow(table.Tenants, k), "the tenant's key does not match its content")
+			err = c.Expect(r.Id == string(k), "tenant", table.DescribeRow(table.Tenants, k), "the tenant's key does not match its content")
 		}
 		if ok && err == nil {
 			err = c.checkHSMKey(r)
@@ -118,7 +97,7 @@ func (c *checker) run(r *db.Tables) (err error) {
 			return err
 		}
 	}
-	c.advanceProgress(c.total - c.done)
+	c.Finish()
 	return nil
 }
 
@@ -126,7 +105,7 @@ func (c *checker) run(r *db.Tables) (err error) {
 func (c *checker) checkEmpty() error {
 	for t := table.Meta + 1; t < table.Count; t++ {
 		if k := c.UncheckedKey(t, nil); k != nil {
-			if err := c.addFinding("row", table.DescribeRow(t, k), "the row exists although the cluster's bootstrap record is missing"); err != nil {
+			if err := c.AddFinding("row", table.DescribeRow(t, k), "the row exists although the cluster's bootstrap record is missing"); err != nil {
 				return err
 			}
 		}
@@ -147,7 +126,7 @@ func (c *checker) checkRowOwners() error {
 		table.Persons} {
 		for k := c.UncheckedKey(t, nil); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
-			if c.isBeingImported(t, k, nil) {
+			if c.IsBeingImported(t, k, nil) {
 				k = c.UncheckedKey(t, append(bytes.Clone(first), 1))
 				continue
 			}
@@ -155,13 +134,13 @@ func (c *checker) checkRowOwners() error {
 			system := t == table.Heads || t == table.Leaves || t == table.Hashes || t == table.Cosignatures
 			if system {
 				log, _, _ := parseLogRowName(string(first))
-				if err := c.expect(c.isKnownLog(string(first)), "log", table.DescribeRow(t, k), "there is no such epoch"); err != nil {
+				if err := c.Expect(c.isKnownLog(string(first)), "log", table.DescribeRow(t, k), "there is no such epoch"); err != nil {
 					return err
 				}
 				owner = []byte(log)
 			}
 			if c.Get(table.Tenants, owner) == nil && !(system && string(owner) == audit.System) {
-				if err := c.addFinding("tenant", table.DescribeRow(t, k), "there is no such tenant"); err != nil {
+				if err := c.AddFinding("tenant", table.DescribeRow(t, k), "there is no such tenant"); err != nil {
 					return err
 				}
 			}
@@ -188,8 +167,8 @@ func (c *checker) epochs() iter.Seq[uint64] {
 func (c *checker) checkHeadsExist(t table.Table) error {
 	for k := c.UncheckedKey(t, nil); k != nil; {
 		log, _, _ := bytes.Cut(k, []byte{0})
-		if c.Get(table.Heads, log) == nil && !c.isBeingImported(t, k, nil) {
-			if err := c.addFinding("log", string(log), "the log's head is missing"); err != nil {
+		if c.Get(table.Heads, log) == nil && !c.IsBeingImported(t, k, nil) {
+			if err := c.AddFinding("log", string(log), "the log's head is missing"); err != nil {
 				return err
 			}
 		}
@@ -200,7 +179,7 @@ func (c *checker) checkHeadsExist(t table.Table) error {
 
 func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) error {
 	c.logged = map[string]sessionEvents{}
-	logs := importedLogNames(loadOrNil[command.Tenant](c, table.Tenants, id))
+	logs := importedLogNames(rule.LoadOrNil[command.Tenant](c, table.Tenants, id))
 	for epoch := range c.epochs() {
 		logs = append(logs, logRowName(id, epoch))
 	}
@@ -209,7 +188,7 @@ func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) erro
 			return err
 		}
 	}
-	if c.deleted[id] != nil {
+	if c.Deleted[id] != nil {
 		return c.checkDeletedTenant(id)
 	}
 	for _, do := range []func(string) error{c.checkClients, c.checkSubjects, c.checkReferences, c.checkSessions, c.checkSubjectIndex, c.checkMetadata,
@@ -224,65 +203,4 @@ func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) erro
 		}
 	}
 	return nil
-}
-
-// addFinding records a finding. Error: errTooManyFindings.
-func (c *checker) addFinding(kind, where, what string, args ...any) error {
-	if len(c.findings) == maxFindings {
-		return errTooManyFindings
-	}
-	c.findings = append(c.findings, Finding{kind, where, fmt.Sprintf(what, args...)})
-	return nil
-}
-
-// expect records a finding unless ok is true.
-func (c *checker) expect(ok bool, kind, where, what string, args ...any) error {
-	if ok {
-		return nil
-	}
-	return c.addFinding(kind, where, what, args...)
-}
-
-// EachRow calls do for every row of a table under a prefix.
-func (c *checker) eachRow(t table.Table, prefix []byte, do func(k, v []byte) error) (err error) {
-	c.Scan(t, prefix, nil, func(k, v []byte) bool {
-		if err = c.ctx.Err(); err == nil && !c.isLeftOver(t, k, v) && !c.isBeingImported(t, k, v) {
-			err = do(k, v)
-		}
-		c.advanceProgress(1)
-		return err == nil
-	})
-	return err
-}
-
-// progressInterval is the number of rows between progress reports.
-const progressInterval = 1024
-
-func (c *checker) advanceProgress(n int) {
-	before := c.done
-	c.done += n
-	if c.progress != nil && (c.done/progressInterval > before/progressInterval || c.done == c.total) {
-		c.progress(c.done, c.total)
-	}
-}
-
-// decode unmarshals a row into m. If that fails, it records a finding and returns false.
-func (c *checker) decode(t table.Table, k, v []byte, m proto.Message) (bool, error) {
-	if err := proto.Unmarshal(v, m); err != nil {
-		return false, c.addFinding("row", table.DescribeRow(t, k), "the row cannot be read: %v", err)
-	}
-	return true, nil
-}
-
-// loadOrNil returns a row that another row refers to, or nil if it is missing or damaged. Damage is reported
-// by the check of the row's own table.
-func loadOrNil[T any, P interface {
-	*T
-	proto.Message
-}](c *checker, t table.Table, parts ...string) P {
-	m, err := db.Load[T, P](c, t, table.Key(parts...))
-	if err != nil {
-		return nil
-	}
-	return m
 }

@@ -21,11 +21,11 @@ const (
 
 // noteEmergency records an emergency credential in its tenant's row, for the alarm.
 func (a *applier) noteEmergency() error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
-	t.EmergencyNs = a.monotonicTime()
+	t.EmergencyNs = a.MonotonicTime()
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
@@ -59,10 +59,10 @@ func RecoverySecretSince(b *command.Backup) int64 {
 
 // dateRecoverySecret keeps the age of a secret through a move or a restore of its backup.
 func (a *applier) dateRecoverySecret(next *command.Backup, before Backups) {
-	if !a.isVersionActive(sinceClusterTrust) {
+	if !a.IsVersionActive(sinceClusterTrust) {
 		return
 	}
-	next.SecretNs = a.monotonicTime()
+	next.SecretNs = a.MonotonicTime()
 	for _, b := range before {
 		if since := RecoverySecretSince(b); since != 0 && bytes.Equal(b.Receiver, next.Receiver) {
 			next.SecretNs = min(next.SecretNs, since)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -64,15 +65,15 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 	switch {
 	case errors.Is(err, ErrNotFound), err == nil && c.RevokedNs != 0:
-		return refuse(NoClient)
+		return rule.Refuse(NoClient)
 	case err != nil:
 		return err
-	case len(c.Key) != sha256.Size, !isHashOrEmpty(p.Key), p.OverlapNs < 0, p.OverlapNs > int64(MaxKeyOverlap):
-		return refuse(Malformed)
+	case len(c.Key) != sha256.Size, !rule.IsHashOrEmpty(p.Key), p.OverlapNs < 0, p.OverlapNs > int64(MaxKeyOverlap):
+		return rule.Refuse(Malformed)
 	case len(p.Key) > 0 && a.Get(table.Credentials, table.Key(byKey, string(p.Key))) != nil:
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
-	a.answer.Id = c.Id
+	a.Answer.Id = c.Id
 	if len(p.Key) == 0 && len(c.OldKeys) == 0 {
 		a.Events = nil // no change, so no audit event
 		return nil
@@ -90,7 +91,7 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 		k.UntilNs = min(k.UntilNs, now+p.OverlapNs)
 	}
 	if c.OldKeys = WorkingOldKeys(c, now); len(c.OldKeys) > MaxOldKeys {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	a.indexKeys(c)
 	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -26,7 +27,7 @@ func (a *applier) setTokenIssuer(p *command.SetTokenIssuer) error {
 // storeTokenIssuer replaces or removes the issuer whose access tokens the tenant accepts. Issuer and audience
 // select the tenant of a token, so no two tenants may share both.
 func (a *applier) storeTokenIssuer(next *command.TokenIssuer) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
@@ -37,19 +38,19 @@ func (a *applier) storeTokenIssuer(next *command.TokenIssuer) error {
 		if by := a.actorAsIssuer(); by != nil {
 			t.TokenIssuerSetBy = appendIssuer(t.TokenIssuerSetBy, by)
 		}
-		if old := t.TokenIssuer; a.isVersionActive(sinceAudienceClaims) {
-			if next.ClaimedNs = a.monotonicTime(); old.GetIssuer() == next.Issuer && old.Audience == next.Audience {
+		if old := t.TokenIssuer; a.IsVersionActive(sinceAudienceClaims) {
+			if next.ClaimedNs = a.MonotonicTime(); old.GetIssuer() == next.Issuer && old.Audience == next.Audience {
 				next.ClaimedNs = AudienceClaimedNs(old)
 			}
 		}
 	}
-	t.TokenIssuer, a.answer.Id = next, a.Tenant
+	t.TokenIssuer, a.Answer.Id = next, a.Tenant
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 func (a *applier) checkTokenIssuer(next *command.TokenIssuer) (err error) {
 	if next.Issuer == "" || next.Audience == "" || slices.ContainsFunc(next.Roles, func(g *command.Group) bool { return g.Role == PlatformAdmin }) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
 		var other *command.Tenant
@@ -57,7 +58,7 @@ func (a *applier) checkTokenIssuer(next *command.TokenIssuer) (err error) {
 			return false
 		}
 		if o := other.TokenIssuer; other.Id != a.Tenant && o.GetIssuer() == next.Issuer && o.GetAudience() == next.Audience {
-			err = refuse(Exists)
+			err = rule.Refuse(Exists)
 		}
 		return err == nil
 	})
@@ -69,7 +70,7 @@ func (a *applier) checkTokenIssuer(next *command.TokenIssuer) (err error) {
 func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
 	seen := p.Client
 	if seen.GetTokenSubject() == "" || len(seen.Key)+len(seen.Certificate) > 0 || slices.Contains(seen.Roles, PlatformAdmin) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, seen.Id))
 	switch {
@@ -78,9 +79,9 @@ func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
 	case err != nil:
 		return err
 	case c.RevokedNs != 0 || c.TokenSubject != seen.TokenSubject:
-		return refuse(NoClient)
+		return rule.Refuse(NoClient)
 	}
-	a.answer.Id = c.Id
+	a.Answer.Id = c.Id
 	known := len(c.Roles)
 	for _, role := range seen.Roles {
 		if !slices.Contains(c.Roles, role) {

@@ -53,7 +53,7 @@ func (r redater) keepIDOrder() error {
 		if err != nil {
 			return err
 		}
-		floor := idTime(t, r.from) + int64(time.Duration(r.entry.Index)*idStep+time.Minute)
+		floor := idTime(t, r.from) + int64(time.Duration(r.Index)*idStep+time.Minute)
 		t.IdFloors = append(t.IdFloors, &command.IDFloor{BeginsNs: r.to, FloorNs: floor})
 		return r.Store(table.Tenants, k, t)
 	})

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -70,7 +71,7 @@ func (r redater) moveInside(f protoreflect.FieldDescriptor, v protoreflect.Value
 func (r redater) each(t table.Table, prefix, from []byte, do func(k []byte) error) error {
 	var all [][]byte
 	r.Scan(t, prefix, from, func(k, v []byte) bool {
-		if !isTenantDormant(r, table.RowTenant(t, k, v)) {
+		if !rule.IsTenantDormant(r, table.RowTenant(t, k, v)) {
 			all = append(all, bytes.Clone(k))
 		}
 		return true
@@ -132,8 +133,8 @@ func (r redater) moveSession(k []byte) error {
 	moved := &command.Session{ExpiresNs: s.ExpiresNs, Ticket: s.Ticket}
 	r.move(moved.ProtoReflect())
 	if isCollecting(s) {
-		r.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
-		r.Put(table.Deadlines, deadlineKey(moved.ExpiresNs, deadlineExpire, s), nil)
+		r.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
+		r.Put(table.Deadlines, rule.DeadlineKey(moved.ExpiresNs, deadlineExpire, s), nil)
 	}
 	s.ExpiresNs = moved.ExpiresNs
 	return r.Store(table.Sessions, k, s)

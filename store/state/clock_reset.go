@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -18,24 +19,24 @@ const TimeResetID = "time"
 // resetTime stores a proposal to set the cluster's time, or carries out another person's. Four eyes are required
 // whatever any tenant's settings say.
 func (a *applier) resetTime(p *command.ResetTime) error {
-	if p.ToNs <= 0 || !isValidName(p.Home) {
-		return refuse(Malformed)
+	if p.ToNs <= 0 || !rule.IsValidName(p.Home) {
+		return rule.Refuse(Malformed)
 	}
 	c, err := loadClock(a)
 	if err != nil {
 		return err
 	}
-	from, reached, e := a.monotonicTime(), max(c.ReachedNs, a.ProposedAtNs), a.Events[0]
-	addFact(e, "from", audit.Time(from).String())
-	addFact(e, "to", audit.Time(p.ToNs).String())
+	from, reached, e := a.MonotonicTime(), max(c.ReachedNs, a.ProposedAtNs), a.Events[0]
+	rule.AddFact(e, "from", audit.Time(from).String())
+	rule.AddFact(e, "to", audit.Time(p.ToNs).String())
 	if approves, err := a.approvesReset(c, p); err != nil || !approves {
 		e.Action = string(audit.ConfigPropose)
 		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, &command.ResetTime{ToNs: p.ToNs}
 		return cmp.Or(err, a.Store(table.Meta, table.MetaClock, c))
 	}
 	e.Action = string(audit.TimeReset)
-	addFact(e, "proposed_by", c.Proposal.By.GetId())
-	a.answer.Id = TimeResetID
+	rule.AddFact(e, "proposed_by", c.Proposal.By.GetId())
+	a.Answer.Id = TimeResetID
 	a.setTime(p.ToNs)
 	a.storeTicks(p.ToNs)
 	c.Unconfirmed, c.Proposal, c.Proposed, c.ReachedNs = nil, nil, nil, 0
@@ -63,16 +64,16 @@ func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, e
 	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposedTimeReset.Spec().TTL {
 		return false, nil
 	}
-	why, err := lapseOf(a, ProposedTimeReset, p.Home, c.Proposal, a.monotonicTime())
+	why, err := lapseOf(a, ProposedTimeReset, p.Home, c.Proposal, a.MonotonicTime())
 	if err != nil || why != "" {
 		return false, err
 	}
 	undo, proposed := a.savepoint(), a.ProposedAtNs
-	a.setTime(min(a.monotonicTime(), p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
+	a.setTime(min(a.MonotonicTime(), p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
 	a.Tenant = p.Home
 	err = a.requireSecondPerson(ProposedTimeReset, c.Proposal)
 	a.Tenant, a.ProposedAtNs = "", proposed
-	if errors.As(err, &refusalError{}) { // a proposal that nobody may approve must not block the reset
+	if errors.As(err, &rule.RefusalError{}) { // a proposal that nobody may approve must not block the reset
 		undo()
 		return false, nil
 	}
@@ -90,7 +91,7 @@ func (a *applier) logReset(e *command.Event) error {
 		if a.Get(table.Heads, table.Key(resolveLogRow(a, tenant))) == nil {
 			continue
 		}
-		e.Id = a.deriveEventID(0)
+		e.Id = a.DeriveEventID(0)
 		if _, err := a.appendEvent(tenant, e); err != nil {
 			return err
 		}

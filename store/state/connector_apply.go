@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -36,7 +37,7 @@ func ConnectorSecrets(t *command.Tenant, name string) *command.ConnectorSecrets 
 
 // changeConnectorSecret adds a signing secret, or drops the earliest one.
 func (a *applier) changeConnectorSecret(p *command.ChangeConnectorSecret) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
@@ -46,20 +47,20 @@ func (a *applier) changeConnectorSecret(p *command.ChangeConnectorSecret) error 
 	}
 	c := ConnectorSecrets(t, p.Name)
 	switch {
-	case !isValidName(p.Name) || p.Drop == (len(p.Secret) > 0):
-		return refuse(Malformed)
+	case !rule.IsValidName(p.Name) || p.Drop == (len(p.Secret) > 0):
+		return rule.Refuse(Malformed)
 	case p.Drop && c == nil:
-		return refuse(NoConnector)
+		return rule.Refuse(NoConnector)
 	case p.Drop && len(c.Secrets) > 1:
 		c.Secrets = c.Secrets[1:]
 	case p.Drop && findConnector(settings, p.Name) != nil:
-		return refuse(ConnectorInUse)
+		return rule.Refuse(ConnectorInUse)
 	case p.Drop:
 		t.Connectors = slices.DeleteFunc(t.Connectors, func(o *command.ConnectorSecrets) bool { return o == c })
 	case len(c.GetSecrets()) == maxSecrets:
-		return refuse(TwoSecrets)
+		return rule.Refuse(TwoSecrets)
 	case c == nil && len(t.Connectors) == MaxConnectorNames:
-		return refuse(TooManyConnectors)
+		return rule.Refuse(TooManyConnectors)
 	default:
 		if c == nil {
 			c = &command.ConnectorSecrets{Name: p.Name}
@@ -67,7 +68,7 @@ func (a *applier) changeConnectorSecret(p *command.ChangeConnectorSecret) error 
 		}
 		c.Secrets = append(c.Secrets, &command.Secret{Sealed: p.Secret, CreatedNs: a.ProposedAtNs})
 	}
-	a.answer.Id = p.Name
+	a.Answer.Id = p.Name
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
@@ -80,7 +81,7 @@ func findConnector(settings *command.Policy, name string) *command.Connector {
 
 func areValidConnectors(all []*command.Connector) bool {
 	return len(all) <= MaxConnectors && !slices.ContainsFunc(all, func(c *command.Connector) bool {
-		return !isValidName(c.Name) || c.Host == "" || len(c.UrlSum) != sha256.Size
+		return !rule.IsValidName(c.Name) || c.Host == "" || len(c.UrlSum) != sha256.Size
 	})
 }
 
@@ -124,7 +125,7 @@ func (a *applier) logConnectorChanges(kind string, n uint64) error {
 	}
 	by := a.Events[0]
 	for _, c := range diffConnectors(now, next) {
-		a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(uint64(len(a.Events))), Action: string(audit.ConnectorChange),
+		a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(uint64(len(a.Events))), Action: string(audit.ConnectorChange),
 			ObjectType: "connector", ObjectId: c.Name, Result: string(audit.OK), RequestId: by.RequestId, Route: by.Route,
 			Facts: map[string]string{"change": c.how, "host": c.Host, "fields": strings.Join(c.Fields, " ")}})
 	}

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -86,7 +87,7 @@ func loadCustomerImports(r db.Scanner, tenant string) (all []*command.CustomerIm
 func (a *applier) loadCustomerImport(id string) (*command.CustomerImport, error) {
 	m, err := db.LoadOptional[command.CustomerImport](a, table.CustomerImports, table.Key(a.Tenant, id))
 	if m == nil {
-		return nil, cmp.Or(err, refuse(NoCustomerImport))
+		return nil, cmp.Or(err, rule.Refuse(NoCustomerImport))
 	}
 	return m, nil
 }
@@ -98,7 +99,7 @@ func haveSameFiles(m, other *command.CustomerImport) bool {
 
 // changeCustomerImport takes one step in the life of an import.
 func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
-	a.answer.Id, a.Events[0].Reason = p.Of.GetId(), p.Step
+	a.Answer.Id, a.Events[0].Reason = p.Of.GetId(), p.Step
 	if p.Step == StepPropose {
 		return a.proposeCustomerImport(p.Of)
 	}
@@ -108,7 +109,7 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	}
 	awaited := AwaitedProposal(m)
 	if awaited != nil {
-		addFact(a.Events[0], "proposed_by", awaited.By.GetId())
+		rule.AddFact(a.Events[0], "proposed_by", awaited.By.GetId())
 	}
 	switch {
 	case p.Step == StepWithdraw && awaited != nil:
@@ -116,7 +117,7 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	case p.Step == StepApprove && m.State == ImportProposed && haveSameFiles(m, p.Of):
 		err = a.approveCustomerImport(m)
 	case p.Step == StepProposeUndo && m.State == ImportApproved && awaited == nil:
-		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}
+		m.Undo = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
 	case p.Step == StepApproveUndo && m.State == ImportApproved && awaited != nil:
 		m.State, err = ImportUndoing, a.requireFourEyes(ProposedImportUndo, awaited)
 		if m.Fraud > 0 {
@@ -125,7 +126,7 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 	case p.Step == StepContinueUndo && m.State == ImportUndoing:
 		err = a.continueUndo(m)
 	default:
-		return refuse(CustomerImportState)
+		return rule.Refuse(CustomerImportState)
 	}
 	if err != nil {
 		return err
@@ -136,13 +137,13 @@ func (a *applier) changeCustomerImport(p *command.ChangeCustomerImport) error {
 // proposeCustomerImport stores a new import. Only pictures can plant a face, and only fraud accuses anybody, so one without
 // either needs no second person.
 func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
-	if !isValidName(of.GetId()) || len(of.Digest) != sha256.Size || len(of.FileSha256) != sha256.Size || of.Rows == 0 ||
+	if !rule.IsValidName(of.GetId()) || len(of.Digest) != sha256.Size || len(of.FileSha256) != sha256.Size || of.Rows == 0 ||
 		of.Pictures > 0 && of.LegalBasis == "" || t.Test != "" {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	earlier, err := loadCustomerImports(a, a.Tenant)
 	if err != nil {
@@ -150,7 +151,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 	}
 	for _, m := range earlier {
 		if m.Id == of.Id || haveSameFiles(m, of) && m.State != ImportUndone {
-			return refuse(Exists)
+			return rule.Refuse(Exists)
 		}
 	}
 	m := &command.CustomerImport{
@@ -162,7 +163,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 		Fraud:      of.Fraud,
 		LegalBasis: of.LegalBasis,
 		State:      ImportProposed,
-		Proposal:   &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()},
+		Proposal:   &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()},
 	}
 	if m.Pictures == 0 && m.Fraud == 0 {
 		m.State = ImportApproved
@@ -175,7 +176,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
 	m.State, m.ApprovedBy = ImportApproved, a.Actor
 	describeImport(a.Events[0], m)
-	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport || a.isVersionActive(sinceExactImports) {
+	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport || a.IsVersionActive(sinceExactImports) {
 		return err
 	}
 	return a.setFaceIndex(&command.SetFaceIndex{Enabled: true})
@@ -183,14 +184,14 @@ func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
 
 func describeImport(e *command.Event, m *command.CustomerImport) {
 	e.ObjectSha256 = m.Digest
-	addFact(e, "file_sha256", hex.EncodeToString(m.FileSha256))
-	addFact(e, "rows", strconv.FormatUint(m.Rows, 10))
-	addFact(e, "pictures", strconv.FormatUint(m.Pictures, 10))
+	rule.AddFact(e, "file_sha256", hex.EncodeToString(m.FileSha256))
+	rule.AddFact(e, "rows", strconv.FormatUint(m.Rows, 10))
+	rule.AddFact(e, "pictures", strconv.FormatUint(m.Pictures, 10))
 	if m.Fraud > 0 {
-		addFact(e, "fraud", strconv.FormatUint(m.Fraud, 10))
+		rule.AddFact(e, "fraud", strconv.FormatUint(m.Fraud, 10))
 	}
 	if m.LegalBasis != "" {
-		addFact(e, "legal_basis", m.LegalBasis)
+		rule.AddFact(e, "legal_basis", m.LegalBasis)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -28,8 +29,8 @@ func (v *View) Application(tenant, subject string) (*command.Session, error) {
 
 // recordApplication stores the identity of a row in its subject's application, which it creates if there is none.
 func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command.Imported) error {
-	if !isValidName(m.Session) || !isValidName(m.Subject.GetId()) || len(m.Identity) == 0 {
-		return refuse(Malformed)
+	if !rule.IsValidName(m.Session) || !rule.IsValidName(m.Subject.GetId()) || len(m.Identity) == 0 {
+		return rule.Refuse(Malformed)
 	}
 	if err := a.ensureMonitoredSubject(m.Subject); err != nil {
 		return err
@@ -42,7 +43,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if !first.NewRecord || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil {
-			return refuse(Exists)
+			return rule.Refuse(Exists)
 		}
 		first.Application = true
 		s = &command.Session{
@@ -59,7 +60,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 		a.Put(table.SessionsBySubject, table.Key(a.Tenant, s.Subject, s.Id), nil)
 		a.setMonitoringEnd(s, a.ProposedAtNs)
 		a.Events = append(a.Events, &command.Event{
-			Id:         a.deriveEventID(0),
+			Id:         a.DeriveEventID(0),
 			Action:     string(audit.MonitoringStart),
 			ObjectType: "session",
 			ObjectId:   s.Id,
@@ -72,7 +73,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 	case err != nil:
 		return err
 	case s.Id != m.Session:
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	}
 	return cmp.Or(a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}), a.saveSession(s))
 }
@@ -130,10 +131,10 @@ func (a *applier) ruleOnApplication(s *command.Session, p *command.ImportCustome
 	isNew := state != importedFinding(entries[:len(entries)-1])
 	return a.rule(s, func(r *Ruling) {
 		if isNew || Stands(r.Finding) {
-			r.Suspect(&command.Finding{Face: ShowsPresenter(s, nil), Compliance: true, Sealed: p.Finding}, a.monotonicTime())
+			r.Suspect(&command.Finding{Face: ShowsPresenter(s, nil), Compliance: true, Sealed: p.Finding}, a.MonotonicTime())
 		}
 		if isNew && state == FindingConfirmed && r.Finding.State != state {
-			r.Finding.State, r.Finding.SinceNs = state, a.monotonicTime()
+			r.Finding.State, r.Finding.SinceNs = state, a.MonotonicTime()
 		}
 	})
 }
@@ -172,7 +173,7 @@ func (a *applier) reopenImportedFinding(s *command.Session) error {
 	}
 	return a.rule(s, func(r *Ruling) {
 		if f := r.Finding; WasConfirmedInError(f) && len(f.Dismissals[0].Note) == 0 { // staff always give a reason
-			r.Suspect(proto.CloneOf(f), a.monotonicTime())
+			r.Suspect(proto.CloneOf(f), a.MonotonicTime())
 		}
 	})
 }

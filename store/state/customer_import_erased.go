@@ -19,7 +19,7 @@ func (a *applier) rememberErasedReference(u *command.Subject) error {
 		return nil
 	}
 	t, err := db.LoadOptional[command.Tenant](a, table.Tenants, table.Key(u.Tenant))
-	if now := a.monotonicTime(); now < t.GetImportingUntilNs() {
+	if now := a.MonotonicTime(); now < t.GetImportingUntilNs() {
 		a.Put(table.ErasedReferences, erasedReferenceKey(u.Tenant, now/nsPerDay, u.Reference), nil)
 	}
 	return err
@@ -43,7 +43,7 @@ func wasErased(r db.Reader, tenant string, reference []byte, ns int64) bool {
 func (a *applier) pruneErasedReferences() error {
 	var old [][]byte
 	a.Scan(table.Tenants, nil, nil, func(tenant, _ []byte) bool {
-		needed := erasedReferenceKey(string(tenant), a.monotonicTime()/nsPerDay-ImportDays, nil)
+		needed := erasedReferenceKey(string(tenant), a.MonotonicTime()/nsPerDay-ImportDays, nil)
 		a.Scan(table.ErasedReferences, table.TenantPrefix(string(tenant)), nil, func(k, _ []byte) bool {
 			if bytes.Compare(k, needed) >= 0 || len(old) == maxDeletedRows {
 				return false

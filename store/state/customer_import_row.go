@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -97,12 +98,12 @@ func (a *applier) importCustomer(p *command.ImportCustomer) error {
 	m := p.Monitor.Customers[0]
 	first := &command.Imported{NewSubject: a.Get(table.Subjects, table.Key(a.Tenant, m.Subject.GetId())) == nil,
 		NewRecord: a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) == nil}
-	if first.NewSubject && wasErased(a, a.Tenant, m.Subject.GetReference(), a.monotonicTime()) {
-		return refuse(SearchAgain)
+	if first.NewSubject && wasErased(a, a.Tenant, m.Subject.GetReference(), a.MonotonicTime()) {
+		return rule.Refuse(SearchAgain)
 	}
 	if !first.NewSubject && len(p.Evidence) > 0 {
 		if bar, err := a.findBarOfRow(p); err != nil || bar != 0 {
-			return cmp.Or(err, refuse(SearchAgain))
+			return cmp.Or(err, rule.Refuse(SearchAgain))
 		}
 	}
 	if err := a.recordRow(p, first); err != nil {
@@ -170,10 +171,10 @@ func (a *applier) checkImportedCustomer(p *command.ImportCustomer) error {
 	switch {
 	case err != nil:
 		return err
-	case !AcceptsRows(of, a.monotonicTime()), p.Entry.Pictures && of.ApprovedBy == nil, p.Entry.Status == ImportedFraud && of.Fraud == 0:
-		return refuse(CustomerImportState)
+	case !AcceptsRows(of, a.MonotonicTime()), p.Entry.Pictures && of.ApprovedBy == nil, p.Entry.Status == ImportedFraud && of.Fraud == 0:
+		return rule.Refuse(CustomerImportState)
 	case !isValidRow(p):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case p.Template != nil:
 		err = a.checkEnrollable(&command.Complete{Session: p.Monitor.Customers[0].Session, Template: p.Template, Searched: p.Searched,
 			SearchedApplicants: p.SearchedApplicants})
@@ -184,9 +185,9 @@ func (a *applier) checkImportedCustomer(p *command.ImportCustomer) error {
 func (a *applier) addImportEntry(s *command.Session, p *command.ImportCustomer) error {
 	switch {
 	case s.AlertsOf != "" || len(s.Imported.Entries) >= MaxImportEntries:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case ImportEntry(s, p.Entry.Import) != nil, p.Entry.Pictures && len(p.Evidence) == 0 && !HasImportedPictures(s):
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	case len(p.Evidence) > 0:
 		if err := a.replaceImportedPictures(s, p); err != nil {
 			return err
@@ -202,8 +203,8 @@ func (a *applier) replaceImportedPictures(s *command.Session, p *command.ImportC
 		return err
 	}
 	for _, e := range p.Evidence {
-		if !isValidName(e.Id) || !isValidName(e.Blob) || !slices.Contains(ImportSlots(), e.Slot) || EvidenceIn(s, e.Slot) != nil {
-			return refuse(Malformed)
+		if !rule.IsValidName(e.Id) || !rule.IsValidName(e.Blob) || !slices.Contains(ImportSlots(), e.Slot) || EvidenceIn(s, e.Slot) != nil {
+			return rule.Refuse(Malformed)
 		}
 		kept := &command.Evidence{Id: e.Id, Slot: e.Slot, Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size, Tries: 1,
 			AddedNs: a.ProposedAtNs, Request: e.Request}

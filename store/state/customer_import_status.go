@@ -57,7 +57,7 @@ func (a *applier) beginRetention(s *command.Session, e *command.ImportEntry, isN
 		return nil
 	}
 
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}

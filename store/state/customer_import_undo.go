@@ -75,7 +75,7 @@ func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) e
 	if err != nil {
 		return err
 	}
-	e := &command.Event{Id: a.deriveEventID(0), Action: string(audit.MonitoringImportRow), ObjectType: "session", ObjectId: s.Id, Subject: u.Id,
+	e := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.MonitoringImportRow), ObjectType: "session", ObjectId: s.Id, Subject: u.Id,
 		Result: string(audit.OK), Reason: "import_undone", Facts: map[string]string{"import": m.Id}}
 	a.Events = append(a.Events, e)
 	if untouched {
@@ -84,7 +84,7 @@ func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) e
 		return cmp.Or(a.withdrawFromSuspicions(s), a.erasePerson(u, e))
 	}
 	m.Kept++
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	for _, s := range rows {
 		err = cmp.Or(err, a.withdrawImportEntry(s, m.Id))
 	}

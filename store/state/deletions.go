@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -21,30 +22,30 @@ const maxDeletions = 200
 // stepDeletion proposes, approves or withdraws the detachment of a session or the deletion of a user. If it accepts an
 // approval, the caller carries the deletion out.
 func (a *applier) stepDeletion(object, step string) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
-	a.answer.Id, a.Events[0].Reason = object, step
+	a.Answer.Id, a.Events[0].Reason = object, step
 	d := findDeletion(t, object)
 	switch {
 	case step == StepPropose && d != nil:
-		return refuse(AlreadyProposed)
+		return rule.Refuse(AlreadyProposed)
 	case step == StepPropose && len(t.Deletions) >= maxDeletions:
-		return refuse(TooManyProposals)
+		return rule.Refuse(TooManyProposals)
 	case step == StepPropose:
-		t.Deletions = append(t.Deletions, &command.Deletion{Object: object, Proposal: &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}})
+		t.Deletions = append(t.Deletions, &command.Deletion{Object: object, Proposal: &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}})
 		return a.Store(table.Tenants, table.Key(a.Tenant), t)
 	case d == nil:
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	case step == StepApprove:
 		if err := a.requireFourEyes(deletionKind(object), d.Proposal); err != nil {
 			return err
 		}
 	case step != StepWithdraw:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	addFact(a.Events[0], "proposed_by", d.Proposal.GetBy().GetId())
+	rule.AddFact(a.Events[0], "proposed_by", d.Proposal.GetBy().GetId())
 	return a.dropDeletion(object)
 }
 
@@ -56,7 +57,7 @@ func findDeletion(t *command.Tenant, object string) *command.Deletion {
 }
 
 func (a *applier) dropDeletion(object string) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
@@ -83,9 +84,9 @@ func (a *applier) deleteUser(p *command.DeleteUser) error {
 	case err != nil:
 		return err
 	case u == nil || u.DeletedNs != 0:
-		return refuse(NoUser)
+		return rule.Refuse(NoUser)
 	case u.DisabledNs == 0 || u.Revision != p.Revision:
-		return refuse(UserChanged)
+		return rule.Refuse(UserChanged)
 	}
 	if err := a.stepDeletion(u.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 )
 
 // The errors of the file, which callers cannot import.
@@ -23,13 +24,20 @@ var (
 var errNoEntryIndex = errors.New("the row's key has no entry index")
 
 // Refusal is the code for a command that the business rules forbid. A refusal is an audited response, not a
-// failure.
-type Refusal string
+// failure. The rooms below this package declare those that only they give.
+type Refusal = rule.Refusal
+
+// These refusals are also given by the rooms.
+const (
+	Exists             = rule.Exists
+	Malformed          = rule.Malformed // the proposer omitted a required field
+	NoTenant           = rule.NoTenant
+	TwoSecrets         = rule.TwoSecrets // the older secret must be dropped first
+	LeafRefused        = rule.LeafRefused
+	VersionUnsupported = rule.VersionUnsupported
+)
 
 const (
-	Exists              Refusal = "exists"
-	Malformed           Refusal = "malformed" // the proposer omitted a required field
-	NoTenant            Refusal = "no_tenant"
 	TenantKeyChanged    Refusal = "tenant_key_changed" // the tenant's key was replaced in the meantime
 	HSMKeyInUse         Refusal = "hsm_key_in_use"     // another tenant has this key in the HSM
 	NoClient            Refusal = "no_client"
@@ -67,8 +75,7 @@ const (
 	TooManyConnectors   Refusal = "too_many_connectors"
 	NoWebhook           Refusal = "no_webhook"
 	TooManyWebhooks     Refusal = "too_many_webhooks"
-	TwoSecrets          Refusal = "two_secrets" // the older secret must be dropped first
-	NoNotice            Refusal = "no_notice"   // no such abandoned webhook event
+	NoNotice            Refusal = "no_notice" // no such abandoned webhook event
 	NoCase              Refusal = "no_case"
 	NoCaseFree          Refusal = "no_case_free" // no case that the actor may claim
 	CaseClosed          Refusal = "case_closed"  // the case's state does not allow the command
@@ -148,13 +155,4 @@ const (
 	BlocklistNeedsPack  Refusal = "blocklist_needs_pack" // a blocklist entry has only a template of the pack to retire
 	FacesNeedPack       Refusal = "faces_need_pack"      // customers' faces have only a template of the pack to retire, and their number was not confirmed
 	Faulted             Refusal = "fault"                // the command's rules failed on every node: see apply_fault.go
-	LeafRefused         Refusal = "event_not_loggable"
-	VersionUnsupported  Refusal = "version_unsupported"
 )
-
-// refusalError is the error that carries a Refusal through Apply.
-type refusalError struct{ code Refusal }
-
-func (r refusalError) Error() string { return "refused: " + string(r.code) }
-
-func refuse(code Refusal) error { return refusalError{code} }

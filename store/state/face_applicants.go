@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -71,7 +72,7 @@ func (a *applier) isApplicantNumberUsed(tenant string, n int) bool {
 }
 
 func faceDeadlineKey(tenant string, t *command.Template) []byte {
-	return deadlineKey(t.UntilNs, deadlineFace, &command.Session{Tenant: tenant, Id: t.Session})
+	return rule.DeadlineKey(t.UntilNs, deadlineFace, &command.Session{Tenant: tenant, Id: t.Session})
 }
 
 // hasCustomerFace reports whether a session's face belongs among the customers rather than the applicants.
@@ -102,7 +103,7 @@ func (a *applier) expireApplicantFace(s *command.Session, e *command.Event) erro
 // migrateFaces moves the unapproved faces that earlier releases enrolled to the applicants list, a bounded
 // number per entry.
 func (a *applier) migrateFaces() error {
-	if !a.isVersionActive(sinceApplicants) {
+	if !a.IsVersionActive(sinceApplicants) {
 		return nil
 	}
 	n := 0

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -25,16 +26,16 @@ func BlockedEvidence(b *command.Blocked) []*command.Evidence {
 // blockFace enrols a face in the blocklist, under a subject of its own. There is no duplicate search first,
 // because a blocked face may be on file any number of times.
 func (a *applier) blockFace(p *command.Block) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	b, u := p.Blocked, p.Subject
-	if !isValidName(b.GetId()) || b.Tenant != a.Tenant || !isValidName(b.Subject) || !isValidTemplate(p.Template, b.Id) {
-		return refuse(Malformed)
+	if !rule.IsValidName(b.GetId()) || b.Tenant != a.Tenant || !rule.IsValidName(b.Subject) || !isValidTemplate(p.Template, b.Id) {
+		return rule.Refuse(Malformed)
 	}
 	if u.GetId() != b.Subject || u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkTemplateModels(p.Template); err != nil {
 		return err
@@ -42,7 +43,7 @@ func (a *applier) blockFace(p *command.Block) error {
 	k := table.Key(a.Tenant, b.Id)
 	// A session with the same id would use the same template row.
 	if a.Get(table.Blocked, k) != nil || a.Get(table.Sessions, k) != nil || a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	if b.Session != "" {
 		if err := a.checkSourceSession(b.Session); err != nil {
@@ -50,7 +51,7 @@ func (a *applier) blockFace(p *command.Block) error {
 		}
 	}
 	if !a.hasCurrentKeyEpoch(u) {
-		return refuse(KeyEnded)
+		return rule.Refuse(KeyEnded)
 	}
 	if err := a.keepBlockedPicture(t, b); err != nil {
 		return err
@@ -64,7 +65,7 @@ func (a *applier) blockFace(p *command.Block) error {
 	}
 	a.scheduleLoadTestExpiry(t, b.Id)
 	a.requestFollowUp(a.Tenant, u.Id)
-	a.answer.Id = b.Id
+	a.Answer.Id = b.Id
 	return a.enrolFace(a.Tenant, FaceListBlocklist, u.Id, p.Template)
 }
 
@@ -73,13 +74,13 @@ func (a *applier) keepBlockedPicture(t *command.Tenant, b *command.Blocked) erro
 	switch e := b.Picture; {
 	case e == nil:
 		return nil
-	case !isValidName(e.Id) || !isValidName(e.Blob) || e.Slot != SlotSelfie || e.Stored < 0 || t.Test != "": // a test tenant holds no real files
-		return refuse(Malformed)
+	case !rule.IsValidName(e.Id) || !rule.IsValidName(e.Blob) || e.Slot != SlotSelfie || e.Stored < 0 || t.Test != "": // a test tenant holds no real files
+		return rule.Refuse(Malformed)
 	case a.Get(table.Blobs, table.Key(e.Blob)) != nil: // a shared blob would be deleted with its first owner
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	a.Put(table.Blobs, table.Key(b.Picture.Blob), table.Key(b.Tenant, b.Id))
-	a.answer.Named = append(a.answer.Named, b.Picture.Blob)
+	a.Answer.Named = append(a.Answer.Named, b.Picture.Blob)
 	return a.addUsage(b.Tenant, b.Picture.Stored)
 }
 
@@ -88,11 +89,11 @@ func (a *applier) checkSourceSession(session string) error {
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
 	switch {
 	case errors.Is(err, ErrNotFound):
-		return refuse(NoSession)
+		return rule.Refuse(NoSession)
 	case err != nil:
 		return err
 	case s.State == Erased:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
 	return nil
 }
@@ -102,12 +103,12 @@ func (a *applier) unblockFace(p *command.Unblock) error {
 	k := table.Key(a.Tenant, p.Blocked)
 	b, err := db.Load[command.Blocked](a, table.Blocked, k)
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoBlocked)
+		return rule.Refuse(NoBlocked)
 	}
 	if err != nil {
 		return err
 	}
-	a.answer.Id = b.Id
+	a.Answer.Id = b.Id
 	a.Del(table.Blocked, k)
 	if e := b.Picture; e != nil {
 		if err := errors.Join(a.releaseBlob(e.Blob), a.addUsage(a.Tenant, -e.Stored)); err != nil {

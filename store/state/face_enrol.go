@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -22,7 +23,7 @@ const (
 // now. Otherwise two concurrent sessions with the same new face would not find each other.
 func (a *applier) checkEnrollable(p *command.Complete) error {
 	if !isValidTemplate(p.Template, p.Session) || p.KeepNs < 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkTemplateModels(p.Template); err != nil {
 		return err
@@ -36,7 +37,7 @@ func (a *applier) checkEnrollable(p *command.Complete) error {
 			return err
 		}
 		if n > list.searched {
-			return refuse(SearchAgain)
+			return rule.Refuse(SearchAgain)
 		}
 	}
 	return nil
@@ -104,7 +105,7 @@ func (a *applier) unenrolFace(tenant, id string) error {
 		return nil
 	}
 	e.Subject = ""
-	if a.isVersionActive(sinceRemovalPruning) {
+	if a.IsVersionActive(sinceRemovalPruning) {
 		e.RemovedNs = a.ProposedAtNs
 	}
 	return a.Store(table.Removals, table.Key(tenant, table.Uint64Key(a.serial(tenant))+table.Uint64Key(t.Enrolled)), e)
@@ -120,14 +121,14 @@ const removalRetention = 7 * 24 * time.Hour
 // pruneRemovals deletes expired removal records, a bounded number per entry. It never deletes only some of
 // the records that one entry wrote.
 func (a *applier) pruneRemovals() (err error) {
-	if !a.isVersionActive(sinceRemovalPruning) {
+	if !a.IsVersionActive(sinceRemovalPruning) {
 		return nil
 	}
 	var all []string
 	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	left := maxDeletedRows
 	for _, tenant := range all {
-		if isTenantDeleted(a, tenant) {
+		if rule.IsTenantDeleted(a, tenant) {
 			continue
 		}
 		var old [][]byte

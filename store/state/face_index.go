@@ -12,7 +12,7 @@ func (v *View) SupportsFaceIndex() bool {
 
 // setFaceIndex records only the tenant's choice. Each node builds an index of its own, in memory.
 func (a *applier) setFaceIndex(p *command.SetFaceIndex) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}

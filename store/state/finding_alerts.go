@@ -162,7 +162,7 @@ func (a *applier) isOpenIn(s *command.Session, list, entry string) (bool, error)
 
 // isAboutStranger reports whether a case and all alerts under its reference concern somebody else than the customer.
 func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return false, nil
 	}
 	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
@@ -178,7 +178,7 @@ func (a *applier) mayBeAboutStranger(c *command.Case) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if a.isVersionActive(sinceComparedFollowers) {
+	if a.IsVersionActive(sinceComparedFollowers) {
 		if is, err := hasVictim(a, s); is || a.isContested(s) || err != nil {
 			return err == nil, err
 		}

@@ -153,7 +153,7 @@ func (v *View) Finding(s *command.Session) (*command.Finding, error) {
 
 // rule changes a session's past and finding. The caller saves the session.
 func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return nil
 	}
 	had, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
@@ -186,7 +186,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 
 // doubt opens a finding because staff question a session.
 func (a *applier) doubt(c *command.Case, face bool) error {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return nil
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
@@ -194,13 +194,13 @@ func (a *applier) doubt(c *command.Case, face bool) error {
 		return db.CorruptRowError(table.Sessions, table.Key(c.Tenant, c.Session), err)
 	}
 	return a.rule(s, func(r *Ruling) {
-		r.Suspect(&command.Finding{Face: face, Compliance: c.Desk == QueueCompliance}, a.monotonicTime())
+		r.Suspect(&command.Finding{Face: face, Compliance: c.Desk == QueueCompliance}, a.MonotonicTime())
 	})
 }
 
 // ruleOnCompletion stores what the rules' decision says about the person.
 func (a *applier) ruleOnCompletion(s *command.Session, p *command.Complete) error {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return nil
 	}
 	if p.Marks == nil { // its proposer had yet to see the finalisation
@@ -216,14 +216,14 @@ func (a *applier) ruleOnCompletion(s *command.Session, p *command.Complete) erro
 			r.Approve(0, nil)
 		} else if p.Suspicion != nil {
 			p.Suspicion.Compliance = p.Triage.GetDesk() == QueueCompliance
-			r.Suspect(p.Suspicion, a.monotonicTime())
+			r.Suspect(p.Suspicion, a.MonotonicTime())
 		}
 	})
 }
 
 // ruleOnCase stores what the outcome of a case says about the person.
 func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string) error {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return nil
 	}
 	alerts, err := loadAlerts(a, s.Tenant, s.Subject)
@@ -258,7 +258,7 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 // weigh adds to an approval what the person's standing demands. It voids earlier votes if an approver has not seen all
 // that this one has, or has accepted another change to the record.
 func (a *applier) weigh(c *command.Case, p *command.DecideCase) error {
-	if !a.isVersionActive(sinceFindings) || p.Outcome != Approved {
+	if !a.IsVersionActive(sinceFindings) || p.Outcome != Approved {
 		return nil
 	}
 	if err := a.checkBases(p.Bases...); err != nil {
@@ -285,7 +285,7 @@ func LookAlikeKey(subject string) string { return "look-alike/" + subject }
 
 // needsFace reports whether a session's face must outlast the period for applicants, because later sessions are compared with it.
 func (a *applier) needsFace(s *command.Session) (bool, error) {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return false, nil
 	}
 	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))

@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -49,21 +50,21 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 	if err != nil {
 		return err
 	}
-	defer func() { a.answer.Id = s.Id }()
+	defer func() { a.Answer.Id = s.Id }()
 
 	if p.Withdraw {
 		f.Dismissals = nil
 		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.Store(table.Findings, findingKey(s), f))
 	}
 	if len(p.Note) == 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.requireOtherThanSender(s); err != nil {
 		return err
 	}
 
 	a.Events[0].Reason = StepApprove
-	addFact(a.Events[0], "finding", f.State)
+	rule.AddFact(a.Events[0], "finding", f.State)
 	step := &command.Step{By: a.Actor, AtNs: a.ProposedAtNs, Note: p.Note}
 	if f.State == FindingConfirmed {
 		isProposed, err := a.isDismissalProposed(s, f)
@@ -95,12 +96,12 @@ func (a *applier) endAsError(s *command.Session, f *command.Finding) error {
 func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Session, *command.Finding, error) {
 	s, err := a.loadLiveSession(p.Session)
 	if s == nil {
-		return nil, nil, cmp.Or(err, refuse(NoFinding))
+		return nil, nil, cmp.Or(err, rule.Refuse(NoFinding))
 	}
 	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
 	original, err2 := loadOriginal(a, s)
 	if err := cmp.Or(err1, err2); err != nil || !Stands(f) || original != nil {
-		return nil, nil, cmp.Or(err, refuse(NoFinding))
+		return nil, nil, cmp.Or(err, rule.Refuse(NoFinding))
 	}
 	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	if err != nil {
@@ -110,9 +111,9 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 	needsCompliance := f.Compliance || f.State == FindingConfirmed || c.GetDesk() == QueueCompliance
 	switch {
 	case needsCompliance && !p.Compliance:
-		return nil, nil, refuse(NeedsCompliance)
+		return nil, nil, rule.Refuse(NeedsCompliance)
 	case IsPassedOn(f) && hasUndecidedCase(s): // or one person would lower the risk that a confirmed finding has raised
-		return nil, nil, refuse(HeldByOtherFinding)
+		return nil, nil, rule.Refuse(HeldByOtherFinding)
 	}
 	return s, f, nil
 }
@@ -122,20 +123,20 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 func (a *applier) requireOtherThanSender(s *command.Session) error {
 	sent, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(s.Tenant, cmp.Or(s.AlertsOf, s.Id)))
 	if sent != nil && !IsApplication(sent) && sent.CreatedBy == a.Actor.GetId() {
-		return refuse(OwnSession)
+		return rule.Refuse(OwnSession)
 	}
 	return err
 }
 
 // isDismissalProposed reports whether the dismissal of a confirmed finding awaits its second person.
 func (a *applier) isDismissalProposed(s *command.Session, f *command.Finding) (bool, error) {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	proposal := findDeletion(t, dismissalPrefix+s.Id).GetProposal()
 	if proposal == nil || !hasFirstDismissal(f) {
 		return false, err
 	}
 
-	lapse, err := lapseOf(a, ProposedDismissal, s.Tenant, proposal, a.monotonicTime())
+	lapse, err := lapseOf(a, ProposedDismissal, s.Tenant, proposal, a.MonotonicTime())
 	return lapse == "", err
 }
 
@@ -156,7 +157,7 @@ func (a *applier) proposeDismissal(s *command.Session, f *command.Finding, step 
 // confirmed finding. The approval returns only if nothing else has come up in the case.
 func (a *applier) release(p *command.FollowUp) error {
 	if p.Basis == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkBases(p.Basis); err != nil {
 		return err
@@ -225,7 +226,7 @@ func (a *applier) restoreApproval(s *command.Session, c *command.Case) error {
 	a.revealVotes(c)
 	a.addStep(c, &command.Step{Action: StepRevote, Reason: StepReasonDismissed})
 	a.Events = append(a.Events, &command.Event{
-		Id:         a.deriveEventID(0),
+		Id:         a.DeriveEventID(0),
 		Action:     string(audit.ReviewClose),
 		ObjectType: "case",
 		ObjectId:   CaseID(s.Id),

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -18,11 +19,11 @@ const MaxFilings = maxPerTick
 
 // fileSessions is the rule of FILE_SESSIONS.
 func (a *applier) fileSessions(p *command.FileSessions) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	if len(p.Filings) > MaxFilings || len(p.After) > maxName {
-		return refuse(Malformed)
+	if len(p.Filings) > MaxFilings || len(p.After) > rule.MaxName {
+		return rule.Refuse(Malformed)
 	}
 	for _, f := range p.Filings {
 		if err := a.fileSession(f); err != nil {
@@ -44,9 +45,9 @@ func (a *applier) fileSession(f *command.Filing) error {
 	case s == nil || s.Marks != nil:
 		return err
 	case f.Marks == nil || f.Past == nil || s.Outcome == "":
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case s.Revision != f.Revision:
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	}
 	err = a.rule(s, func(r *Ruling) {
 		f.Past.Rejected = r.Past.Rejected

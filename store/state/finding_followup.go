@@ -6,6 +6,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -57,7 +58,7 @@ func (a *applier) followUpOnImport(s *command.Session) {
 
 // followUp is the rule of FOLLOW_UP. Several nodes may propose the same step, so each has its effect only once.
 func (a *applier) followUp(p *command.FollowUp) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	if k := table.Key(a.Tenant, p.Finished); p.Finished != "" && revisionIn(a.Get(table.FollowUps, k)) == p.Revision {
@@ -88,7 +89,7 @@ func (a *applier) followUp(p *command.FollowUp) error {
 	}
 	t := p.Triage
 	if len(p.Sessions) > MaxHeld || !isSharedReason(p.Reason) || t.GetPriority() == 0 || t.Priority > lowestPriority || t.WithinNs <= 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	return a.holdSessions(p)
 }
@@ -96,7 +97,7 @@ func (a *applier) followUp(p *command.FollowUp) error {
 // enrolForFinding stores the face of a session that has none, unless the period for templates has ended.
 func (a *applier) enrolForFinding(t *command.Template) error {
 	if !isValidTemplate(t, t.Session) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkTemplateModels(t); err != nil {
 		return err
@@ -115,7 +116,7 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 			return err
 		}
 	}
-	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.TemplateEnrol), ObjectType: "session", ObjectId: s.Id,
+	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateEnrol), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), Models: []string{t.Model}, Facts: map[string]string{"list": FaceListApplicants}})
 	return a.enrolApplicant(s.Tenant, s.Subject, t, a.ProposedAtNs+int64(ApplicantRetention), 0)
 }

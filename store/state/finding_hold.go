@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -31,7 +32,7 @@ func isSharedReason(code string) bool { return IsHitReason(code) || code == Reas
 // holdSessions takes some sessions of one person to compliance. The approved ones get one case between them: the first
 // undecided one, if there is one.
 func (a *applier) holdSessions(p *command.FollowUp) error {
-	defer func(id string) { a.answer.Id = id }(a.answer.Id)
+	defer func(id string) { a.Answer.Id = id }(a.Answer.Id)
 	p.Triage.Desk = QueueCompliance
 	var approved []*command.Session
 	var person []string
@@ -44,7 +45,7 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 		switch {
 		case s == nil:
 		case !slices.Contains(person, s.Subject): // a link was undone meanwhile
-			err = refuse(SearchAgain)
+			err = rule.Refuse(SearchAgain)
 		case IsCleared(s) && !IsReauthentication(s):
 			approved = append(approved, s)
 		case hasUndecidedCase(s):
@@ -76,7 +77,7 @@ func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*comma
 		a.addStep(c, &command.Step{Action: StepRevote})
 	}
 	c.SameFaceAs = cmp.Or(p.SameFaceAs, c.SameFaceAs)
-	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(s.Id),
+	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(s.Id),
 		Subject: s.Subject, Result: string(audit.OK), Reason: StepReasonFinding, Facts: map[string]string{"session": s.Id}})
 	return c, errors.Join(a.saveCase(c), a.addReason(s.Id, p.Reason, p.Triage))
 }
@@ -124,7 +125,7 @@ func (a *applier) clearedSessions(subject string, keep func(*command.Session) bo
 // holdForMatch takes the other approved sessions of c's person into c, because the person has become a true match that is
 // not accepted. The caller saves c.
 func (a *applier) holdForMatch(c *command.Case, category string) error {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return a.holdApprovedSessions(c, category)
 	}
 	a.requestFollowUp(c.Tenant, c.Subject)
@@ -149,7 +150,7 @@ const ReasonContested = "subject.contested"
 
 // isContested reports whether s, which may be nil, has that reason, and has not been accepted since.
 func (a *applier) isContested(s *command.Session) bool {
-	return a.isVersionActive(sinceComparedFollowers) && slices.Contains(s.GetReasons(), ReasonContested) && !IsOnFile(s)
+	return a.IsVersionActive(sinceComparedFollowers) && slices.Contains(s.GetReasons(), ReasonContested) && !IsOnFile(s)
 }
 
 // revokeApproval returns an approved session to review because of a finding. Its case is not stored yet.
@@ -158,7 +159,7 @@ func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason s
 	if err != nil {
 		return nil, err
 	}
-	now := a.monotonicTime()
+	now := a.MonotonicTime()
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: proto.CloneOf(t), Desk: QueueCompliance, Reasons: []string{reason},
 		Steps: had.GetSteps(), Earlier: had.GetEarlier(), Comments: had.GetComments(), OpenedNs: now, DueNs: now + t.WithinNs}
 	c.Triage.Desk = QueueCompliance
@@ -170,7 +171,7 @@ func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason s
 		why = RollbackReason
 	}
 	a.addStep(c, &command.Step{Action: StepReopen, Reason: why})
-	a.Events = append(a.Events, caseOpenedEvent(c, a.deriveEventID(0), why))
+	a.Events = append(a.Events, caseOpenedEvent(c, a.DeriveEventID(0), why))
 	if err := a.demoteToApplicant(s); err != nil {
 		return nil, err
 	}
@@ -178,7 +179,7 @@ func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason s
 		s.Reasons = append(s.Reasons, reason)
 	}
 	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return c, a.saveAndNotify(s)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -38,10 +39,10 @@ func loadOriginal(r db.Reader, s *command.Session) (*command.Session, error) {
 // keepImpostor gives the impostor in a session a record, unless they have one.
 func (a *applier) keepImpostor(p *command.Impostor, basis *command.Basis) error {
 	if basis == nil || p.Record == nil || !isValidTemplate(p.Template, p.Record.Session) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	if e := p.Selfie; e != nil && (!isValidName(e.Id) || !isValidName(e.Blob) || e.Slot != SlotSelfie) {
-		return refuse(Malformed)
+	if e := p.Selfie; e != nil && (!rule.IsValidName(e.Id) || !rule.IsValidName(e.Blob) || e.Slot != SlotSelfie) {
+		return rule.Refuse(Malformed)
 	}
 	s, err := a.loadLiveSession(p.Session)
 	if s == nil {
@@ -172,7 +173,7 @@ func (a *applier) loadFindingsOfPerson(tenant, subject string) (all []*command.F
 
 // rescheduleImpostors lets the retention of the impostors of a victim go on, after a hold on the victim has ended.
 func (a *applier) rescheduleImpostors(victim *command.Subject) error {
-	if !a.isVersionActive(sinceRecords) {
+	if !a.IsVersionActive(sinceRecords) {
 		return nil
 	}
 

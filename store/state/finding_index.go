@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -53,7 +54,7 @@ func (a *applier) mark(s *command.Session, m *command.Marks) error {
 	}
 	for _, d := range documents {
 		if len(d) != sha256.Size {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if !HasDocument(s, d) {
 			s.Marks.Documents = append(s.Marks.Documents, d)
@@ -105,7 +106,7 @@ func (a *applier) delIfStored(t table.Table, k []byte) {
 
 // storeJudgement stores a new judgement, and indexes it if it is a true match.
 func (a *applier) storeJudgement(j Judged) error {
-	if a.revise(a.Tenant, j.Subject); j.Same && a.isVersionActive(sinceFindings) {
+	if a.revise(a.Tenant, j.Subject); j.Same && a.IsVersionActive(sinceFindings) {
 		a.Put(table.Sharers, sharerKey(a.Tenant, entryIndex(j.List, j.Entry), j.Subject), nil)
 		a.requestFollowUp(a.Tenant, j.Subject)
 	}

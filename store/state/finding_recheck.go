@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -69,7 +70,7 @@ func (a *applier) requestRecheck(s *command.Session) error {
 // settleRecheck stores what a follow-up has found. The session keeps its outcome and its case, as after a dismissal.
 func (a *applier) settleRecheck(p *command.FollowUp) error {
 	if p.Basis == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkBases(p.Basis); err != nil {
 		return err
@@ -88,7 +89,7 @@ func (a *applier) settleRecheck(p *command.FollowUp) error {
 		return a.Store(table.Findings, findingKey(s), f)
 	}
 	a.Events = append(a.Events, &command.Event{
-		Id:         a.deriveEventID(0),
+		Id:         a.DeriveEventID(0),
 		Action:     string(audit.ReviewDismiss),
 		ObjectType: "session",
 		ObjectId:   s.Id,

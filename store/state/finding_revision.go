@@ -8,13 +8,14 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 // revise counts a change to something that a subject's standing is computed from. It returns the new revision, or 0 if
 // the subject has none.
 func (a *applier) revise(tenant, subject string) uint64 {
-	if !a.isVersionActive(sinceFindings) {
+	if !a.IsVersionActive(sinceFindings) {
 		return 0
 	}
 	k := table.Key(tenant, subject)
@@ -59,7 +60,7 @@ func sumRevisions(r db.Scanner, tenant string, b *command.Basis) []byte {
 func (a *applier) checkBases(all ...*command.Basis) error {
 	for _, b := range all {
 		if b != nil && !bytes.Equal(b.Sum, sumRevisions(a, a.Tenant, b)) {
-			return refuse(SearchAgain)
+			return rule.Refuse(SearchAgain)
 		}
 	}
 	return nil

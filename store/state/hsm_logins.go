@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -62,7 +63,7 @@ func dropPending(t *command.TokenLogins, node string) (found bool) {
 func (a *applier) reserveLogin(p *command.ReserveLogin) error {
 	return a.changeLogins(p.Token, p.Node, func(t *command.TokenLogins) error {
 		if !AdmitLogin(t, p) {
-			return refuse(LoginsBlocked)
+			return rule.Refuse(LoginsBlocked)
 		}
 		t.Pending, t.LastNs = append(t.Pending, p.Node), a.ProposedAtNs
 		return nil
@@ -74,7 +75,7 @@ func (a *applier) settleLogin(p *command.SettleLogin) error {
 		dropPending(t, p.Node)
 		switch {
 		case p.Accepted && p.Rejected:
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		case p.Accepted: // the token has reset its own count
 			t.Rejected, t.Pending, t.LastNs = 0, nil, 0
 		case p.Rejected:
@@ -103,8 +104,8 @@ func (a *applier) resetLogins(*command.ResetLogins) error {
 }
 
 func (a *applier) changeLogins(token, node string, change func(*command.TokenLogins) error) error {
-	if !isValidName(token) || !isValidName(node) {
-		return refuse(Malformed)
+	if !rule.IsValidName(token) || !rule.IsValidName(node) {
+		return rule.Refuse(Malformed)
 	}
 	all, err := db.LoadOptional[command.HSMLogins](a, table.Meta, table.MetaHSMLogins)
 	if err != nil {
@@ -116,7 +117,7 @@ func (a *applier) changeLogins(token, node string, change func(*command.TokenLog
 	}
 	others := slices.DeleteFunc(slices.Clone(all.GetTokens()), func(o *command.TokenLogins) bool { return o.Token == token })
 	if len(others) >= maxTokens {
-		return refuse(LoginsBlocked)
+		return rule.Refuse(LoginsBlocked)
 	}
 	return a.storeLogins(append(others, t))
 }
@@ -133,12 +134,12 @@ func (a *applier) storeLogins(tokens []*command.TokenLogins) error {
 func (c *checker) checkHSMLogins() error {
 	all, err := db.LoadOptional[command.HSMLogins](c, table.Meta, table.MetaHSMLogins)
 	if err != nil {
-		return c.addFinding("row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "the count of HSM logins cannot be decoded")
+		return c.AddFinding("row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "the count of HSM logins cannot be decoded")
 	}
 	seen := map[string]bool{}
 	for _, t := range all.GetTokens() {
-		ok := isValidName(t.Token) && !seen[t.Token] && t.Rejected <= MaxFailedLogins && len(t.Pending) <= MaxFailedLogins
-		if err := c.expect(ok, "row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "a token is listed twice or has too many logins"); err != nil {
+		ok := rule.IsValidName(t.Token) && !seen[t.Token] && t.Rejected <= MaxFailedLogins && len(t.Pending) <= MaxFailedLogins
+		if err := c.Expect(ok, "row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "a token is listed twice or has too many logins"); err != nil {
 			return err
 		}
 		seen[t.Token] = true

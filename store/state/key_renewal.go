@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -56,7 +57,7 @@ func encodeEpoch(epoch uint32, ns int64) []byte {
 
 // queueKeyDestruction records that the erasure key that wraps an erased subject's key must be destroyed.
 func (a *applier) queueKeyDestruction(u *command.Subject, ns int64) error {
-	if !a.isVersionActive(sinceShardRotation) {
+	if !a.IsVersionActive(sinceShardRotation) {
 		return nil
 	}
 	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(u.Tenant))
@@ -66,7 +67,7 @@ func (a *applier) queueKeyDestruction(u *command.Subject, ns int64) error {
 	if t.Test == LoadTestTenant { // load tests have thousands of subjects, and no real people
 		return nil
 	}
-	u.ErasedIndex = a.entry.Index
+	u.ErasedIndex = a.Index
 	a.Put(table.Erasures, erasureKey(u), encodeEpoch(max(1, keys.EpochOf(u.Key)), ns))
 	return nil
 }
@@ -101,34 +102,34 @@ func isStillDeleting(r db.Scanner, e pendingErasure) bool {
 func (a *applier) startShardRotation(p *command.RenewShards) error {
 	r := p.Renewal
 	if a.Get(table.Meta, table.MetaRenewal) != nil {
-		return refuse(OtherRenewal)
+		return rule.Refuse(OtherRenewal)
 	}
 	n := 0
 	for _, s := range r.GetShards() {
 		if n += len(s.Shards); n > MaxShards || len(s.Shards) != len(s.Epochs) || a.Get(table.Tenants, table.Key(s.Tenant)) == nil {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
-		if isTenantDeleted(a, s.Tenant) { // all its keys are destroyed, so it has no shards to rotate
+		if rule.IsTenantDeleted(a, s.Tenant) { // all its keys are destroyed, so it has no shards to rotate
 			if n++; len(s.Shards) > 0 {
-				return refuse(Malformed)
+				return rule.Refuse(Malformed)
 			}
 		}
 		for i, shard := range s.Shards {
 			if s.Epochs[i] <= max(1, shardEpoch(a, s.Tenant, shard)) {
-				return refuse(Malformed)
+				return rule.Refuse(Malformed)
 			}
 			a.Put(table.Shards, table.Key(s.Tenant, string([]byte{shard})), encodeEpoch(s.Epochs[i], a.ProposedAtNs))
 		}
 	}
 	if n == 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	until, err := a.lastCoveredErasure()
 	if err != nil {
 		return err
 	}
-	a.answer.Id = KeyRotationID
-	return a.Store(table.Meta, table.MetaRenewal, &command.Renewal{Id: a.entry.Index, Until: until, Shards: r.Shards, BegunNs: a.ProposedAtNs})
+	a.Answer.Id = KeyRotationID
+	return a.Store(table.Meta, table.MetaRenewal, &command.Renewal{Id: a.Index, Until: until, Shards: r.Shards, BegunNs: a.ProposedAtNs})
 }
 
 // KeyRotationID is the id in the response to a key rotation command.
@@ -139,7 +140,7 @@ const KeyRotationID = "renewal"
 func (a *applier) lastCoveredErasure() (until uint64, err error) {
 	epochs := map[string]uint32{} // only used for lookups, so map order does not matter
 	n := 0
-	until = a.entry.Index - 1
+	until = a.Index - 1
 	a.Scan(table.Erasures, nil, []byte(table.Uint64Key(lastRotatedErasure(a.Tables)+1)), func(k, v []byte) bool {
 		var e pendingErasure
 		if e, err = decodeErasure(k, v); err != nil {
@@ -152,7 +153,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 			epoch = shardEpoch(a, e.tenant, shard)
 			epochs[at] = epoch
 		}
-		if e.epoch >= epoch && !isTenantDeleted(a, e.tenant) || n == maxErasuresScanned || isStillDeleting(a, e) {
+		if e.epoch >= epoch && !rule.IsTenantDeleted(a, e.tenant) || n == maxErasuresScanned || isStillDeleting(a, e) {
 			until = e.index - 1
 			return false
 		}
@@ -171,9 +172,9 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 func (a *applier) loadShardRotation(id uint64) (*command.Renewal, error) {
 	r, err := db.Load[command.Renewal](a, table.Meta, table.MetaRenewal)
 	if errors.Is(err, ErrNotFound) || err == nil && r.Id != id {
-		return nil, refuse(OtherRenewal)
+		return nil, rule.Refuse(OtherRenewal)
 	}
-	a.answer.Id = KeyRotationID
+	a.Answer.Id = KeyRotationID
 	return r, err
 }
 
@@ -183,7 +184,7 @@ func (a *applier) rewrapSubjects(p *command.RewrapSubjects) error {
 		return err
 	}
 	if len(p.Subjects) > MaxRewrapped {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	epochs := shardEpochs(a, p.Tenant)
 	for _, w := range p.Subjects {
@@ -218,21 +219,21 @@ func (a *applier) endShardRotation(p *command.EndRenewal) error {
 	if r.Until == 0 {
 		return nil
 	}
-	r.Shards, r.EndedNs, r.Ended = nil, a.ProposedAtNs, a.entry.Index
+	r.Shards, r.EndedNs, r.Ended = nil, a.ProposedAtNs, a.Index
 	return a.Store(table.Renewals, table.Key(table.Uint64Key(r.Until)), r)
 }
 
 // recordWipe records that a node's disk holds nothing of the data erased up to an entry.
 func (a *applier) recordWipe(p *command.NoteWiped) (err error) {
-	if !isValidName(p.Node) {
-		return refuse(Malformed)
+	if !rule.IsValidName(p.Node) {
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Members, table.Key(p.Node)) != nil {
 		if _, err := a.loadMember(p.Node); err != nil {
 			return err
 		}
 	}
-	a.answer.Id = KeyRotationID
+	a.Answer.Id = KeyRotationID
 	var all []*command.Renewal
 	a.Scan(table.Renewals, nil, []byte(table.Uint64Key(db.MetaUint64(a, table.MetaFinal)+1)), func(k, _ []byte) bool {
 		var r *command.Renewal
@@ -257,7 +258,7 @@ func hasWiped(r *command.Renewal, node string) bool {
 
 // findOldErasures finds the erasures of earlier releases, for which no key was destroyed.
 func (a *applier) findOldErasures() error {
-	if !a.isVersionActive(sinceShardRotation) {
+	if !a.IsVersionActive(sinceShardRotation) {
 		return nil
 	}
 	return a.backfill(table.Subjects, table.MetaErasureBackfill, func(k []byte) (bool, error) {
@@ -277,7 +278,7 @@ func (a *applier) findOldErasures() error {
 
 // finishErasures finalises a bounded number of the erasures that all members have wiped.
 func (a *applier) finishErasures() error {
-	if !a.isVersionActive(sinceShardRotation) {
+	if !a.IsVersionActive(sinceShardRotation) {
 		return nil
 	}
 	final, err := a.finaliseShardRotations()
@@ -320,7 +321,7 @@ func (a *applier) finishErasure(k []byte, n uint64) error {
 	if e.subject == "" {
 		return a.finishTenantDeletion(e.tenant)
 	}
-	_, err = a.appendEvent(e.tenant, &command.Event{Id: a.deriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
+	_, err = a.appendEvent(e.tenant, &command.Event{Id: a.DeriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
 		ObjectType: "subject", ObjectId: e.subject, Subject: e.subject, Result: string(audit.OK)})
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -21,7 +22,7 @@ func (a *applier) requestRotation() {
 // rotateKeys requests the replacement of all existing keys.
 func (a *applier) rotateKeys(*command.RotateKeys) error {
 	a.requestRotation()
-	a.answer.Id = KeyRotationID
+	a.Answer.Id = KeyRotationID
 	return nil
 }
 
@@ -39,17 +40,17 @@ func resealableTable(name string) (table.Table, bool) {
 // them, and the proposer reads those again.
 func (a *applier) resealRows(p *command.Reseal) error {
 	if len(p.Rows) == 0 || len(p.Rows) > MaxResealed {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	a.answer.Id = KeyRotationID
+	a.Answer.Id = KeyRotationID
 	for _, r := range p.Rows {
 		t, ok := resealableTable(r.Table)
 		sealed := bytes.Equal(r.Key, table.MetaAuthority) || bytes.Equal(r.Key, table.MetaBackup) ||
-			(a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup)) ||
-			(a.isVersionActive(sinceTier) && bytes.Equal(r.Key, table.MetaTier)) ||
-			(a.isVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority))
+			(a.IsVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup)) ||
+			(a.IsVersionActive(sinceTier) && bytes.Equal(r.Key, table.MetaTier)) ||
+			(a.IsVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority))
 		if !ok || len(r.Row) == 0 || (t == table.Meta && !sealed) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if sum := sha256.Sum256(a.Get(t, r.Key)); bytes.Equal(sum[:], r.Before) {
 			a.Put(t, r.Key, r.Row)
@@ -70,7 +71,7 @@ func (v *View) SealedRows(name string, parts ...string) (keys, rows [][]byte) {
 	}
 	of := table.Key(parts...)
 	v.Scan(t, of, nil, func(k, row []byte) bool {
-		if t != table.Meta && isTenantDeleted(v, table.FirstPart(k)) { // it has no key
+		if t != table.Meta && rule.IsTenantDeleted(v, table.FirstPart(k)) { // it has no key
 			return true
 		}
 		if bytes.Equal(k, of) || len(of) == 0 || len(k) > len(of) && k[len(of)] == 0 {

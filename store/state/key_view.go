@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -46,7 +47,7 @@ func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) 
 		if s == nil {
 			s = &command.Shards{Tenant: e.tenant}
 			of[e.tenant], all = s, append(all, s)
-			deleted[e.tenant] = isTenantDeleted(v, e.tenant)
+			deleted[e.tenant] = rule.IsTenantDeleted(v, e.tenant)
 		}
 		if n++; deleted[e.tenant] {
 			return n < maxErasuresScanned && len(at)+len(deleted) < MaxShards
@@ -153,24 +154,24 @@ func (v *View) RotationForErasure(erased uint64) (r *command.Renewal, err error)
 
 // checkErasures checks that each pending erasure refers to a subject erased by that entry.
 func (c *checker) checkErasures() error {
-	return c.eachRow(table.Erasures, nil, func(k, v []byte) error {
+	return c.EachRow(table.Erasures, nil, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
 		if err != nil {
-			return c.addFinding("row", table.DescribeRow(table.Erasures, k), "cannot decode the erasure record")
+			return c.AddFinding("row", table.DescribeRow(table.Erasures, k), "cannot decode the erasure record")
 		}
-		u := loadOrNil[command.Subject](c, table.Subjects, e.tenant, e.subject)
-		return c.expect(u != nil && u.ErasedNs != 0 && u.ErasedIndex == e.index, "subject", table.DescribeRow(table.Erasures, k),
+		u := rule.LoadOrNil[command.Subject](c, table.Subjects, e.tenant, e.subject)
+		return c.Expect(u != nil && u.ErasedNs != 0 && u.ErasedIndex == e.index, "subject", table.DescribeRow(table.Erasures, k),
 			"the erasure record matches no erased subject")
 	})
 }
 
 func (c *checker) checkShardRotations() error {
-	return c.eachRow(table.Renewals, nil, func(k, v []byte) error {
+	return c.EachRow(table.Renewals, nil, func(k, v []byte) error {
 		r := &command.Renewal{}
-		if ok, err := c.decode(table.Renewals, k, v, r); !ok {
+		if ok, err := c.Decode(table.Renewals, k, v, r); !ok {
 			return err
 		}
-		return c.expect(table.Uint64Key(r.Until) == string(k) && r.EndedNs != 0 && (r.FinalNs != 0) == (r.Until <= db.MetaUint64(c, table.MetaFinal)),
+		return c.Expect(table.Uint64Key(r.Until) == string(k) && r.EndedNs != 0 && (r.FinalNs != 0) == (r.Until <= db.MetaUint64(c, table.MetaFinal)),
 			"row", table.DescribeRow(table.Renewals, k), "the key rotation has not ended, or its row key does not match its content")
 	})
 }

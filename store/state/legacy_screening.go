@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -25,13 +26,13 @@ const MaxSameFace = maxFollowers
 // Their names need not be on any list, and they may be look-alikes, so each person is decided apart.
 func (a *applier) holdSameFace(match *command.Case, found []string) error {
 	if len(found) > MaxSameFace {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
-	defer func(id string) { a.answer.Id = id }(a.answer.Id)
+	defer func(id string) { a.Answer.Id = id }(a.Answer.Id)
 	triage := &command.Triage{Priority: match.Triage.Priority, WithinNs: match.Triage.WithinNs, Desk: QueueCompliance}
 	own, leaders := linkedSubjects(a, a.Tenant, match.Subject), map[string]*command.Case{}
 	for _, id := range found {
@@ -71,7 +72,7 @@ func (a *applier) addSameFace(c, match *command.Case, triage *command.Triage) er
 	if err := a.saveCase(c); err != nil {
 		return err
 	}
-	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(c.Session),
+	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(c.Session),
 		Subject: c.Subject, Result: string(audit.OK), Reason: RecordTrueMatch, Facts: map[string]string{"session": c.Session}})
 	return a.addReason(c.Session, ReasonSameFace, triage)
 }
@@ -105,7 +106,7 @@ func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, e
 // holdApprovedSessions takes the other approved sessions of c's person into c, because the person has become a
 // true match that is not accepted. Their own names need not match the entry. The caller saves c.
 func (a *applier) holdApprovedSessions(c *command.Case, category string) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}

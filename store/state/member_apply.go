@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,16 +28,16 @@ const (
 // setKeyRing activates a key-ring, provided that its predecessor is still the active one.
 func (a *applier) setKeyRing(p *command.SetRing) error {
 	if len(p.Ring.GetSum()) != sha256.Size {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	r, err := db.Load[command.Ring](a, table.Meta, table.MetaRing)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
 	if string(r.GetSum()) != string(p.Before) || r != nil && p.Ring.Serial <= r.Serial {
-		return refuse(RingChanged)
+		return rule.Refuse(RingChanged)
 	}
-	a.answer.Id = RingID
+	a.Answer.Id = RingID
 	return a.Store(table.Meta, table.MetaRing, p.Ring)
 }
 
@@ -46,8 +47,8 @@ const RingID = "keyring"
 // createInvitation stores an invitation for one node, and deletes expired invitations.
 func (a *applier) createInvitation(p *command.Invite) error {
 	i := p.Invitation
-	if !isValidName(i.GetId()) || len(i.Secret) != sha256.Size || i.ExpiresNs <= a.ProposedAtNs || a.Get(table.Invitations, table.Key(i.Id)) != nil {
-		return refuse(Malformed)
+	if !rule.IsValidName(i.GetId()) || len(i.Secret) != sha256.Size || i.ExpiresNs <= a.ProposedAtNs || a.Get(table.Invitations, table.Key(i.Id)) != nil {
+		return rule.Refuse(Malformed)
 	}
 	open, err := a.pruneInvitations()
 	if err != nil {
@@ -58,15 +59,15 @@ func (a *applier) createInvitation(p *command.Invite) error {
 		return err
 	}
 	if i.Replaces != "" && !slices.ContainsFunc(present, func(m *command.Member) bool { return m.Id == i.Replaces }) {
-		return refuse(NoMember)
+		return rule.Refuse(NoMember)
 	}
 	if slices.ContainsFunc(present, func(m *command.Member) bool { return m.Id == i.Replaces && m.NoVote != i.NoVote }) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if open >= maxInvitations || hasTooManyMembers(append(present, &command.Member{Replaces: i.Replaces, NoVote: i.NoVote})) {
-		return refuse(TooManyMembers)
+		return rule.Refuse(TooManyMembers)
 	}
-	a.answer.Id = i.Id
+	a.Answer.Id = i.Id
 	return a.Store(table.Invitations, table.Key(i.Id), i)
 }
 
@@ -131,49 +132,49 @@ func hasMemberConflict(present []*command.Member, m *command.Member) bool {
 // addMember adds a member. Every member but the first needs an invitation, which is consumed.
 func (a *applier) addMember(p *command.Join) error {
 	m := p.Member
-	if !isValidName(m.GetId()) || len(m.Key) != sha256.Size || !isValidAddress(m.Address) || m.RemovedNs != 0 {
-		return refuse(Malformed)
+	if !rule.IsValidName(m.GetId()) || len(m.Key) != sha256.Size || !isValidAddress(m.Address) || m.RemovedNs != 0 {
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Members, table.Key(m.Id)) != nil { // includes removed members: ids are never reused
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	present, err := a.currentMembers()
 	if err != nil {
 		return err
 	}
 	if hasMemberConflict(present, m) {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	m.Replaces, m.NoVote = "", false
 	if p.Invitation == "" {
 		if len(present) > 0 {
-			return refuse(NoInvitation)
+			return rule.Refuse(NoInvitation)
 		}
 	} else {
 		i, err := db.Load[command.Invitation](a, table.Invitations, table.Key(p.Invitation))
 		switch {
 		case errors.Is(err, ErrNotFound):
-			return refuse(NoInvitation)
+			return rule.Refuse(NoInvitation)
 		case err != nil:
 			return err
 		case i.ExpiresNs <= a.ProposedAtNs:
-			return refuse(NoInvitation)
+			return rule.Refuse(NoInvitation)
 		}
 		m.Replaces, m.NoVote = i.Replaces, i.NoVote
 		a.Del(table.Invitations, table.Key(p.Invitation))
 	}
 	// There may be more invitations than free member slots.
 	if hasTooManyMembers(append(present, m)) {
-		return refuse(TooManyMembers)
+		return rule.Refuse(TooManyMembers)
 	}
 	if uint64(m.Commands) < db.MetaUint64(a, table.MetaVersion) {
-		return refuse(VersionUnsupported)
+		return rule.Refuse(VersionUnsupported)
 	}
 	if m.Location, err = a.acceptLocation(m.Location); err != nil {
 		return err
 	}
 	m.JoinedNs = a.ProposedAtNs
-	a.answer.Id = m.Id
+	a.Answer.Id = m.Id
 	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
@@ -190,7 +191,7 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 	}
 	if p.Address != nil {
 		if !isValidAddress(*p.Address) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		m.Address = *p.Address
 	}
@@ -199,7 +200,7 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 	}
 	if p.Key != nil {
 		if len(p.Key) != sha256.Size {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		m.Key = p.Key
 	}
@@ -219,7 +220,7 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 	}
 	if p.Witness != nil {
 		if len(*p.Witness) > maxWitness {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		m.Witness = *p.Witness
 	}
@@ -228,18 +229,18 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 	case err != nil:
 		return err
 	case hasMemberConflict(present, m):
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	case uint64(m.Commands) < db.MetaUint64(a, table.MetaVersion):
-		return refuse(VersionUnsupported)
+		return rule.Refuse(VersionUnsupported)
 	}
-	a.answer.Id = m.Id
+	a.Answer.Id = m.Id
 	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
 func (a *applier) loadMember(id string) (*command.Member, error) {
 	m, err := db.Load[command.Member](a, table.Members, table.Key(id))
 	if errors.Is(err, ErrNotFound) || err == nil && m.RemovedNs != 0 {
-		return nil, refuse(NoMember)
+		return nil, rule.Refuse(NoMember)
 	}
 	return m, err
 }
@@ -254,10 +255,10 @@ func (a *applier) removeMember(p *command.RemoveMember) error {
 		return err
 	}
 	if !slices.ContainsFunc(present, func(o *command.Member) bool { return o.Id != m.Id && !o.NoVote }) { // no node could lead
-		return refuse(LastMember)
+		return rule.Refuse(LastMember)
 	}
 	m.RemovedNs = a.ProposedAtNs
-	a.answer.Id = m.Id
+	a.Answer.Id = m.Id
 	return a.Store(table.Members, table.Key(m.Id), m)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -19,10 +20,10 @@ const maxCASize = 8 << 10
 // setCA stores the CA that certifies the members. It can be set only once.
 func (a *applier) setCA(p *command.SetAuthority) error {
 	if a.Get(table.Meta, table.MetaAuthority) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	if len(p.Authority.GetCertificate()) == 0 || len(p.Authority.Key) == 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	return a.Store(table.Meta, table.MetaAuthority, p.Authority)
 }
@@ -39,24 +40,24 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 		}
 	}
 	if steps != 1 || next && (len(p.NextCertificate) == 0 || len(p.NextKey) == 0) || max(len(p.NextCertificate), len(p.NextKey)) > maxCASize {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	row, err := db.Load[command.Authority](a, table.Meta, table.MetaAuthority)
 	switch {
 	case errors.Is(err, ErrNotFound):
-		return refuse(AuthorityChanged)
+		return rule.Refuse(AuthorityChanged)
 	case err != nil:
 		return err
 	}
 	sum := sha256.Sum256(row.Certificate)
 	begun, switched := len(row.NextCertificate) > 0, len(row.Earlier) > 0
 	if string(p.Before) != string(sum[:]) || next && (begun || switched) || p.Switch && !begun || p.Drop && !switched {
-		return refuse(AuthorityChanged)
+		return rule.Refuse(AuthorityChanged)
 	}
 	switch {
 	case next:
 		if string(p.NextCertificate) == string(row.Certificate) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		row.NextCertificate, row.NextKey = p.NextCertificate, p.NextKey
 	case p.Switch:
@@ -64,7 +65,7 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 	case p.Drop:
 		row.Earlier = nil
 	}
-	a.answer.Id = AuthorityID
+	a.Answer.Id = AuthorityID
 	return a.Store(table.Meta, table.MetaAuthority, row)
 }
 

@@ -12,9 +12,9 @@ import (
 // checkMembers checks the member rows and the size of the cluster.
 func (c *checker) checkMembers() error {
 	var present []*command.Member
-	err := c.eachRow(table.Members, nil, func(k, v []byte) error {
+	err := c.EachRow(table.Members, nil, func(k, v []byte) error {
 		m := &command.Member{}
-		if ok, err := c.decode(table.Members, k, v, m); !ok {
+		if ok, err := c.Decode(table.Members, k, v, m); !ok {
 			return err
 		}
 		if m.RemovedNs == 0 {
@@ -31,7 +31,7 @@ func (c *checker) checkMembers() error {
 			{m.JoinedNs > 0, "the member has no join time"},
 			{m.RemovedNs != 0 || uint64(m.Commands) >= db.MetaUint64(c, table.MetaVersion), "the member does not support the active command version"},
 		} {
-			if err := c.expect(e.ok, "member", table.DescribeRow(table.Members, k), "%s", e.what); err != nil {
+			if err := c.Expect(e.ok, "member", table.DescribeRow(table.Members, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
@@ -41,25 +41,25 @@ func (c *checker) checkMembers() error {
 		return err
 	}
 	for _, m := range present {
-		if err := c.expect(!hasMemberConflict(present, m), "member", table.DescribeRow(table.Members, table.Key(m.Id)),
+		if err := c.Expect(!hasMemberConflict(present, m), "member", table.DescribeRow(table.Members, table.Key(m.Id)),
 			"another member has the same address or name"); err != nil {
 			return err
 		}
 	}
-	if err := c.expect(!hasTooManyMembers(present), "member", "", "too many members: %d and %d inference nodes, the limits are %d and %d",
+	if err := c.Expect(!hasTooManyMembers(present), "member", "", "too many members: %d and %d inference nodes, the limits are %d and %d",
 		countMemberSlots(present, false), countMemberSlots(present, true), MaxMembers, MaxInferenceNodes); err != nil {
 		return err
 	}
 	some := c.UncheckedKey(table.Members, nil)
-	return c.expect(some == nil || len(present) > 0, "member", "", "all members were removed")
+	return c.Expect(some == nil || len(present) > 0, "member", "", "all members were removed")
 }
 
 func (c *checker) checkInvitations() error {
 	n := 0
-	err := c.eachRow(table.Invitations, nil, func(k, v []byte) error {
+	err := c.EachRow(table.Invitations, nil, func(k, v []byte) error {
 		n++
 		i := &command.Invitation{}
-		if ok, err := c.decode(table.Invitations, k, v, i); !ok {
+		if ok, err := c.Decode(table.Invitations, k, v, i); !ok {
 			return err
 		}
 		for _, e := range []struct {
@@ -71,7 +71,7 @@ func (c *checker) checkInvitations() error {
 			{i.ExpiresNs > 0, "the invitation has no expiry time"},
 			{i.Replaces == "" || c.Get(table.Members, table.Key(i.Replaces)) != nil, "the invitation replaces an unknown member"},
 		} {
-			if err := c.expect(e.ok, "invitation", table.DescribeRow(table.Invitations, k), "%s", e.what); err != nil {
+			if err := c.Expect(e.ok, "invitation", table.DescribeRow(table.Invitations, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
@@ -80,7 +80,7 @@ func (c *checker) checkInvitations() error {
 	if err != nil {
 		return err
 	}
-	return c.expect(n <= maxInvitations, "invitation", "", "too many invitations: %d, the limit is %d", n, maxInvitations)
+	return c.Expect(n <= maxInvitations, "invitation", "", "too many invitations: %d, the limit is %d", n, maxInvitations)
 }
 
 // checkClusterKeys checks the rows of the CA, the key-ring and the backups.
@@ -90,9 +90,9 @@ func (c *checker) checkClusterKeys() error {
 		case errors.Is(err, ErrNotFound):
 			return nil
 		case err != nil:
-			return c.addFinding("row", table.DescribeRow(table.Meta, k), "the row cannot be read: %v", err)
+			return c.AddFinding("row", table.DescribeRow(table.Meta, k), "the row cannot be read: %v", err)
 		}
-		return c.expect(ok, "row", table.DescribeRow(table.Meta, k), "the row is incomplete")
+		return c.Expect(ok, "row", table.DescribeRow(table.Meta, k), "the row is incomplete")
 	}
 	a, err := db.Load[command.Authority](c, table.Meta, table.MetaAuthority)
 	begun := len(a.GetNextCertificate()) > 0

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -16,20 +17,20 @@ const sinceClusterTrust = 6
 // replaced, because clients may trust it already.
 func (a *applier) setAPIAuthority(p *command.SetAPIAuthority) error {
 	if (p.Next == nil) == (len(p.Activate) == 0) || p.Next != nil && !isValidCA(p.Next) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	row, err := db.LoadOptional[command.Authority](a, table.Meta, table.MetaAPIAuthority)
 	if err != nil {
 		return err
 	}
-	a.answer.Id = AuthorityID
+	a.Answer.Id = AuthorityID
 	switch sum := sha256.Sum256(row.GetNextCertificate()); {
 	case p.Next != nil && row.GetNextKey() == nil:
 		row = &command.Authority{Certificate: row.GetCertificate(), Key: row.GetKey(), NextCertificate: p.Next.Certificate, NextKey: p.Next.Key}
 	case row.GetNextKey() != nil && bytes.Equal(p.Activate, sum[:]):
 		row = &command.Authority{Certificate: row.NextCertificate, Key: row.NextKey}
 	default:
-		return refuse(AuthorityChanged)
+		return rule.Refuse(AuthorityChanged)
 	}
 	return a.Store(table.Meta, table.MetaAPIAuthority, row)
 }
@@ -44,7 +45,7 @@ func (v *View) APIAuthority() (*command.Authority, error) {
 }
 
 func (a *applier) setSealPolicy(p *command.SealPolicy) error {
-	a.answer.Id = string(table.MetaSealPolicy)
+	a.Answer.Id = string(table.MetaSealPolicy)
 	if !p.RequireHsm {
 		a.Del(table.Meta, table.MetaSealPolicy)
 		return nil

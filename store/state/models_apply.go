@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -40,21 +41,21 @@ func (a *applier) importPack(p *command.ImportPack) error {
 	if m.Active == nil {
 		m.Active = p.Active
 	}
-	a.answer.Id = ModelsID
+	a.Answer.Id = ModelsID
 	switch {
 	case !isValidPack(p.Pack) || !isValidPack(m.Active):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case SamePack(p.Pack, m.Active):
-		return refuse(PackActive)
+		return rule.Refuse(PackActive)
 	case SamePack(p.Pack, m.Other) && m.Stage != StagePromoted:
 		a.Events = nil // no change, so no audit event
 		return nil
 	case m.Other != nil:
-		return refuse(OtherPackInUse)
+		return rule.Refuse(OtherPackInUse)
 	case hasImports(a): // the migration would miss its faces
-		return refuse(ImportUnfinished)
+		return rule.Refuse(ImportUnfinished)
 	case p.Pack.Name == m.Active.Name, p.Pack.Model == m.Active.Model && p.Pack.Dimension != m.Active.Dimension:
-		return refuse(PackConflict) // results and settings refer to a pack by its name
+		return rule.Refuse(PackConflict) // results and settings refer to a pack by its name
 	}
 	if err := a.keepPack(p.Pack); err != nil {
 		return err
@@ -68,7 +69,7 @@ func (a *applier) importPack(p *command.ImportPack) error {
 }
 
 func isValidPack(p *command.ModelPack) bool {
-	return isValidName(p.GetName()) && isValidName(p.Model) && p.Dimension > 0 && isHashOrEmpty(p.Sha256)
+	return rule.IsValidName(p.GetName()) && rule.IsValidName(p.Model) && p.Dimension > 0 && rule.IsHashOrEmpty(p.Sha256)
 }
 
 // changeModels takes one step of a migration. A step to the current stage changes nothing.
@@ -77,15 +78,15 @@ func (a *applier) changeModels(p *command.ChangeModels) error {
 	if err != nil {
 		return err
 	}
-	a.answer.Id = ModelsID
+	a.Answer.Id = ModelsID
 	switch {
 	case p.Revision != m.Revision:
-		return refuse(ModelsChanged)
+		return rule.Refuse(ModelsChanged)
 	case p.Step == StepCanary && (p.Percent < MinCanaryPercent || p.Percent > MaxCanaryPercent || p.BudgetNs < 0),
 		p.Step != StepCanary && (p.Percent != 0 || p.BudgetNs != 0):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case m.Other == nil:
-		return refuse(WrongStage)
+		return rule.Refuse(WrongStage)
 	case IsStepTaken(m, p):
 		a.Events = nil
 		return nil
@@ -102,7 +103,7 @@ func (a *applier) changeModels(p *command.ChangeModels) error {
 	case StepRetire:
 		return a.retirePack(m, p.Pack, p.Faces)
 	}
-	return refuse(Malformed)
+	return rule.Refuse(Malformed)
 }
 
 // IsStepTaken reports whether a migration is already in the stage that a step leads to.
@@ -114,7 +115,7 @@ func IsStepTaken(m *command.Models, p *command.ChangeModels) bool {
 
 func (a *applier) startShadow(m *command.Models) error {
 	if m.Stage != StageImported {
-		return refuse(WrongStage)
+		return rule.Refuse(WrongStage)
 	}
 	m.Stage = StageShadow
 	a.setModelEvent(audit.ModelShadow, m.Other)
@@ -126,34 +127,34 @@ func (a *applier) startShadow(m *command.Models) error {
 // since can approve it.
 func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModels) error {
 	if m.Stage == StagePromoted {
-		return refuse(WrongStage)
+		return rule.Refuse(WrongStage)
 	}
-	if isTenantDeleted(a, p.Tenant) { // its credentials and four-eyes settings are being removed
-		return refuse(NoTenant)
+	if rule.IsTenantDeleted(a, p.Tenant) { // its credentials and four-eyes settings are being removed
+		return rule.Refuse(NoTenant)
 	}
 	if err := a.requireRecomputed(p.LockedTenants); err != nil {
 		return err
 	}
 	pending := m.Proposal
 	if pending != nil && (pending.Step != p.Step || pending.Percent != p.Percent || pending.BudgetNs != p.BudgetNs) {
-		return refuse(ProposalPending)
+		return rule.Refuse(ProposalPending)
 	}
 	if p.Step == StepCanary {
-		addFact(a.Events[0], "percent", strconv.Itoa(int(p.Percent)))
+		rule.AddFact(a.Events[0], "percent", strconv.Itoa(int(p.Percent)))
 	}
 	if p.BudgetNs != 0 {
-		addFact(a.Events[0], "p95_budget", time.Duration(p.BudgetNs).String())
+		rule.AddFact(a.Events[0], "p95_budget", time.Duration(p.BudgetNs).String())
 	}
 	if pending == nil || pending.By.GetId() == a.Actor.GetId() {
 		m.Proposal = &command.ModelProposal{Step: p.Step, Percent: p.Percent, BudgetNs: p.BudgetNs, By: a.Actor, AtNs: a.ProposedAtNs, Tenant: p.Tenant}
 		a.setModelEvent(audit.ModelPropose, m.Other)
-		addFact(a.Events[0], "step", p.Step)
+		rule.AddFact(a.Events[0], "step", p.Step)
 		return a.Store(table.Meta, table.MetaModels, m)
 	}
 	if err := a.requireFourEyesIn(modelStepKind(p.Step), p.Tenant, &command.Proposal{By: pending.By, AtNs: pending.AtNs}); err != nil {
 		return err
 	}
-	addFact(a.Events[0], "proposed_by", pending.By.GetId())
+	rule.AddFact(a.Events[0], "proposed_by", pending.By.GetId())
 	if p.Step == StepCanary {
 		if err := a.resetCanaryTrial(m); err != nil {
 			return err
@@ -163,7 +164,7 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 	} else {
 		m.Active, m.Other, m.Stage = m.Other, m.Active, StagePromoted
 		a.setModelEvent(audit.ModelActivate, m.Active)
-		addFact(a.Events[0], "previous", m.Other.Name)
+		rule.AddFact(a.Events[0], "previous", m.Other.Name)
 	}
 	m.CanaryPercent, m.CanaryBudgetNs = p.Percent, p.BudgetNs
 	return a.saveModels(m)
@@ -179,11 +180,11 @@ func (a *applier) requireFourEyesIn(kind ProposalKind, tenant string, p *command
 
 func (a *applier) withdrawStep(m *command.Models) error {
 	if m.Proposal == nil {
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	}
 	a.setModelEvent(audit.ModelWithdraw, m.Other)
-	addFact(a.Events[0], "step", m.Proposal.Step)
-	addFact(a.Events[0], "proposed_by", m.Proposal.By.GetId())
+	rule.AddFact(a.Events[0], "step", m.Proposal.Step)
+	rule.AddFact(a.Events[0], "proposed_by", m.Proposal.By.GetId())
 	m.Proposal = nil
 	return a.Store(table.Meta, table.MetaModels, m)
 }
@@ -208,9 +209,9 @@ func (a *applier) dropLapsedProposal(u *command.User) error {
 // rollBackModels goes back one stage. A reason marks the rollback as automatic, which only ends a canary.
 func (a *applier) rollBackModels(m *command.Models, reason string) error {
 	if m.Stage == StageImported || reason != "" && m.Stage != StageCanary {
-		return refuse(WrongStage)
+		return rule.Refuse(WrongStage)
 	}
-	addFact(a.Events[0], "from", m.Stage)
+	rule.AddFact(a.Events[0], "from", m.Stage)
 	switch m.Stage {
 	case StageCanary:
 		m.Stage, m.CanaryPercent, m.CanaryBudgetNs = StageShadow, 0, 0
@@ -221,8 +222,8 @@ func (a *applier) rollBackModels(m *command.Models, reason string) error {
 	}
 	a.setModelEvent(audit.ModelRollback, m.Other)
 	if reason != "" {
-		m.Rollback = &command.ModelRollback{Reason: reason, Node: a.Proposer, AtNs: a.ProposedAtNs, Revision: a.entry.Index}
-		addFact(a.Events[0], "automatic", reason)
+		m.Rollback = &command.ModelRollback{Reason: reason, Node: a.Proposer, AtNs: a.ProposedAtNs, Revision: a.Index}
+		rule.AddFact(a.Events[0], "automatic", reason)
 	}
 	return a.saveModels(m)
 }
@@ -232,16 +233,16 @@ func (a *applier) rollBackModels(m *command.Models, reason string) error {
 func (a *applier) retirePack(m *command.Models, name string, confirmed uint64) error {
 	switch {
 	case name != m.Other.Name:
-		return refuse(ModelsChanged)
+		return rule.Refuse(ModelsChanged)
 	case m.Stage == StageCanary:
-		return refuse(WrongStage)
+		return rule.Refuse(WrongStage)
 	}
 	lost, err := a.retireTemplates(m, confirmed)
 	if err != nil {
 		return err
 	}
 	a.setModelEvent(audit.ModelRetire, m.Other)
-	addFact(a.Events[0], "faces_lost", strconv.FormatUint(lost, 10))
+	rule.AddFact(a.Events[0], "faces_lost", strconv.FormatUint(lost, 10))
 	a.dropPack(m.Other)
 	a.dropTrials()
 	m.Retired, m.FacesLost = name, lost
@@ -251,7 +252,7 @@ func (a *applier) retirePack(m *command.Models, name string, confirmed uint64) e
 
 // saveModels stores a change of the packs or the stage. A pending proposal was made for the earlier revision, and lapses.
 func (a *applier) saveModels(m *command.Models) error {
-	m.Revision, m.ChangedNs, m.Proposal = a.entry.Index, a.ProposedAtNs, nil
+	m.Revision, m.ChangedNs, m.Proposal = a.Index, a.ProposedAtNs, nil
 	return a.Store(table.Meta, table.MetaModels, m)
 }
 
@@ -259,8 +260,8 @@ func (a *applier) saveModels(m *command.Models) error {
 func (a *applier) setModelEvent(action audit.Action, p *command.ModelPack) {
 	e := a.Events[0]
 	e.Action, e.ObjectType, e.ObjectId = string(action), "model_pack", p.Name
-	addFact(e, "model", p.Model)
+	rule.AddFact(e, "model", p.Model)
 	if len(p.Sha256) > 0 {
-		addFact(e, "sha256", hex.EncodeToString(p.Sha256))
+		rule.AddFact(e, "sha256", hex.EncodeToString(p.Sha256))
 	}
 }

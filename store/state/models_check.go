@@ -14,7 +14,7 @@ func (c *checker) checkModels() error {
 		return nil
 	}
 	m := &command.Models{}
-	if ok, err := c.decode(table.Meta, table.MetaModels, row, m); !ok {
+	if ok, err := c.Decode(table.Meta, table.MetaModels, row, m); !ok {
 		return err
 	}
 	migrating := slices.Contains([]string{StageImported, StageShadow, StageCanary, StagePromoted}, m.Stage)
@@ -27,7 +27,7 @@ func (c *checker) checkModels() error {
 		{(m.Stage == StageCanary) == (MinCanaryPercent <= m.CanaryPercent && m.CanaryPercent <= MaxCanaryPercent), "the share does not match the stage"},
 		{m.Proposal == nil || migrating && m.Stage != StagePromoted, "a step is proposed that the stage does not allow"},
 	} {
-		if err := c.expect(rule.holds, "models", table.DescribeRow(table.Meta, table.MetaModels), "%s", rule.problem); err != nil {
+		if err := c.Expect(rule.holds, "models", table.DescribeRow(table.Meta, table.MetaModels), "%s", rule.problem); err != nil {
 			return err
 		}
 	}

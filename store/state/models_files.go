@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,15 +28,15 @@ func PackBlobs(m *command.Models) []string {
 // keepPack references the blobs of a pack that enters the Models row.
 func (a *applier) keepPack(p *command.ModelPack) error {
 	for _, name := range p.GetBlobs() {
-		if !isValidName(name) {
-			return refuse(Malformed)
+		if !rule.IsValidName(name) {
+			return rule.Refuse(Malformed)
 		}
 		if a.Get(table.Blobs, table.Key(name)) != nil { // a shared blob would be deleted with its first owner
-			return refuse(Exists)
+			return rule.Refuse(Exists)
 		}
 		a.Put(table.Blobs, table.Key(name), table.Key(packOwner))
 	}
-	a.answer.Named = append(a.answer.Named, p.GetBlobs()...)
+	a.Answer.Named = append(a.Answer.Named, p.GetBlobs()...)
 	return nil
 }
 
@@ -44,18 +45,18 @@ func (a *applier) dropPack(p *command.ModelPack) {
 	for _, name := range p.GetBlobs() {
 		a.Del(table.Blobs, table.Key(name))
 	}
-	a.answer.Blobs = append(a.answer.Blobs, p.GetBlobs()...)
+	a.Answer.Blobs = append(a.Answer.Blobs, p.GetBlobs()...)
 }
 
 // isPackBlob reports whether a blob belongs to one of the packs in use.
 func (c *checker) isPackBlob(name string) bool {
-	return slices.Contains(PackBlobs(loadOrNil[command.Models](c, table.Meta, string(table.MetaModels))), name)
+	return slices.Contains(PackBlobs(rule.LoadOrNil[command.Models](c, table.Meta, string(table.MetaModels))), name)
 }
 
 func (c *checker) checkPackFiles() error {
-	for _, name := range PackBlobs(loadOrNil[command.Models](c, table.Meta, string(table.MetaModels))) {
+	for _, name := range PackBlobs(rule.LoadOrNil[command.Models](c, table.Meta, string(table.MetaModels))) {
 		at := table.DescribeRow(table.Blobs, table.Key(name))
-		if err := c.expect(string(c.Get(table.Blobs, table.Key(name))) == packOwner, "model pack",
+		if err := c.Expect(string(c.Get(table.Blobs, table.Key(name))) == packOwner, "model pack",
 			at, "the part is unknown or belongs to another owner"); err != nil {
 			return err
 		}
@@ -63,7 +64,7 @@ func (c *checker) checkPackFiles() error {
 			continue
 		}
 		if err := c.blob(name); err != nil {
-			if err := c.addFinding("model pack", at, "cannot verify a part of the pack's file: %v", err); err != nil {
+			if err := c.AddFinding("model pack", at, "cannot verify a part of the pack's file: %v", err); err != nil {
 				return err
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -54,7 +55,7 @@ func templateProgress(r db.Scanner) (total *TemplateProgress, byTenant []*Templa
 		return total, nil, nil
 	}
 	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
-		if isTenantDeleted(r, string(k)) {
+		if rule.IsTenantDeleted(r, string(k)) {
 			return true
 		}
 		var p *TemplateProgress
@@ -215,7 +216,7 @@ func (c *checker) checkMigration(tenant string) error {
 	m, err1 := loadMigration(c)
 	stored, err2 := loadRecomputation(c, tenant)
 	if err := errors.Join(err1, err2); err != nil {
-		return c.addFinding("row", at, "the model migration cannot be read: %v", err)
+		return c.AddFinding("row", at, "the model migration cannot be read: %v", err)
 	}
 	if m.Id == 0 {
 		return nil
@@ -231,7 +232,7 @@ func (c *checker) checkMigration(tenant string) error {
 			countFace(want, m, c.Get(table.Blocked, k) != nil, t, 1)
 		}
 		if m.Retired != "" && (!m.Sweeping || bytes.Compare(k, m.Swept) <= 0) {
-			err = c.expect(t.Second == nil && t.Model != m.Retired, "enrolment",
+			err = c.Expect(t.Second == nil && t.Model != m.Retired, "enrolment",
 				table.DescribeRow(table.Templates, k), "the template of a retired model is still there")
 		}
 		cursor := stored.Enrolled
@@ -240,12 +241,12 @@ func (c *checker) checkMigration(tenant string) error {
 		}
 		if m.Next != "" && t.Enrolled <= cursor && c.Get(enrolmentTable(t.Enrolled), table.Key(tenant, table.Uint64Key(t.Enrolled))) != nil {
 			done := t.NoPicture == m.Id || SealedTemplate(t, m.Previous) != nil && SealedTemplate(t, m.Next) != nil
-			err = c.expect(done, "enrolment", table.DescribeRow(table.Templates, k), "the recomputation has passed over the face")
+			err = c.Expect(done, "enrolment", table.DescribeRow(table.Templates, k), "the recomputation has passed over the face")
 		}
 		return err == nil
 	})
 	if err != nil {
 		return err
 	}
-	return c.expect(proto.Equal(stored, want), "enrolment", at, "the counters of the model migration are {%v}, but the templates give {%v}", stored, want)
+	return c.Expect(proto.Equal(stored, want), "enrolment", at, "the counters of the model migration are {%v}, but the templates give {%v}", stored, want)
 }

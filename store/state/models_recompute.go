@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -92,7 +93,7 @@ func waitingFaces(r db.Scanner, m *command.Migration, tenant string, after, unti
 // recomputeTemplates adds the missing templates of some faces, and moves the tenant's cursor past them. Faces that
 // were removed or moved to another list meanwhile are ignored; the latter come up again under their new number.
 func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	m, err1 := loadMigration(a)
@@ -106,11 +107,11 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 	}
 	switch {
 	case m.Next == "" || p.Migration != m.Id:
-		return refuse(ModelsChanged)
+		return rule.Refuse(ModelsChanged)
 	case p.After != cursor: // an earlier leader's command came first
-		return refuse(StaleAttempt)
+		return rule.Refuse(StaleAttempt)
 	case p.Until <= p.After || p.Until >= future || len(p.Faces) > MaxRecomputed:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	faces, last, err := waitingFaces(a, m, a.Tenant, p.After, p.Until)
 	if err != nil {
@@ -120,7 +121,7 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 	for _, f := range faces {
 		i := slices.IndexFunc(p.Faces, func(r *command.Recomputed) bool { return r.Enrolled == f.Index })
 		if i < 0 {
-			return refuse(Malformed) // the cursor must not pass a waiting face
+			return rule.Refuse(Malformed) // the cursor must not pass a waiting face
 		}
 		if err := a.addTemplates(m, f, p.Faces[i].Templates); err != nil {
 			return err
@@ -139,9 +140,9 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 	}
 	e := a.Events[0]
 	e.Models = []string{m.Previous, m.Next}
-	addFact(e, "recomputed", strconv.Itoa(len(faces)-withoutPicture))
-	addFact(e, "without_picture", strconv.Itoa(withoutPicture))
-	a.answer.Id = a.Tenant
+	rule.AddFact(e, "recomputed", strconv.Itoa(len(faces)-withoutPicture))
+	rule.AddFact(e, "without_picture", strconv.Itoa(withoutPicture))
+	a.Answer.Id = a.Tenant
 	return a.Store(table.Meta, table.RecomputationKey(a.Tenant), c)
 }
 
@@ -168,7 +169,7 @@ func (a *applier) addTemplates(m *command.Migration, f WaitingFace, added []*com
 	}
 	previous, next := find(m.Previous), find(m.Next)
 	if len(previous) == 0 || len(next) == 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	t.Model, t.Sealed, t.Second, t.NoPicture = m.Previous, previous, &command.Embedding{Model: m.Next, Sealed: next}, 0
 	return a.updateTemplate(a.Tenant, t, f.Enrolment)

@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -59,14 +60,14 @@ func (a *applier) checkDecidingPack(name string) error {
 	if err != nil || name == "" || m.Active == nil || name == m.Active.Name || m.Stage == StageCanary && name == m.Other.Name {
 		return err
 	}
-	return refuse(ModelsChanged)
+	return rule.Refuse(ModelsChanged)
 }
 
 // checkTemplateModels keeps templates of packs that are not in use out of the state. It refuses a first
 // template, which the caller has relied on, and drops a second.
 func (a *applier) checkTemplateModels(t *command.Template) error {
 	if t.NoPicture != 0 || t.Second != nil && (t.Second.Model == "" || t.Second.Model == t.Model || len(t.Second.Sealed) == 0) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	m, err := loadModels(a)
 	if err != nil {
@@ -74,7 +75,7 @@ func (a *applier) checkTemplateModels(t *command.Template) error {
 	}
 	inUse := []string{m.Active.GetModel(), m.Other.GetModel()}
 	if m.Active != nil && !slices.Contains(inUse, t.Model) {
-		return refuse(ModelsChanged)
+		return rule.Refuse(ModelsChanged)
 	}
 	if t.Second != nil && !slices.Contains(inUse, t.Second.Model) {
 		t.Second = nil
@@ -88,7 +89,7 @@ func (a *applier) beginRecomputation(m *command.Models) error {
 	case err != nil:
 		return err
 	case last.Sweeping:
-		return refuse(OldTemplatesLeft)
+		return rule.Refuse(OldTemplatesLeft)
 	case m.Active.Model == m.Other.Model:
 		return nil
 	}
@@ -105,7 +106,7 @@ func (a *applier) requireRecomputed(locked []string) error {
 		}
 	}
 	if err == nil && !p.Finished() {
-		return refuse(Recomputing)
+		return rule.Refuse(Recomputing)
 	}
 	return err
 }
@@ -120,11 +121,11 @@ func (a *applier) retireTemplates(m *command.Models, confirmed uint64) (lost uin
 	case err != nil:
 		return 0, err
 	case p.BlockedNeedOther > 0:
-		return 0, refuse(BlocklistNeedsPack)
+		return 0, rule.Refuse(BlocklistNeedsPack)
 	case p.HeldNeedOther > 0:
-		return 0, refuse(OnHold)
+		return 0, rule.Refuse(OnHold)
 	case p.NeedOther > confirmed:
-		return 0, refuse(FacesNeedPack)
+		return 0, rule.Refuse(FacesNeedPack)
 	default:
 		lost = p.NeedOther
 	}
@@ -137,7 +138,7 @@ func (a *applier) retireTemplates(m *command.Models, confirmed uint64) (lost uin
 
 // beginSweep starts a pass over all templates. The first step runs at once, which is all that a small cluster needs.
 func (a *applier) beginSweep(m *command.Migration) error {
-	m.Id, m.BegunNs, m.Sweeping = a.entry.Index, a.ProposedAtNs, true
+	m.Id, m.BegunNs, m.Sweeping = a.Index, a.ProposedAtNs, true
 	if err := a.Store(table.Meta, table.MetaMigration, m); err != nil {
 		return err
 	}
@@ -164,7 +165,7 @@ func (a *applier) sweepTemplates() error {
 	var ids []string
 	looked := 0
 	flush := func() {
-		if err == nil && len(ids) > 0 && !isTenantDeleted(a, tenant) {
+		if err == nil && len(ids) > 0 && !rule.IsTenantDeleted(a, tenant) {
 			err = visit(m, tenant, ids)
 		}
 		ids = nil
@@ -218,20 +219,20 @@ func (a *applier) deleteRetiredTemplates(m *command.Migration, tenant string, id
 	if deleted == 0 {
 		return nil
 	}
-	_, err := a.appendEvent(tenant, &command.Event{Id: a.deriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "gallery", ObjectId: tenant,
+	_, err := a.appendEvent(tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "gallery", ObjectId: tenant,
 		Result: string(audit.OK), Reason: "model_retired", Models: []string{m.Retired}, Facts: map[string]string{"templates": strconv.Itoa(deleted)}})
 	return err
 }
 
 // removeRetiredFace removes a face that has no template of the active pack. e is its enrolment, or nil.
 func (a *applier) removeRetiredFace(m *command.Migration, tenant, id string, e *command.Enrolment) (err error) {
-	event := &command.Event{Id: a.deriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "session", ObjectId: id, Subject: e.GetSubject(),
+	event := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "session", ObjectId: id, Subject: e.GetSubject(),
 		Result: string(audit.OK), Reason: "no_picture", Models: []string{m.Retired}, Facts: map[string]string{"templates": "1"}}
 	if e.GetList() == FaceListBlocklist { // of a test tenant; any other entry prevents the retirement
 		event.ObjectType = "blocklist_entry"
-		own, answer := a.Tenant, a.answer.Id
+		own, answer := a.Tenant, a.Answer.Id
 		a.Tenant = tenant
-		defer func() { a.Tenant, a.answer.Id = own, answer }()
+		defer func() { a.Tenant, a.Answer.Id = own, answer }()
 		err = a.unblockFace(&command.Unblock{Blocked: id})
 	} else {
 		err = a.unenrolFace(tenant, id)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -55,7 +56,7 @@ func (a *applier) resetCanaryTrial(m *command.Models) error {
 	if err != nil {
 		return err
 	}
-	all.Revision, all.Canary, all.Findings = a.entry.Index, nil, nil
+	all.Revision, all.Canary, all.Findings = a.Index, nil, nil
 	return a.Store(table.Meta, table.TrialKey(""), all)
 }
 
@@ -78,12 +79,12 @@ func loadTrial(r db.Reader, tenant, pair string) (*command.Trial, error) {
 // recordTrial adds a node's batch to the tenant's and the cluster's figures. It ignores a batch about other packs,
 // and one that the node sends again because it did not learn the outcome.
 func (a *applier) recordTrial(p *command.RecordTrial) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	unnamed := slices.ContainsFunc(p.Counts, func(c *command.TrialCount) bool { return !isValidName(c.Name) })
-	if unnamed || !isValidName(p.Batch) || len(p.Findings) > MaxFindings {
-		return refuse(Malformed)
+	unnamed := slices.ContainsFunc(p.Counts, func(c *command.TrialCount) bool { return !rule.IsValidName(c.Name) })
+	if unnamed || !rule.IsValidName(p.Batch) || len(p.Findings) > MaxFindings {
+		return rule.Refuse(Malformed)
 	}
 	m, err := loadModels(a)
 	if err != nil {
@@ -104,7 +105,7 @@ func (a *applier) recordTrial(p *command.RecordTrial) error {
 	addBatch(own, p)
 	addBatch(all, p)
 	if len(all.Shadow) > maxTrialCounts || len(all.Canary) > maxTrialCounts {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	all.Batches = lastOf(append(all.Batches, p.Batch), maxTrialBatches)
 	if p.Canary != 0 {

@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -75,29 +76,29 @@ func findSessionOf(r db.Scanner, tenant, subject string, fits func(*command.Sess
 // monitorCustomers starts or updates the monitoring of several customers, and raises their alerts. It refuses
 // them all with SearchAgain if a subject or record is not the one that the proposer has sealed the data for.
 func (a *applier) monitorCustomers(p *command.MonitorCustomers) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	if len(p.Customers) == 0 || p.Screened == nil || p.Reason == "" {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkScreenedVersions(p.Screened); err != nil {
 		return err
 	}
 	for _, m := range p.Customers {
-		if !isValidName(m.Session) || !isValidName(m.Subject.GetId()) || len(m.Identity) == 0 || !areIndexes(m.Numbers) {
-			return refuse(Malformed)
+		if !rule.IsValidName(m.Session) || !rule.IsValidName(m.Subject.GetId()) || len(m.Identity) == 0 || !areIndexes(m.Numbers) {
+			return rule.Refuse(Malformed)
 		}
 		if err := a.monitorCustomer(t, m); err != nil {
 			return err
 		}
 		for _, h := range m.Raised {
-			if !isValidListName(h.List) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 {
-				return refuse(Malformed)
+			if !isValidListName(h.List) || !rule.IsValidName(h.Entry) || !rule.IsHashOrEmpty(h.Sum) || len(h.Sum) == 0 {
+				return rule.Refuse(Malformed)
 			}
 			h.Session = m.Session
-			if _, err := a.raiseHit(h, &command.RepeatScreening{Triage: p.Triage, Reason: p.Reason}, a.deriveEventID(0)); err != nil {
+			if _, err := a.raiseHit(h, &command.RepeatScreening{Triage: p.Triage, Reason: p.Reason}, a.DeriveEventID(0)); err != nil {
 				return err
 			}
 		}
@@ -117,7 +118,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil {
-			return refuse(Exists)
+			return rule.Refuse(Exists)
 		}
 		s = &command.Session{Id: m.Session, Tenant: a.Tenant, Subject: m.Subject.Id, Kind: KindMonitoring, State: Monitored,
 			CreatedBy: a.Actor.GetId(), CreatedNs: a.ProposedAtNs, ExpiresNs: a.ProposedAtNs}
@@ -126,7 +127,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	case err != nil:
 		return err
 	case s.Id != m.Session:
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	case s.MonitoringEndedNs == 0:
 		kept, err := db.Load[command.Identity](a, table.Identities, table.Key(a.Tenant, s.Id))
 		if err != nil {
@@ -144,7 +145,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	}
 	a.followUpOnImport(s)
 	a.setMonitoringEnd(s, 0)
-	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(action), ObjectType: "session", ObjectId: s.Id,
+	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(action), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), RequestId: a.Events[0].RequestId, Route: a.Events[0].Route})
 	if err := a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
 		return err
@@ -157,19 +158,19 @@ func (a *applier) ensureMonitoredSubject(u *command.Subject) error {
 	row, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Id))
 	switch {
 	case err == nil && (a.isErased(row) || !IsPerson(row)):
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	case !errors.Is(err, ErrNotFound):
 		return err
 	case len(u.Key) == 0:
-		return refuse(SearchAgain)
-	case len(u.Reference) == 0 || len(u.Reference) > maxName:
-		return refuse(Malformed)
+		return rule.Refuse(SearchAgain)
+	case len(u.Reference) == 0 || len(u.Reference) > rule.MaxName:
+		return rule.Refuse(Malformed)
 	case a.Get(table.References, table.Key(a.Tenant, string(u.Reference))) != nil:
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	}
 	row = &command.Subject{Id: u.Id, Tenant: a.Tenant, Key: u.Key, Reference: u.Reference, Sealed: u.Sealed, CreatedNs: u.CreatedNs}
 	if !a.hasCurrentKeyEpoch(row) {
-		return refuse(KeyEnded)
+		return rule.Refuse(KeyEnded)
 	}
 	a.Put(table.References, table.Key(a.Tenant, string(u.Reference)), []byte(u.Id))
 	return a.Store(table.Subjects, table.Key(a.Tenant, u.Id), row)
@@ -183,9 +184,9 @@ func (a *applier) endMonitoring(p *command.EndMonitoring) error {
 	case err != nil:
 		return err
 	case !IsMonitoring(s):
-		return refuse(NoSession)
+		return rule.Refuse(NoSession)
 	case s.State == Erased:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	case s.MonitoringEndedNs != 0:
 		a.Events = nil // no change, so no audit event
 		return nil
@@ -199,8 +200,8 @@ func (a *applier) endMonitoring(p *command.EndMonitoring) error {
 // setMonitoringEnd records a change of a monitoring record. ns is 0 if the monitoring goes on.
 func (a *applier) setMonitoringEnd(s *command.Session, ns int64) {
 	if awaitsPromotion(a, s) { // the deadline is found by the time that changes here
-		a.Del(table.Deadlines, deadlineKey(s.FinishedNs, deadlinePromote, s))
-		a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
+		a.Del(table.Deadlines, rule.DeadlineKey(s.FinishedNs, deadlinePromote, s))
+		a.Put(table.Deadlines, rule.DeadlineKey(a.ProposedAtNs, deadlinePromote, s), nil)
 	}
 	s.MonitoringEndedNs, s.FinishedNs = ns, a.ProposedAtNs
 }

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -36,11 +37,11 @@ func (a *applier) newEntry(s *command.Session, change *command.PersonChange, peo
 	isDisplacing := change.ReplacesFace || len(change.EarlierHolders) > 0
 	switch {
 	case len(from.GetSealed()) == 0 || from.Session != s.Id || !isFace || !areIndexes(from.Documents):
-		return nil, refuse(Malformed)
+		return nil, rule.Refuse(Malformed)
 	case IsMonitoring(s) || IsReauthentication(s), len(change.EarlierHolders) > MaxHeld:
-		return nil, refuse(Malformed)
+		return nil, rule.Refuse(Malformed)
 	case isDisplacing && (people < twoPeople || HasWallet(s)):
-		return nil, refuse(Malformed)
+		return nil, rule.Refuse(Malformed)
 	}
 
 	return &command.PersonEntry{
@@ -95,7 +96,7 @@ func (a *applier) acceptByVotes(c *command.Case, p *command.DecideCase) (earlier
 		id := change.Entry.GetSession()
 		follows := slices.Contains(p.Followers, id) && slices.ContainsFunc(followers, func(f *command.Case) bool { return f.Session == id })
 		if id != c.Session && !follows {
-			return nil, refuse(SearchAgain)
+			return nil, rule.Refuse(SearchAgain)
 		}
 		s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, id))
 		if err != nil {

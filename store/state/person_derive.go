@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -169,11 +170,11 @@ const MaxStoredRecords = 64
 
 // storeRecords is the rule of STORE_RECORDS.
 func (a *applier) storeRecords(p *command.StoreRecords) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	if len(p.Records) > MaxStoredRecords || len(p.After) > maxName || !keepsRecords(a, a.Tenant) {
-		return refuse(Malformed)
+	if len(p.Records) > MaxStoredRecords || len(p.After) > rule.MaxName || !keepsRecords(a, a.Tenant) {
+		return rule.Refuse(Malformed)
 	}
 
 	for _, stored := range p.Records { // first, because one person's dispute may change another's revision
@@ -204,7 +205,7 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 
 	for _, from := range stored.Entries {
 		if !areIndexes(from.Numbers) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		for _, e := range record.Entries {
 			switch {

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -287,18 +288,18 @@ func (r *Record) revoke(session string, people uint32) (resting []string) {
 
 // checkRecords checks that a record belongs to a subject who is not erased, and has only entries of that subject's sessions.
 func (c *checker) checkRecords(tenant string) error {
-	return c.eachRow(table.Persons, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.Persons, table.TenantPrefix(tenant), func(k, v []byte) error {
 		row := &command.Person{}
-		if ok, err := c.decode(table.Persons, k, v, row); !ok {
+		if ok, err := c.Decode(table.Persons, k, v, row); !ok {
 			return err
 		}
 
-		u := loadOrNil[command.Subject](c, table.Subjects, table.SplitKey(k, 2)...)
+		u := rule.LoadOrNil[command.Subject](c, table.Subjects, table.SplitKey(k, 2)...)
 		isForeign := func(e *command.PersonEntry) bool {
-			s := loadOrNil[command.Session](c, table.Sessions, tenant, e.Session)
+			s := rule.LoadOrNil[command.Session](c, table.Sessions, tenant, e.Session)
 			return s == nil || s.State == Erased || s.Subject != u.Id || e.Subject != u.Id
 		}
 		isSound := u != nil && u.ErasedNs == 0 && !slices.ContainsFunc(row.Entries, isForeign)
-		return c.expect(isSound, "subject", table.DescribeRow(table.Persons, k), "the record's subject, or the session of an entry, is missing or erased")
+		return c.Expect(isSound, "subject", table.DescribeRow(table.Persons, k), "the record's subject, or the session of an entry, is missing or erased")
 	})
 }

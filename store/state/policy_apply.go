@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -31,11 +32,11 @@ const (
 
 // loadPolicyStatus returns the row that tracks the active version of the tenant's rules or settings.
 func (a *applier) loadPolicyStatus(kind string) (*command.Standing, error) {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return nil, err
 	}
 	if kind != Rules && kind != Settings {
-		return nil, refuse(Malformed)
+		return nil, rule.Refuse(Malformed)
 	}
 	s, err := db.Load[command.Standing](a, table.PolicyStatuses, table.Key(a.Tenant, kind))
 	if errors.Is(err, ErrNotFound) {
@@ -52,23 +53,23 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		return err
 	}
 	if s.Revision != p.Revision {
-		return refuse(PolicyChanged)
+		return rule.Refuse(PolicyChanged)
 	}
 	next := &command.Proposal{Change: a.serial(a.Tenant), Number: p.Number, Undo: p.Undo, By: a.Actor, AtNs: a.ProposedAtNs}
 	switch {
 	case p.Policy != nil:
 		if p.Undo || p.Policy.Tenant != a.Tenant || len(p.Policy.Sealed) == 0 || len(p.Policy.Sealed) > MaxPolicy || len(p.Policy.Sum) != sha256.Size {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if all := p.Policy.GetWebhooks().GetAll(); len(all) > MaxWebhooks ||
 			slices.ContainsFunc(all, func(w *command.Webhook) bool { return !a.isValidWebhook(w) }) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if h := p.Policy.CoolingOffHours; h != 0 && (h < MinCoolingOffHours || h > MaxCoolingOffHours) || !areValidConnectors(p.Policy.Connectors) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if days := p.Policy.StatisticsDays; days != 0 && (days < MinStatisticsDays || days > MaxStatisticsDays) {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		s.Newest++
 		p.Policy.Kind, p.Policy.Number, p.Policy.By, p.Policy.AtNs = p.Kind, s.Newest, a.Actor, a.ProposedAtNs
@@ -77,17 +78,17 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		}
 		next.Number = s.Newest
 	case p.Undo && len(s.Before) == 0, !p.Undo && p.Number > s.Newest:
-		return refuse(NoPolicy)
+		return rule.Refuse(NoPolicy)
 	case p.Undo:
 		next.Number = s.Before[len(s.Before)-1]
 	}
-	a.answer.Id = strconv.FormatUint(next.Number, 10)
+	a.Answer.Id = strconv.FormatUint(next.Number, 10)
 	two, err := a.needsApproval(p.Kind, next.Number)
 	if err != nil {
 		return err
 	}
 	// Only the proposer can compare the layouts, which are sealed. The revision ties its answer to the active version.
-	two = two || (p.ChangesProofLayouts && a.isVersionActive(sinceProofLayouts))
+	two = two || (p.ChangesProofLayouts && a.IsVersionActive(sinceProofLayouts))
 	acts := actionsForKind(p.Kind)
 	if u := FindUnpublished(s, s.Waiting.GetChange()); u != nil {
 		u.Replaced, u.ReplacedBy = true, next.Number
@@ -110,7 +111,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 // from published versions.
 func (a *applier) recordUnpublished(s *command.Standing, isNew bool) {
 	w := s.Waiting
-	if a.isVersionActive(sinceFourEyes) && (isNew || slices.ContainsFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == w.Number })) {
+	if a.IsVersionActive(sinceFourEyes) && (isNew || slices.ContainsFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == w.Number })) {
 		s.Unpublished = append(s.Unpublished, &command.Unpublished{Change: w.Change, Number: w.Number})
 		s.Unpublished = s.Unpublished[max(0, len(s.Unpublished)-maxUnpublished):]
 	}
@@ -133,9 +134,9 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	}
 	next := s.Waiting
 	if next == nil || next.Change != p.Change {
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	}
-	a.answer.Id = strconv.FormatUint(next.Number, 10)
+	a.Answer.Id = strconv.FormatUint(next.Number, 10)
 	acts := actionsForKind(p.Kind)
 	s.Waiting = nil
 	if !p.Approve {
@@ -146,20 +147,20 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 		a.setPolicyEvent(p.Kind, acts.reject, next)
 		return a.savePolicyStatus(p.Kind, s)
 	}
-	if !a.isVersionActive(sinceFourEyes) && a.isActorNewerThan(next.AtNs) {
-		return refuse(OwnChange)
+	if !a.IsVersionActive(sinceFourEyes) && a.isActorNewerThan(next.AtNs) {
+		return rule.Refuse(OwnChange)
 	}
 	if err := a.requireFourEyes(policyProposalKind(p.Kind), next); err != nil {
 		return err
 	}
 	a.activatePolicy(s, next, a.Actor)
 	a.setPolicyEvent(p.Kind, acts.approve, next)
-	done := &command.Event{Id: a.deriveEventID(0), Action: string(acts.actionFor(next)), Result: string(audit.OK),
+	done := &command.Event{Id: a.DeriveEventID(0), Action: string(acts.actionFor(next)), Result: string(audit.OK),
 		RequestId: a.Events[0].RequestId, Route: a.Events[0].Route}
 	a.Events = append(a.Events, done)
 	setPolicyObject(done, p.Kind, next)
-	addFact(done, "proposed_by", next.By.GetId())
-	if a.isVersionActive(sinceFourEyes) {
+	rule.AddFact(done, "proposed_by", next.By.GetId())
+	if a.IsVersionActive(sinceFourEyes) {
 		done.PolicyVersion = a.Events[0].PolicyVersion
 	}
 	if err := a.logConnectorChanges(p.Kind, s.Number); err != nil {
@@ -185,7 +186,7 @@ func (a *applier) isActorNewerThan(ns int64) bool {
 // It compares versions, so an undo or a reactivation is judged like a new document.
 func (a *applier) needsApproval(kind string, n uint64) (bool, error) {
 	now, err := a.activeSettings()
-	if err != nil || now.GetSecond() || kind != Settings || !a.isVersionActive(sinceFourEyes) {
+	if err != nil || now.GetSecond() || kind != Settings || !a.IsVersionActive(sinceFourEyes) {
 		return now.GetSecond(), err
 	}
 	next, err := a.loadSettings(n)
@@ -306,19 +307,19 @@ func (v *View) Policy(tenant, kind string, n uint64) (*command.Policy, error) {
 // checkPolicies checks that no policy version is missing, including the active one.
 func (c *checker) checkPolicies(tenant string) error {
 	for _, kind := range []string{Rules, Settings} {
-		s := loadOrNil[command.Standing](c, table.PolicyStatuses, tenant, kind)
+		s := rule.LoadOrNil[command.Standing](c, table.PolicyStatuses, tenant, kind)
 		n := uint64(0)
-		err := c.eachRow(table.Policies, append(table.Key(tenant, kind), 0), func(k, v []byte) error {
+		err := c.EachRow(table.Policies, append(table.Key(tenant, kind), 0), func(k, v []byte) error {
 			n++
 			p := &command.Policy{}
-			if ok, err := c.decode(table.Policies, k, v, p); !ok {
+			if ok, err := c.Decode(table.Policies, k, v, p); !ok {
 				return err
 			}
-			return c.expect(string(policyKey(p.Tenant, p.Kind, p.Number)) == string(k) && p.Number == n,
+			return c.Expect(string(policyKey(p.Tenant, p.Kind, p.Number)) == string(k) && p.Number == n,
 				"policy", table.DescribeRow(table.Policies, k), "the policy's key does not match its content, or an earlier version is missing")
 		})
 		if err == nil {
-			err = c.expect(n == s.GetNewest() && s.GetNumber() <= n && s.GetWaiting().GetNumber() <= n,
+			err = c.Expect(n == s.GetNewest() && s.GetNumber() <= n && s.GetWaiting().GetNumber() <= n,
 				"policy", table.DescribeRow(table.PolicyStatuses, table.Key(tenant, kind)),
 				"the policy status (active version %d) does not match the %d stored versions", s.GetNumber(), n)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -37,8 +38,8 @@ const (
 // check passes although proposer and approver have a common creator, that is recorded in the command's event and
 // in the tenant's row, to raise an alarm.
 func (a *applier) requireFourEyes(kind ProposalKind, p *command.Proposal) error {
-	if why, err := lapseOf(a, kind, a.Tenant, p, a.monotonicTime()); err != nil || why != "" {
-		return cmp.Or(err, refuse(ProposalLapsed))
+	if why, err := lapseOf(a, kind, a.Tenant, p, a.MonotonicTime()); err != nil || why != "" {
+		return cmp.Or(err, rule.Refuse(ProposalLapsed))
 	}
 	return a.requireSecondPerson(kind, p)
 }
@@ -49,27 +50,27 @@ func (a *applier) requireSecondPerson(kind ProposalKind, proposals ...*command.P
 	if err != nil || creator == "" {
 		return err
 	}
-	addFact(a.Events[0], "same_creator", creator)
-	t, err := a.loadTenant()
+	rule.AddFact(a.Events[0], "same_creator", creator)
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
-	t.SameCreatorNs = a.monotonicTime()
+	t.SameCreatorNs = a.MonotonicTime()
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
 // checkFourEyes is requireSecondPerson without the writes. It returns the credential that recently created both
 // the actor and a proposer, or "" if there is none.
 func (a *applier) checkFourEyes(kind ProposalKind, proposals []*command.Proposal) (creator string, err error) {
-	return a.checkFourEyesAt(kind, proposals, a.monotonicTime())
+	return a.checkFourEyesAt(kind, proposals, a.MonotonicTime())
 }
 
 func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Proposal, ns int64) (creator string, err error) {
 	actor := a.Actor.GetId()
 	if slices.ContainsFunc(proposals, func(p *command.Proposal) bool { return p.By.GetId() == actor }) {
-		return "", refuse(kind.Spec().ownApproval)
+		return "", rule.Refuse(kind.Spec().ownApproval)
 	}
-	if len(proposals) == 0 || !a.isVersionActive(sinceFourEyes) {
+	if len(proposals) == 0 || !a.IsVersionActive(sinceFourEyes) {
 		return "", nil
 	}
 	settings, err := a.activeSettings()
@@ -91,18 +92,18 @@ func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Propos
 		case err != nil:
 			return "", err
 		case ours[0] == theirs[0]:
-			return "", refuse(kind.Spec().ownApproval)
+			return "", rule.Refuse(kind.Spec().ownApproval)
 		case createdNs > p.AtNs:
-			return "", refuse(ApproverTooNew)
+			return "", rule.Refuse(ApproverTooNew)
 		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven != alsoUnproven:
-			return "", refuse(ApproverRelated)
+			return "", rule.Refuse(ApproverRelated)
 		}
 		if i := slices.IndexFunc(ours, func(id string) bool { return slices.Contains(theirs, id) }); i >= 0 {
 			creator = ours[i]
 		}
 	}
 	if creator != "" && settings.GetRefuseSameCreator() {
-		return "", refuse(SameCreator)
+		return "", rule.Refuse(SameCreator)
 	}
 	return creator, nil
 }
@@ -127,13 +128,11 @@ func (v *View) CheckApproverOf(p Pending, id string, nowNs int64) (Refusal, erro
 		nowNs = max(nowNs, v.Time())
 	}
 
-	a := &applier{
-		Tx:      db.Tx{Tables: v.Tables, Corrected: true},
-		Command: &command.Command{Tenant: p.Home, ProposedAtNs: nowNs, Actor: &command.Actor{Id: id}},
-	}
+	c := &command.Command{Tenant: p.Home, ProposedAtNs: nowNs, Actor: &command.Actor{Id: id}}
+	a := newApplier(db.Tx{Tables: v.Tables, Corrected: true}, c, Entry{})
 	_, err := a.checkFourEyesAt(p.Kind, proposals, nowNs)
-	if r := (refusalError{}); errors.As(err, &r) {
-		return r.code, nil
+	if r := (rule.RefusalError{}); errors.As(err, &r) {
+		return r.Code, nil
 	}
 	return "", err
 }
@@ -171,7 +170,7 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 			issuers = append(issuers, c.Issuer)
 		}
 		if c.GetTokenSubject() != "" { // whoever names the issuer's keys can sign a token for any subject
-			t, err := a.loadTenant()
+			t, err := a.LoadTenant()
 			return c.CreatedNs, t.GetTokenIssuerSetBy(), err
 		}
 		return c.GetCreatedNs(), append(issuers, c.GetRotatedBy()...), err
@@ -185,10 +184,10 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 
 // actorAsIssuer returns the actor as the issuer of a credential, or nil if none is to be recorded.
 func (a *applier) actorAsIssuer() *command.Issuer {
-	if t := a.Actor.GetType(); t != "client" && t != "user" || !a.isVersionActive(sinceFourEyes) {
+	if t := a.Actor.GetType(); t != "client" && t != "user" || !a.IsVersionActive(sinceFourEyes) {
 		return nil
 	}
-	return &command.Issuer{Id: a.Actor.Id, AtNs: a.monotonicTime()}
+	return &command.Issuer{Id: a.Actor.Id, AtNs: a.MonotonicTime()}
 }
 
 // recordIssuers carries a user's issuers over from the old row, which is nil for a new user, and

@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -90,7 +91,7 @@ func liveTenantIDs(r db.Scanner) (ids []string) {
 		ids = append(ids, string(k))
 		return true
 	})
-	return slices.DeleteFunc(ids, func(tenant string) bool { return isTenantDeleted(r, tenant) })
+	return slices.DeleteFunc(ids, func(tenant string) bool { return rule.IsTenantDeleted(r, tenant) })
 }
 
 // proposalsToSweep returns the stored proposals of the kinds that have this rule, tenant by tenant.
@@ -110,7 +111,7 @@ func proposalsToSweep(r db.Scanner, rule sweepRule, tenantIDs ...string) (all []
 
 // dropLapsedProposals drops the proposals that have lapsed, each with an audit event.
 func (a *applier) dropLapsedProposals() error {
-	if !a.isVersionActive(sinceProposalLife) {
+	if !a.IsVersionActive(sinceProposalLife) {
 		return nil
 	}
 
@@ -137,7 +138,7 @@ func (a *applier) dropLapsedProposals() error {
 }
 
 func (a *applier) dropIfLapsed(p Pending, log string) error {
-	why, err := lapseOf(a, p.Kind, p.Home, p.Proposal, a.monotonicTime())
+	why, err := lapseOf(a, p.Kind, p.Home, p.Proposal, a.MonotonicTime())
 	if err != nil || why == "" {
 		return err
 	}
@@ -149,7 +150,7 @@ func (a *applier) dropIfLapsed(p Pending, log string) error {
 	}
 
 	_, err = a.appendEvent(log, &command.Event{
-		Id:         a.deriveEventID(0),
+		Id:         a.DeriveEventID(0),
 		Action:     string(audit.ConfigLapse),
 		ObjectType: p.auditType,
 		ObjectId:   p.auditID,

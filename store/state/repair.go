@@ -67,7 +67,7 @@ func (a *applier) repairEnrolment(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	_, err = a.appendEvent(s.Tenant, &command.Event{Id: a.deriveEventID(0), Action: string(audit.GalleryRebuild), ObjectType: "session", ObjectId: s.Id,
+	_, err = a.appendEvent(s.Tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.GalleryRebuild), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), Reason: "enrolment_repaired", Facts: map[string]string{"list": list}})
 	return err
 }
@@ -95,7 +95,7 @@ func (a *applier) repairApproval(s *command.Session) error {
 		if err := a.Store(table.RaisedHits, raisedHitKey(s.Tenant, h), h); err != nil {
 			return err
 		}
-		e, err := a.reopenForHit(s, s.Reasons, c.Triage, a.deriveEventID(0))
+		e, err := a.reopenForHit(s, s.Reasons, c.Triage, a.DeriveEventID(0))
 		if err != nil {
 			return err
 		}
@@ -147,7 +147,7 @@ func (a *applier) repairHolds(s *command.Session) error {
 		}
 		a.cancelHoldDeadline(h)
 		a.Del(table.Holds, table.Key(s.Tenant, personID(u), object))
-		if err := a.logHoldEnd(u, object, a.deriveEventID(0), "subject_erased"); err != nil {
+		if err := a.logHoldEnd(u, object, a.DeriveEventID(0), "subject_erased"); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -46,7 +47,7 @@ func (m *restoreMerger) reportCluster() error {
 	var err error
 	for _, r := range []*db.Tables{m.rows, m.newestRows} {
 		r.Scan(table.Meta, nil, nil, func(k, _ []byte) bool {
-			if !isRolledBack(k) && !isTenantDeleted(m.newestRows, table.MetaKeyTenant(k)) &&
+			if !isRolledBack(k) && !rule.IsTenantDeleted(m.newestRows, table.MetaKeyTenant(k)) &&
 				!bytes.Equal(m.rows.Get(table.Meta, k), m.newestRows.Get(table.Meta, k)) {
 				err = errors.Join(err, m.reportMeta(k))
 			}

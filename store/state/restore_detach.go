@@ -64,7 +64,7 @@ func (m *restoreMerger) keepSuccessor(a *applier, now *command.Session) error {
 	c, caseErr := db.LoadOptional[command.Case](m.newestRows, table.Cases, row)
 	for _, h := range alerts {
 		if h.Triage = (&command.Triage{Priority: cmp.Or(c.GetTriage().GetPriority(), 2), Desk: QueueCompliance}); c.GetState() == CaseOpen {
-			h.Triage.WithinNs, h.Triage.Second = max(1, c.DueNs-a.monotonicTime()), c.Triage.GetSecond()
+			h.Triage.WithinNs, h.Triage.Second = max(1, c.DueNs-a.MonotonicTime()), c.Triage.GetSecond()
 		}
 	}
 	u.Person = "" // the person whom it was linked to since may be gone

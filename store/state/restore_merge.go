@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -111,7 +112,7 @@ func (m *restoreMerger) checkSameHistory() (err error) {
 	undone := fmt.Errorf("%w: an earlier restore has undone that time; choose a time up to that restore's target, or after that restore", ErrUnusable)
 	for _, t := range []table.Table{table.Users, table.Subjects} {
 		m.rows.Scan(t, nil, nil, func(k, _ []byte) bool {
-			if m.newestRows.Get(t, k) == nil && (t == table.Users || !m.isTransientSubject(k)) && !isTenantDeleted(m.newestRows, table.FirstPart(k)) {
+			if m.newestRows.Get(t, k) == nil && (t == table.Users || !m.isTransientSubject(k)) && !rule.IsTenantDeleted(m.newestRows, table.FirstPart(k)) {
 				err = undone
 			}
 			return err == nil
@@ -135,14 +136,10 @@ func (m *restoreMerger) isTransientSubject(subject []byte) bool {
 // follows the corrected rules regardless of the active version.
 func (m *restoreMerger) newApplier(tenant string) *applier {
 	index, term := m.file.Position()
-	return &applier{
-		Tx:            db.Tx{Tables: m.rows, Corrected: true},
-		entry:         Entry{Index: index, Term: term},
-		answer:        &command.Answer{},
-		segments:      m.state.segments,
-		entryCounters: entryCounters{rowBudget: math.MaxInt},
-		Command:       &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(db.MetaUint64(m.newestRows, table.MetaTime))},
-	}
+	c := &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(db.MetaUint64(m.newestRows, table.MetaTime))}
+	a := newApplier(db.Tx{Tables: m.rows, Corrected: true}, c, Entry{Index: index, Term: term})
+	a.Segments, a.rowBudget = m.state.segments, math.MaxInt
+	return a
 }
 
 func (m *restoreMerger) flushWrites(t *db.Tx) error {
@@ -253,7 +250,7 @@ func (m *restoreMerger) mergeErasures() error {
 	}
 	return m.eachRestoredRow(table.Erasures, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
-		if err != nil || isTenantDeleted(m.newestRows, e.tenant) {
+		if err != nil || rule.IsTenantDeleted(m.newestRows, e.tenant) {
 			return err
 		}
 		a := m.newApplier(e.tenant)
@@ -329,7 +326,7 @@ func (m *restoreMerger) keepTenantAdmins() (err error) {
 		var c *command.Client
 		c, err = db.Load[command.Client](m.newestRows, table.Clients, k)
 		if err != nil || m.rows.Get(table.Clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) ||
-			isTenantDeleted(m.rows, c.Tenant) {
+			rule.IsTenantDeleted(m.rows, c.Tenant) {
 			return err == nil
 		}
 		var led bool

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -61,23 +62,23 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 	switch {
 	case p.Withdraw:
 		if r.Next == nil {
-			return refuse(NoProposal)
+			return rule.Refuse(NoProposal)
 		}
 		a.Del(table.Deadlines, periodsDeadlineKey(a.Tenant, r))
 		clearProposal(r)
 	case !areValidPeriods(p.Periods):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case p.Approve:
 		switch {
 		case !proto.Equal(r.Next, p.Periods): // withdrawn or replaced in the meantime
-			return refuse(NoProposal)
+			return rule.Refuse(NoProposal)
 		case r.FromNs != 0:
-			return refuse(ProposalPending)
+			return rule.Refuse(ProposalPending)
 		}
 		if err := a.requireFourEyes(ProposedRetention, &command.Proposal{By: r.ProposedBy, AtNs: r.ProposedNs}); err != nil {
 			return err
 		}
-		r.ApprovedBy, r.FromNs = a.Actor, a.monotonicTime()+int64(ShorteningDelay)
+		r.ApprovedBy, r.FromNs = a.Actor, a.MonotonicTime()+int64(ShorteningDelay)
 		a.Put(table.Deadlines, periodsDeadlineKey(a.Tenant, r), nil)
 	default:
 		return a.proposePeriods(r, p.Periods, nil)
@@ -87,10 +88,10 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 
 // loadOwnRetention returns the retention settings of the command's tenant.
 func (a *applier) loadOwnRetention() (*command.Retention, error) {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return nil, err
 	}
-	a.answer.Id = a.Tenant
+	a.Answer.Id = a.Tenant
 	return loadRetention(a, a.Tenant)
 }
 
@@ -100,20 +101,20 @@ func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo 
 	was := r.Periods
 	switch {
 	case r.Next != nil:
-		return refuse(ProposalPending)
+		return rule.Refuse(ProposalPending)
 	case proto.Equal(was, p):
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
-	r.Next, r.ProposedBy, r.ProposedNs, r.Undo = p, a.Actor, a.monotonicTime(), undo
+	r.Next, r.ProposedBy, r.ProposedNs, r.Undo = p, a.Actor, a.MonotonicTime(), undo
 	if was != nil && !extendsAnyPeriod(was, p) {
-		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.deriveEventID(0), r))
+		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
 	}
 	return a.Store(table.Retentions, table.Key(a.Tenant), r)
 }
 
 func periodsDeadlineKey(tenant string, r *command.Retention) []byte {
-	return deadlineKey(r.FromNs, deadlineShorten, &command.Session{Tenant: tenant})
+	return rule.DeadlineKey(r.FromNs, deadlineShorten, &command.Session{Tenant: tenant})
 }
 
 func clearProposal(r *command.Retention) {
@@ -170,17 +171,17 @@ func longerPeriods(p, q *command.Periods) *command.Periods {
 func (v *View) Retention(tenant string) (*command.Retention, error) { return loadRetention(v, tenant) }
 
 func (c *checker) checkRetention(tenant string) error {
-	return c.eachRow(table.Retentions, table.Key(tenant), func(k, b []byte) error {
+	return c.EachRow(table.Retentions, table.Key(tenant), func(k, b []byte) error {
 		r := &command.Retention{}
 		if string(k) != tenant { // another tenant whose id has this one as a prefix
 			return nil
 		}
-		if ok, err := c.decode(table.Retentions, k, b, r); !ok {
+		if ok, err := c.Decode(table.Retentions, k, b, r); !ok {
 			return err
 		}
 		ok := (r.Periods == nil || areValidPeriods(r.Periods)) && (r.Next == nil || areValidPeriods(r.Next)) &&
 			(r.FromNs != 0) == (c.Get(table.Deadlines, periodsDeadlineKey(tenant, r)) != nil)
-		return c.expect(ok, "retention", table.DescribeRow(table.Retentions, k),
+		return c.Expect(ok, "retention", table.DescribeRow(table.Retentions, k),
 			"the retention periods are invalid, or their activation deadline does not match")
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -15,7 +16,7 @@ const deadlineDiscard = "discard"
 
 // discardDeadlineKey returns the key of a discard deadline. Its time is 0, so that it is due at once and a
 // session has at most one.
-func discardDeadlineKey(s *command.Session) []byte { return deadlineKey(0, deadlineDiscard, s) }
+func discardDeadlineKey(s *command.Session) []byte { return rule.DeadlineKey(0, deadlineDiscard, s) }
 
 // isDiscarded reports whether a session's evidence is not kept after the decision. Frames show the face as well
 // as the selfie does, so they go with it.

@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -30,7 +31,7 @@ const maxRecentIDs = 64
 const expiryEventBase = 2 * migratedCaseEventBase
 
 func retentionDeadlineKey(ns int64, tenant, subject string) []byte {
-	return deadlineKey(ns, deadlineRetention, &command.Session{Tenant: tenant, Id: subject})
+	return rule.DeadlineKey(ns, deadlineRetention, &command.Session{Tenant: tenant, Id: subject})
 }
 
 // reverseScanner is a scanner that can also scan backwards.
@@ -172,9 +173,9 @@ func (a *applier) eraseExpiredPerson(u *command.Subject, g DeletionDates) error 
 }
 
 func (a *applier) expiryEvent(what audit.Action, kind, id string, u *command.Subject, g DeletionDates) *command.Event {
-	a.answer.Id = u.Id // notifies the galleries on all nodes
+	a.Answer.Id = u.Id // notifies the galleries on all nodes
 	a.expiryEvents++
-	return &command.Event{Id: a.deriveEventID(expiryEventBase + a.expiryEvents), Action: string(what), ObjectType: kind, ObjectId: id, Subject: u.Id,
+	return &command.Event{Id: a.DeriveEventID(expiryEventBase + a.expiryEvents), Action: string(what), ObjectType: kind, ObjectId: id, Subject: u.Id,
 		Result: string(audit.OK), Reason: "retention", Facts: map[string]string{"ended": time.Unix(0, g.EndedNs).UTC().Format(time.DateOnly)}}
 }
 
@@ -231,7 +232,7 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 	if _, err := a.appendEvent(u.Tenant, e); err != nil {
 		return err
 	}
-	a.answer.Sessions = append(a.answer.Sessions, id)
+	a.Answer.Sessions = append(a.Answer.Sessions, id)
 	return a.saveSession(s)
 }
 
@@ -262,7 +263,7 @@ func (a *applier) scheduleRetention() error {
 	var all []string
 	a.Scan(table.Retentions, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	for _, tenant := range all {
-		if isImporting(a, tenant) {
+		if rule.IsImporting(a, tenant) {
 			continue
 		}
 		if err := a.runTask(task{table.Retentions, table.Key(tenant)}, func() error { return a.scheduleTenantRetention(tenant) }); err != nil {
@@ -318,7 +319,7 @@ func eachRetentionCandidate(r db.Scanner, tenant string, is *command.Retention, 
 func hasRetentionCandidate(r db.Scanner, ns int64) (is bool) {
 	r.Scan(table.Retentions, nil, nil, func(k, _ []byte) bool {
 		if t, err := db.Load[command.Retention](r, table.Retentions, k); err == nil && !(task{table.Retentions, k}).isParked(r, ns) &&
-			!isImporting(r, string(k)) {
+			!rule.IsImporting(r, string(k)) {
 			err = eachRetentionCandidate(r, string(k), t, ns, func(*command.Subject) bool { is = true; return false })
 			is = is && err == nil
 		}

@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -57,41 +58,41 @@ func resolveHoldTarget(r db.Reader, tenant, id string) (u *command.Subject, obje
 
 func (a *applier) setHold(p *command.SetHold) error {
 	h := p.Hold
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
-	now := a.monotonicTime()
-	if a.isVersionActive(sinceClock) { // a time that is ahead must not prevent a hold
+	now := a.MonotonicTime()
+	if a.IsVersionActive(sinceClock) { // a time that is ahead must not prevent a hold
 		now = a.ProposedAtNs
 	}
 	u, object, err := resolveHoldTarget(a, a.Tenant, h.GetObject())
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	case err != nil:
 		return err
 	case a.isErased(u):
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	case t.Test == LoadTestTenant || h.UntilNs != 0 && h.UntilNs <= now:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	k := table.Key(a.Tenant, personID(u), object)
 	if was, err := db.Load[command.Hold](a, table.Holds, k); err == nil {
 		a.cancelHoldDeadline(was)
 	} else if _, more := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, personID(u)), 0), "", MaxHolds-1); more {
-		return refuse(TooManyHolds)
+		return rule.Refuse(TooManyHolds)
 	}
 	h.Tenant, h.Object, h.Subject, h.By, h.CreatedNs = a.Tenant, object, u.Id, a.Actor, a.ProposedAtNs
 	if h.UntilNs != 0 {
 		a.Put(table.Deadlines, holdDeadlineKey(h), nil)
 	}
-	a.answer.Id = object
+	a.Answer.Id = object
 	return a.Store(table.Holds, k, h)
 }
 
 func holdDeadlineKey(h *command.Hold) []byte {
-	return deadlineKey(h.UntilNs, deadlineHold, &command.Session{Tenant: h.Tenant, Id: h.Object})
+	return rule.DeadlineKey(h.UntilNs, deadlineHold, &command.Session{Tenant: h.Tenant, Id: h.Object})
 }
 
 func (a *applier) cancelHoldDeadline(h *command.Hold) {
@@ -103,19 +104,19 @@ func (a *applier) cancelHoldDeadline(h *command.Hold) {
 func (a *applier) clearHold(p *command.ClearHold) error {
 	u, object, err := resolveHoldTarget(a, a.Tenant, p.Object)
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoHold)
+		return rule.Refuse(NoHold)
 	}
 	if err != nil {
 		return err
 	}
 	h, err := db.Load[command.Hold](a, table.Holds, table.Key(a.Tenant, personID(u), object))
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoHold)
+		return rule.Refuse(NoHold)
 	}
 	if err != nil {
 		return err
 	}
-	a.answer.Id = object
+	a.Answer.Id = object
 	a.cancelHoldDeadline(h)
 	return a.liftHold(u, h)
 }
@@ -289,14 +290,14 @@ func (v *View) Hold(tenant, id string) (*command.Hold, error) {
 }
 
 func (c *checker) checkHolds(tenant string) error {
-	return c.eachRow(table.Holds, table.TenantPrefix(tenant), func(k, b []byte) error {
+	return c.EachRow(table.Holds, table.TenantPrefix(tenant), func(k, b []byte) error {
 		h := &command.Hold{}
-		if ok, err := c.decode(table.Holds, k, b, h); !ok {
+		if ok, err := c.Decode(table.Holds, k, b, h); !ok {
 			return err
 		}
 		u, object, err := resolveHoldTarget(c, tenant, h.Object)
 		ok := err == nil && u.ErasedNs == 0 && string(table.Key(h.Tenant, personID(u), object)) == string(k) &&
 			(h.UntilNs == 0 || c.Get(table.Deadlines, holdDeadlineKey(h)) != nil)
-		return c.expect(ok, "hold", table.DescribeRow(table.Holds, k), "the hold's subject is missing or erased, or the hold has no expiry deadline")
+		return c.Expect(ok, "hold", table.DescribeRow(table.Holds, k), "the hold's subject is missing or erased, or the hold has no expiry deadline")
 	})
 }

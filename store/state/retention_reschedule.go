@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -16,7 +17,7 @@ const deadlineReschedule = "reschedule"
 // rescheduleDeadlineKey returns the key of a reschedule deadline. Its time is 0, so that it is always due and
 // can be found by its subject.
 func rescheduleDeadlineKey(tenant, subject string) []byte {
-	return deadlineKey(0, deadlineReschedule, &command.Session{Tenant: tenant, Id: subject})
+	return rule.DeadlineKey(0, deadlineReschedule, &command.Session{Tenant: tenant, Id: subject})
 }
 
 // rescheduleDeletions restores the deadlines of a person's data, so that overdue deletions run.

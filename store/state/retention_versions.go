@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 // sinceRetentionVersions is the version from which a tenant's earlier retention periods are kept.
@@ -57,11 +58,11 @@ func (a *applier) undoRetention(p *command.UndoRetention) error {
 	}
 	to := undoTarget(RetentionVersions(r), p)
 	if to == nil {
-		return refuse(NoPolicy)
+		return rule.Refuse(NoPolicy)
 	}
 	for _, e := range a.Events { // the proposer cannot know which version it gets
 		e.Facts = PeriodFacts(to.Periods)
-		addFact(e, "restored_version", strconv.FormatUint(to.Number, 10))
+		rule.AddFact(e, "restored_version", strconv.FormatUint(to.Number, 10))
 	}
 	return a.proposePeriods(r, to.Periods, p)
 }
@@ -70,20 +71,20 @@ func (a *applier) undoRetention(p *command.UndoRetention) error {
 func (a *applier) activatePeriods(tenant, event string, r *command.Retention) *command.Event {
 	e := &command.Event{Id: event, Action: string(audit.ConfigActivate), ObjectType: "retention", ObjectId: tenant,
 		Result: string(audit.OK), Facts: PeriodFacts(r.Next)}
-	if a.isVersionActive(sinceRetentionVersions) {
+	if a.IsVersionActive(sinceRetentionVersions) {
 		all := RetentionVersions(r)
 		active := lastVersion(all).GetNumber()
 		v := &command.RetentionVersion{Number: active + 1, Periods: r.Next, By: r.ProposedBy, ApprovedBy: r.ApprovedBy,
-			SinceNs: a.monotonicTime(), Before: active}
+			SinceNs: a.MonotonicTime(), Before: active}
 		if r.Undo != nil {
 			to := undoTarget(all, r.Undo)
 			if v.Restores = to.GetNumber(); r.Undo.Version == 0 { // the next undo goes back further
 				v.Before = to.GetBefore()
 			}
 			e.Action = string(audit.ConfigRollback)
-			addFact(e, "restored_version", strconv.FormatUint(v.Restores, 10))
+			rule.AddFact(e, "restored_version", strconv.FormatUint(v.Restores, 10))
 		}
-		addFact(e, "version", strconv.FormatUint(v.Number, 10))
+		rule.AddFact(e, "version", strconv.FormatUint(v.Number, 10))
 		r.Versions = appendVersion(all, v)
 	}
 	r.Periods = r.Next

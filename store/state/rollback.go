@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -20,7 +21,7 @@ const (
 // noteRollback passes a node's proof of a rollback on to all nodes. The first proof stays, and one that arrives after
 // the cluster has continued is ignored.
 func (a *applier) noteRollback(p *command.Rollback) error {
-	a.answer.Id = BackupID
+	a.Answer.Id = BackupID
 	if p.Epoch != db.MetaUint64(a, table.MetaEpoch) || a.Get(table.Meta, table.MetaRollback) != nil {
 		a.Events = nil // no change, so no audit event
 		return nil
@@ -33,7 +34,7 @@ func (a *applier) noteRollback(p *command.Rollback) error {
 func (a *applier) endRollback(p *command.StartEpoch) error {
 	epoch := db.MetaUint64(a, table.MetaEpoch)
 	if a.Get(table.Meta, table.MetaRollback) == nil || p.Epoch <= epoch || p.Epoch > epoch+maxLostEpochs {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	beyond := p.Beyond
 	for next := epoch + 1; next <= p.Epoch; next++ {
@@ -49,7 +50,7 @@ func (a *applier) endRollback(p *command.StartEpoch) error {
 // person, and may remove a tenant's last administrator.
 func (a *applier) reapply(p *command.Reapply) error {
 	if a.Get(table.Meta, table.MetaRollback) == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	switch {
 	case p.RotateKeys:
@@ -57,7 +58,7 @@ func (a *applier) reapply(p *command.Reapply) error {
 	case p.RecoverySecret != nil:
 		return a.reapplyRecoverySecret(p.RecoverySecret)
 	}
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	switch {
 	case err != nil:
 		return err
@@ -105,7 +106,7 @@ func (a *applier) reapplyRecoverySecret(lost *command.Backup) error {
 			return a.Store(table.Meta, row, b)
 		}
 	}
-	return refuse(Malformed)
+	return rule.Refuse(Malformed)
 }
 
 func (a *applier) reapplyTenant(t, lost *command.Tenant) error {
@@ -118,8 +119,8 @@ func (a *applier) reapplyTenant(t, lost *command.Tenant) error {
 }
 
 func (a *applier) replaceClient(c *command.Client) error {
-	if c.Tenant != a.Tenant || !isValidName(c.Id) {
-		return refuse(Malformed)
+	if c.Tenant != a.Tenant || !rule.IsValidName(c.Id) {
+		return rule.Refuse(Malformed)
 	}
 	old, err := db.LoadOptional[command.Client](a, table.Clients, table.Key(c.Tenant, c.Id))
 	if err != nil {
@@ -136,8 +137,8 @@ func (a *applier) replaceClient(c *command.Client) error {
 
 // replaceUser also signs the user out.
 func (a *applier) replaceUser(u *command.User) error {
-	if u.Tenant != a.Tenant || !isValidName(u.Id) {
-		return refuse(Malformed)
+	if u.Tenant != a.Tenant || !rule.IsValidName(u.Id) {
+		return rule.Refuse(Malformed)
 	}
 	old, err := db.LoadOptional[command.User](a, table.Users, table.Key(u.Tenant, u.Id))
 	if err != nil {
@@ -167,11 +168,11 @@ func (a *applier) reapplyErasure(subject string, outlived bool) error {
 		}
 		a.cancelHoldDeadline(h)
 		a.Del(table.Holds, k)
-		if err := a.logHoldEnd(u, object, a.deriveEventID(0), RollbackReason); err != nil {
+		if err := a.logHoldEnd(u, object, a.DeriveEventID(0), RollbackReason); err != nil {
 			return err
 		}
 	}
-	a.answer.Id, u.Outlived = u.Id, outlived
+	a.Answer.Id, u.Outlived = u.Id, outlived
 	return a.erasePerson(u, a.Events[0])
 }
 
@@ -180,11 +181,11 @@ func (a *applier) reapplyCorrection(p *command.Reapply) error {
 	s, err := a.loadLiveSession(cmp.Or(p.Detach, p.Reopen))
 	switch {
 	case s == nil:
-		return cmp.Or(err, refuse(NoSession))
+		return cmp.Or(err, rule.Refuse(NoSession))
 	case p.Detach != "":
 		return a.repeatDetachment(s)
 	case !IsCleared(s):
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	}
 	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime), Second: true} // as for any reopened rejection
 	return a.holdApproved([]*command.Session{s}, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage})
@@ -194,7 +195,7 @@ func (a *applier) reapplyHold(h *command.Hold) error {
 	h.Tenant = a.Tenant
 	placed, err := a.keepLongerHold(h, h.Object)
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	}
 	if !placed {
 		a.Events = nil // no change, so no audit event

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -64,7 +65,7 @@ func (f *lossFinder) add(tenant string, action audit.Action, kind, id string, p 
 	if kind == "subject" {
 		e.Subject = id
 	}
-	if tenant == "" || (f.own.Get(table.Tenants, table.Key(tenant)) != nil && !isTenantDeleted(f.own, tenant)) {
+	if tenant == "" || (f.own.Get(table.Tenants, table.Key(tenant)) != nil && !rule.IsTenantDeleted(f.own, tenant)) {
 		f.changes = append(f.changes, LostChange{tenant, p, e})
 	}
 	return e

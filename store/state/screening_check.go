@@ -4,18 +4,19 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 func (c *checker) checkLists(tenant string) error {
-	return c.eachRow(table.Lists, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.Lists, table.TenantPrefix(tenant), func(k, v []byte) error {
 		l := &command.List{}
-		if ok, err := c.decode(table.Lists, k, v, l); !ok {
+		if ok, err := c.Decode(table.Lists, k, v, l); !ok {
 			return err
 		}
 		for _, one := range listVersions(l) {
-			u := loadOrNil[command.Subject](c, table.Subjects, tenant, one.Subject)
-			if err := c.expect(u != nil && u.ErasedNs == 0 && u.List == l.Name, "list", table.DescribeRow(table.Lists, k),
+			u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, one.Subject)
+			if err := c.Expect(u != nil && u.ErasedNs == 0 && u.List == l.Name, "list", table.DescribeRow(table.Lists, k),
 				"the subject of list version %s is missing or belongs to another list", one.Id); err != nil {
 				return err
 			}
@@ -28,12 +29,12 @@ func (c *checker) checkLists(tenant string) error {
 			{len(listVersions(l)) > 0, "the list has no version"},
 			{l.Undo == nil || l.Active != nil, "an undo is proposed, but no version is active"},
 		} {
-			if err := c.expect(e.ok, "list", table.DescribeRow(table.Lists, k), "%s", e.what); err != nil {
+			if err := c.Expect(e.ok, "list", table.DescribeRow(table.Lists, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
 		for _, f := range listFiles(l) {
-			if err := c.expect(string(c.Get(table.Blobs, table.Key(f.Blob))) == string(k), "list", table.DescribeRow(table.Lists, k),
+			if err := c.Expect(string(c.Get(table.Blobs, table.Key(f.Blob))) == string(k), "list", table.DescribeRow(table.Lists, k),
 				"the file %s is unknown or belongs to another owner", f.Blob); err != nil {
 				return err
 			}
@@ -41,7 +42,7 @@ func (c *checker) checkLists(tenant string) error {
 				continue
 			}
 			if err := c.blob(f.Blob); err != nil {
-				if err := c.addFinding("list", table.DescribeRow(table.Lists, k), "cannot verify list file %s: %v", f.Name, err); err != nil {
+				if err := c.AddFinding("list", table.DescribeRow(table.Lists, k), "cannot verify list file %s: %v", f.Name, err); err != nil {
 					return err
 				}
 			}
@@ -64,39 +65,39 @@ func listFiles(l *command.List) (all []*command.ListFile) {
 }
 
 func (c *checker) checkJudgements(tenant string) error {
-	return c.eachRow(table.Judgements, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.Judgements, table.TenantPrefix(tenant), func(k, v []byte) error {
 		j := &command.Judgement{}
-		if ok, err := c.decode(table.Judgements, k, v, j); !ok {
+		if ok, err := c.Decode(table.Judgements, k, v, j); !ok {
 			return err
 		}
-		u := loadOrNil[command.Subject](c, table.Subjects, tenant, table.SplitKey(k, 3)[1])
-		return c.expect(u != nil && u.ErasedNs == 0 && IsPerson(u) && len(j.Sum) > 0, "subject", table.DescribeRow(table.Judgements, k),
+		u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, table.SplitKey(k, 3)[1])
+		return c.Expect(u != nil && u.ErasedNs == 0 && IsPerson(u) && len(j.Sum) > 0, "subject", table.DescribeRow(table.Judgements, k),
 			"the judgement has no valid subject or entry hash")
 	})
 }
 
 func (c *checker) checkIdentities(tenant string) error {
-	return c.eachRow(table.Identities, table.TenantPrefix(tenant), func(k, v []byte) error {
-		if ok, err := c.decode(table.Identities, k, v, &command.Identity{}); !ok {
+	return c.EachRow(table.Identities, table.TenantPrefix(tenant), func(k, v []byte) error {
+		if ok, err := c.Decode(table.Identities, k, v, &command.Identity{}); !ok {
 			return err
 		}
-		return c.expect(c.isLiveSession(k), "session", table.DescribeRow(table.Identities, k), "the identity's session is missing or erased")
+		return c.Expect(c.isLiveSession(k), "session", table.DescribeRow(table.Identities, k), "the identity's session is missing or erased")
 	})
 }
 
 func (c *checker) checkRaisedHits(tenant string) error {
-	return c.eachRow(table.RaisedHits, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.RaisedHits, table.TenantPrefix(tenant), func(k, v []byte) error {
 		h := &command.Raised{}
-		if ok, err := c.decode(table.RaisedHits, k, v, h); !ok {
+		if ok, err := c.Decode(table.RaisedHits, k, v, h); !ok {
 			return err
 		}
-		return c.expect(string(raisedHitKey(tenant, h)) == string(k) && c.isLiveSession(table.Key(tenant, h.Session)),
+		return c.Expect(string(raisedHitKey(tenant, h)) == string(k) && c.isLiveSession(table.Key(tenant, h.Session)),
 			"session", table.DescribeRow(table.RaisedHits, k), "the hit's key does not match its content, or its session is erased")
 	})
 }
 
 // isLiveSession reports whether the session with key k exists and is not erased.
 func (c *checker) isLiveSession(k []byte) bool {
-	s := loadOrNil[command.Session](c, table.Sessions, table.SplitKey(k, 2)...)
+	s := rule.LoadOrNil[command.Session](c, table.Sessions, table.SplitKey(k, 2)...)
 	return s != nil && s.State != Erased
 }

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -86,7 +87,7 @@ func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*com
 // screenCompletion records the alerts of a verification. Before version 7, a decision has no basis, and an approval by the
 // rules is refused unless the person is clear; the proposer then tries again, and sends the session to review.
 func (a *applier) screenCompletion(s *command.Session, p *command.Complete) error {
-	if !a.isVersionActive(sinceScreeningHistory) {
+	if !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
 	if p.Outcome == Approved && p.Basis == nil {
@@ -95,7 +96,7 @@ func (a *applier) screenCompletion(s *command.Session, p *command.Complete) erro
 			return err
 		}
 		if !c.IsClear() {
-			return refuse(ScreenAgain)
+			return rule.Refuse(ScreenAgain)
 		}
 	}
 	return a.recordAlerts(s.Subject, s.Id, p.Alerts)
@@ -103,7 +104,7 @@ func (a *applier) screenCompletion(s *command.Session, p *command.Complete) erro
 
 // hasUnacceptedMatch reports whether a true match forbids restoring a person's approval without a reviewer.
 func (a *applier) hasUnacceptedMatch(subject string) (bool, error) {
-	if !a.isVersionActive(sinceScreeningHistory) {
+	if !a.IsVersionActive(sinceScreeningHistory) {
 		return false, nil
 	}
 	c, err := loadClearance(a, a.Tenant, subject, "", nil)
@@ -134,7 +135,7 @@ func (ac acceptance) awaitsSecond(before []*command.Step) bool {
 // requireClearance refuses an approving vote for a person who is sanctioned or has an open alert, or who is a
 // true match without recorded due diligence and the reason that says so.
 func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acceptance, error) {
-	if !a.isVersionActive(sinceScreeningHistory) {
+	if !a.IsVersionActive(sinceScreeningHistory) {
 		return acceptance{}, nil
 	}
 	held, err := loadClearance(a, a.Tenant, c.Subject, p.SameAs, p.Delisted)
@@ -142,14 +143,14 @@ func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acce
 	case err != nil:
 		return acceptance{}, err
 	case len(held.Sanctioned) > 0:
-		return acceptance{}, refuse(Sanctioned)
+		return acceptance{}, rule.Refuse(Sanctioned)
 	case held.OpenIn != "":
-		return acceptance{}, refuse(OpenAlert)
+		return acceptance{}, rule.Refuse(OpenAlert)
 	}
 	// The applicant's judgement has not seen the customer's facts, so the link must not settle the customer's alert.
-	if p.SameAs != "" && a.isVersionActive(sinceFindings) {
+	if p.SameAs != "" && a.IsVersionActive(sinceFindings) {
 		if theirs, err := loadClearance(a, a.Tenant, p.SameAs, "", p.Delisted); err != nil || theirs.OpenIn != "" {
-			return acceptance{}, cmp.Or(err, refuse(OpenAlert))
+			return acceptance{}, cmp.Or(err, rule.Refuse(OpenAlert))
 		}
 	}
 	out := acceptance{matches: held.Unaccepted, earlier: len(held.Earlier)+len(held.Unconfirmed) > 0, doubted: slices.Concat(held.doubted, held.Unconfirmed)}
@@ -162,10 +163,10 @@ func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acce
 		}
 	}
 	if out.first == nil && len(p.Diligence) == 0 {
-		return acceptance{}, refuse(NeedsDiligence)
+		return acceptance{}, rule.Refuse(NeedsDiligence)
 	}
 	if p.Reason != ReasonMatchAccepted {
-		return acceptance{}, refuse(MatchNotAccepted)
+		return acceptance{}, rule.Refuse(MatchNotAccepted)
 	}
 	return out, nil
 }
@@ -183,7 +184,7 @@ func (a *applier) settleAcceptance(c *command.Case, accepting acceptance, vote *
 		}
 	}
 	for _, j := range accepting.matches {
-		addFact(e, "accepted_matches", strconv.Itoa(len(accepting.matches)))
+		rule.AddFact(e, "accepted_matches", strconv.Itoa(len(accepting.matches)))
 		j.AcceptedIn = c.Session
 		if err := a.Store(table.Judgements, j.key(a.Tenant), j.Judgement); err != nil {
 			return err
@@ -200,7 +201,7 @@ func (a *applier) settleAcceptance(c *command.Case, accepting acceptance, vote *
 
 // revokeAcceptance takes back what the approval of a case has accepted.
 func (a *applier) revokeAcceptance(c *command.Case) error {
-	if !a.isVersionActive(sinceScreeningHistory) {
+	if !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
 	all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, c.Subject))

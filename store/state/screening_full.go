@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -91,7 +92,7 @@ func sessionsInReview(r db.Reader, tenant string, ids []string) (open []string, 
 // dueRescreening returns the unfinished full rescreening with a matcher, and the tenant's lists.
 func (a *applier) dueRescreening(matcher uint32) (f *command.FullRescreening, all []*command.List, err error) {
 	if matcher == 0 {
-		return nil, nil, refuse(Malformed)
+		return nil, nil, rule.Refuse(Malformed)
 	}
 	a.Scan(table.Lists, table.TenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
 		var l *command.List
@@ -103,7 +104,7 @@ func (a *applier) dueRescreening(matcher uint32) (f *command.FullRescreening, al
 		return nil, nil, err
 	}
 	if f, err = loadFullRescreening(a, a.Tenant, matcher, all); err == nil && (f.GetMatcher() != matcher || f.FinishedNs != 0) {
-		err = refuse(NoRescreening)
+		err = rule.Refuse(NoRescreening)
 	}
 	return f, all, err
 }
@@ -112,7 +113,7 @@ func (a *applier) dueRescreening(matcher uint32) (f *command.FullRescreening, al
 // automatic start.
 func (a *applier) controlRescreening(p *command.ControlRescreening) error {
 	if !slices.Contains([]string{"", StartRescreening, PauseRescreening}, p.Action) || p.MaxOpen > MaxOpenCases || p.DeadlineDays > MaxDeadlineDays {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	f, _, err := a.dueRescreening(p.Matcher)
 	if err != nil {
@@ -142,7 +143,7 @@ func (a *applier) advanceRescreening(p *command.AdvanceRescreening) error {
 		}
 		f.StartsNs = cmp.Or(f.StartsNs, a.ProposedAtNs+int64(RescreeningGrace))
 	case f.Preview == nil:
-		return refuse(RescreeningChanged)
+		return rule.Refuse(RescreeningChanged)
 	case p.Finished:
 		f.FinishedNs, f.PausedNs, f.Open = a.ProposedAtNs, 0, nil
 		for _, l := range all {
@@ -150,7 +151,7 @@ func (a *applier) advanceRescreening(p *command.AdvanceRescreening) error {
 			err = errors.Join(err, a.saveList(l))
 		}
 	case f.PausedNs != 0, p.Start && (f.StartedNs != 0 || a.ProposedAtNs < f.StartsNs), !p.Start && f.StartedNs == 0:
-		return refuse(RescreeningChanged)
+		return rule.Refuse(RescreeningChanged)
 	case p.Start:
 		f.StartedNs = a.ProposedAtNs
 	default:
@@ -166,7 +167,7 @@ func (a *applier) advanceRescreening(p *command.AdvanceRescreening) error {
 // raisePacedHits raises the hits of one customer, with the deadline of the full rescreening.
 func (a *applier) raisePacedHits(f *command.FullRescreening, p *command.AdvanceRescreening) (err error) {
 	if len(p.Raised) == 0 || len(p.Raised) > len(a.Events) || p.Screened == nil || p.Triage == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkScreenedVersions(p.Screened); err != nil {
 		return err
@@ -176,15 +177,15 @@ func (a *applier) raisePacedHits(f *command.FullRescreening, p *command.AdvanceR
 	}
 	counted := p.Continued
 	for i, h := range p.Raised {
-		if !isValidName(h.Session) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 {
-			return refuse(Malformed)
+		if !rule.IsValidName(h.Session) || !rule.IsValidName(h.Entry) || !rule.IsHashOrEmpty(h.Sum) || len(h.Sum) == 0 {
+			return rule.Refuse(Malformed)
 		}
 		l, err := a.loadList(h.List)
 		if err != nil {
 			return err
 		}
 		if !ListApplies(l) {
-			return refuse(ScreenAgain)
+			return rule.Refuse(ScreenAgain)
 		}
 		t := proto.CloneOf(cmp.Or(h.Triage, p.Triage))
 		t.Priority, t.WithinNs = max(t.Priority, fullRescreeningPriority), max(t.WithinNs, int64(f.DeadlineDays)*int64(24*time.Hour))
@@ -192,7 +193,7 @@ func (a *applier) raisePacedHits(f *command.FullRescreening, p *command.AdvanceR
 		if err := a.resetDecidedUrgency(h.Session, t); err != nil {
 			return err
 		}
-		raised, err := a.raiseHit(h, &command.RepeatScreening{Triage: t, Reason: p.Reason}, a.deriveEventID(uint64(i)+1))
+		raised, err := a.raiseHit(h, &command.RepeatScreening{Triage: t, Reason: p.Reason}, a.DeriveEventID(uint64(i)+1))
 		if err != nil {
 			return err
 		}

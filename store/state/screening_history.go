@@ -27,7 +27,7 @@ func ContentTime(v *command.ListVersion) int64 { return cmp.Or(v.GetContentNs(),
 func (a *applier) dateContent(l *command.List, v *command.ListVersion) {
 	v.ContentNs = v.ImportedNs
 	in, known := l.Active, append(slices.Clone(l.Earlier), contentOf(l.Before))
-	if a.isVersionActive(sinceOrderedContent) {
+	if a.IsVersionActive(sinceOrderedContent) {
 		for _, c := range append(known, contentOf(in)) {
 			v.ContentNs = max(v.ContentNs, c.Ns+1)
 		}

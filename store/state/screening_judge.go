@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -104,10 +105,10 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if live, err := a.isLiveSubject(c.Subject); err != nil {
 		return err
 	} else if !live {
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
 	if len(p.Hits) == 0 || !areValidHits(p.Hits) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	settings, err := a.activeSettings()
 	if err != nil {
@@ -121,7 +122,7 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 			return err
 		}
 		if proposed = proposed || r.Kind == RecordReversalProposed; r.Kind == RecordReversalProposed || r.Kind == RecordReversed {
-			addFact(a.Events[0], "reversal", r.Kind)
+			rule.AddFact(a.Events[0], "reversal", r.Kind)
 		}
 		if err := a.appendRecord(r); err != nil {
 			return err
@@ -130,7 +131,7 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if proposed { // the second person must be able to claim the case
 		a.releaseClaim(c)
 	}
-	if err := a.saveCase(c); err != nil || !p.Same || !a.isVersionActive(sinceSameFace) {
+	if err := a.saveCase(c); err != nil || !p.Same || !a.IsVersionActive(sinceSameFace) {
 		return err
 	}
 	return a.holdSameFace(c, p.SameFace)
@@ -147,7 +148,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 	old := prevailing(all, r.List, r.Entry)
 	j := &command.Judgement{Sum: r.Sum, Same: same, By: a.Actor, AtNs: a.ProposedAtNs, Category: r.Category, Pep: r.Pep, Index: a.serial(a.Tenant)}
 	if p := old.GetReversal(); p != nil {
-		if why, err := lapseOf(a, ProposedReversal, a.Tenant, p, a.monotonicTime()); err != nil {
+		if why, err := lapseOf(a, ProposedReversal, a.Tenant, p, a.MonotonicTime()); err != nil {
 			return err
 		} else if why != "" {
 			old.Reversal = nil
@@ -199,26 +200,26 @@ func (a *applier) recordHitVerdict(p *command.JudgeHit) error {
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	case err != nil:
 		return err
 	case u.ErasedNs != 0:
-		return refuse(SubjectErased)
-	case !isValidListName(p.List) || !isValidName(p.Entry) || !isHashOrEmpty(p.Judgement.GetSum()) || len(p.Judgement.GetSum()) == 0:
-		return refuse(Malformed)
+		return rule.Refuse(SubjectErased)
+	case !isValidListName(p.List) || !rule.IsValidName(p.Entry) || !rule.IsHashOrEmpty(p.Judgement.GetSum()) || len(p.Judgement.GetSum()) == 0:
+		return rule.Refuse(Malformed)
 	}
 	j := p.Judgement
-	if a.isVersionActive(sinceScreeningHistory) {
+	if a.IsVersionActive(sinceScreeningHistory) {
 		all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, u.Id))
 		if err != nil {
 			return err
 		}
 		if prevailing(all, p.List, p.Entry).GetSame() && !j.Same {
-			return refuse(OwnChange)
+			return rule.Refuse(OwnChange)
 		}
 		j = &command.Judgement{Sum: j.Sum, Same: j.Same}
 	}
 	j.By, j.AtNs = a.Actor, a.ProposedAtNs
-	a.answer.Id = u.Id
+	a.Answer.Id = u.Id
 	return a.storeJudgement(Judged{j, u.Id, p.List, p.Entry})
 }

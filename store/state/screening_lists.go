@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -35,28 +36,28 @@ func isValidListName(name string) bool {
 // importList stores a new version next to the active one. If the entries are identical, it only confirms the
 // active version.
 func (a *applier) importList(p *command.ImportList) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	v, u := p.Version, p.Subject
-	if !isValidListName(p.List) || !isValidName(v.GetId()) || v.Entries == 0 || len(v.Sum) == 0 || len(v.Files) == 0 || len(v.Files) > maxListFiles {
-		return refuse(Malformed)
+	if !isValidListName(p.List) || !rule.IsValidName(v.GetId()) || v.Entries == 0 || len(v.Sum) == 0 || len(v.Files) == 0 || len(v.Files) > maxListFiles {
+		return rule.Refuse(Malformed)
 	}
-	if !isValidName(u.GetId()) || u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "" {
-		return refuse(Malformed)
+	if !rule.IsValidName(u.GetId()) || u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "" {
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	if !a.hasCurrentKeyEpoch(u) {
-		return refuse(KeyEnded)
+		return rule.Refuse(KeyEnded)
 	}
 	for _, f := range v.Files {
-		if !isValidName(f.Blob) {
-			return refuse(Malformed)
+		if !rule.IsValidName(f.Blob) {
+			return rule.Refuse(Malformed)
 		}
 		if a.Get(table.Blobs, table.Key(f.Blob)) != nil {
-			return refuse(Exists)
+			return rule.Refuse(Exists)
 		}
 	}
 	l, err := a.loadOrCreateList(p.List)
@@ -64,7 +65,7 @@ func (a *applier) importList(p *command.ImportList) error {
 		return err
 	}
 	if l.Active.GetId() != p.Against { // another version was activated in the meantime
-		return refuse(ListChanged)
+		return rule.Refuse(ListChanged)
 	}
 	v.ImportedBy, v.ImportedNs, v.CheckedNs = a.Actor, a.ProposedAtNs, a.ProposedAtNs
 	v.ActivatedBy, v.ActivatedNs = nil, 0
@@ -73,25 +74,25 @@ func (a *applier) importList(p *command.ImportList) error {
 	if in := l.Active; in != nil && bytes.Equal(in.Sum, v.Sum) {
 		in.CheckedNs, in.PublishedNs = a.ProposedAtNs, max(in.PublishedNs, v.PublishedNs)
 		for _, f := range v.Files {
-			a.answer.Blobs = append(a.answer.Blobs, f.Blob)
+			a.Answer.Blobs = append(a.Answer.Blobs, f.Blob)
 		}
-		a.answer.Id = in.Id
+		a.Answer.Id = in.Id
 		return a.saveList(l)
 	}
 	v.Second = weakensList(l.Active, v) || l.Active != nil && (v.Removed*10 > l.Active.Entries || v.PublishedNs > 0 && v.PublishedNs < l.Active.PublishedNs)
-	if a.isVersionActive(sinceFourEyes) && isExcessiveLoss(totalLoss(l, importLoss(l, v))) {
+	if a.IsVersionActive(sinceFourEyes) && isExcessiveLoss(totalLoss(l, importLoss(l, v))) {
 		v.Second = true
 	}
-	if a.isVersionActive(sinceListHistory) {
+	if a.IsVersionActive(sinceListHistory) {
 		a.dateContent(l, v)
 	}
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v
 	for _, f := range v.Files {
 		a.Put(table.Blobs, table.Key(f.Blob), table.Key(a.Tenant, l.Name))
-		a.answer.Named = append(a.answer.Named, f.Blob)
+		a.Answer.Named = append(a.Answer.Named, f.Blob)
 	}
-	a.answer.Id = v.Id
+	a.Answer.Id = v.Id
 	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func (a *applier) loadOrCreateList(name string) (*command.List, error) {
 	n := 0
 	a.Scan(table.Lists, table.TenantPrefix(a.Tenant), nil, func(_, _ []byte) bool { n++; return true })
 	if n >= MaxLists {
-		return nil, refuse(TooManyLists)
+		return nil, rule.Refuse(TooManyLists)
 	}
 	p, err := a.activeSettings()
 	return &command.List{Tenant: a.Tenant, Name: name, Without: slices.Contains(p.GetWithout(), name)}, err
@@ -146,7 +147,7 @@ func isExcessiveLoss(loss *command.ListLoss) bool { return loss.Entries > loss.O
 func (a *applier) loadList(name string) (*command.List, error) {
 	l, err := db.Load[command.List](a, table.Lists, table.Key(a.Tenant, name))
 	if errors.Is(err, ErrNotFound) {
-		return nil, refuse(NoList)
+		return nil, rule.Refuse(NoList)
 	}
 	return l, err
 }
@@ -162,7 +163,7 @@ func (a *applier) deleteListVersion(v *command.ListVersion) {
 	}
 	for _, f := range v.GetFiles() {
 		a.Del(table.Blobs, table.Key(f.Blob))
-		a.answer.Blobs = append(a.answer.Blobs, f.Blob)
+		a.Answer.Blobs = append(a.Answer.Blobs, f.Blob)
 	}
 }
 
@@ -174,18 +175,18 @@ func (a *applier) activateList(p *command.ActivateList) error {
 	v := l.Waiting
 	switch {
 	case l.Active.GetId() == p.Version && p.Version != "":
-		a.answer.Id, a.Events = p.Version, nil // no change, so no audit event
+		a.Answer.Id, a.Events = p.Version, nil // no change, so no audit event
 		return nil
 	case v == nil || v.Id != p.Version:
-		return refuse(ListChanged)
+		return rule.Refuse(ListChanged)
 	case v.Second:
 		if err := a.approveList(ProposedListVersion, l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
 			return err
 		}
-	case a.isVersionActive(sinceFourEyes):
+	case a.IsVersionActive(sinceFourEyes):
 		l.Lost = totalLoss(l, importLoss(l, v))
 	}
-	if a.isVersionActive(sinceListHistory) {
+	if a.IsVersionActive(sinceListHistory) {
 		rememberContent(l, l.Before)
 	}
 	a.deleteListVersion(l.Before)
@@ -199,9 +200,9 @@ func (a *applier) approveList(kind ProposalKind, l *command.List, p *command.Pro
 	if err := a.requireFourEyes(kind, p); err != nil {
 		return err
 	}
-	if a.isVersionActive(sinceFourEyes) {
+	if a.IsVersionActive(sinceFourEyes) {
 		l.Lost = nil
-		addFact(a.Events[0], "proposed_by", p.By.GetId())
+		rule.AddFact(a.Events[0], "proposed_by", p.By.GetId())
 	}
 	return nil
 }
@@ -211,7 +212,7 @@ func (a *applier) finishActivation(l *command.List) error {
 	l.Undo = nil
 	if l.Active != nil {
 		l.Active.ActivatedBy, l.Active.ActivatedNs = a.Actor, a.ProposedAtNs
-		a.answer.Id = l.Active.Id
+		a.Answer.Id = l.Active.Id
 	}
 	a.startRescreening(l)
 	return a.saveList(l)
@@ -264,8 +265,8 @@ func (a *applier) applyListExclusions(without []string, alone *command.Actor) (e
 		if l.Without = !l.Without; ListApplies(l) != applied {
 			a.startRescreening(l)
 		}
-		if !a.isVersionActive(sinceFourEyes) && applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
-			return refuse(SecondPerson)
+		if !a.IsVersionActive(sinceFourEyes) && applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
+			return rule.Refuse(SecondPerson)
 		}
 		err = errors.Join(err, a.saveList(l))
 	}
@@ -280,10 +281,10 @@ func (a *applier) undoList(p *command.UndoList) error {
 	case err != nil:
 		return err
 	case l.Active == nil || l.Active.Id != p.Version, p.Loss != nil && p.Before != l.Before.GetId():
-		return refuse(ListChanged)
-	case !a.isVersionActive(sinceFourEyes):
+		return rule.Refuse(ListChanged)
+	case !a.IsVersionActive(sinceFourEyes):
 		if weakensList(l.Active, l.Before) && l.Active.ActivatedBy.GetId() == a.Actor.GetId() {
-			return refuse(SecondPerson)
+			return rule.Refuse(SecondPerson)
 		}
 	case p.Loss != nil && !weakensList(l.Active, l.Before) && !isExcessiveLoss(totalLoss(l, p.Loss)) && !undoGoesBack(l, p.Loss):
 		l.Lost = totalLoss(l, p.Loss)
@@ -294,9 +295,9 @@ func (a *applier) undoList(p *command.UndoList) error {
 			return err
 		}
 	}
-	a.answer.Id = l.Active.Id
+	a.Answer.Id = l.Active.Id
 	l.Active, l.Before = l.Before, l.Active
-	if a.isVersionActive(sinceFourEyes) && l.Waiting != nil && l.Active != nil {
+	if a.IsVersionActive(sinceFourEyes) && l.Waiting != nil && l.Active != nil {
 		l.Waiting.Second = true // its loss was measured against a version that is no longer active
 	}
 	return a.finishActivation(l)
@@ -304,16 +305,16 @@ func (a *applier) undoList(p *command.UndoList) error {
 
 // proposeUndo records or renews the actor's proposal to undo the active version of l.
 func (a *applier) proposeUndo(l *command.List) error {
-	l.Undo = &command.Proposal{By: a.Actor, AtNs: a.monotonicTime()}
+	l.Undo = &command.Proposal{By: a.Actor, AtNs: a.MonotonicTime()}
 	a.Events[0].Action = string(audit.ConfigPropose)
-	addFact(a.Events[0], "change", "undo")
-	a.answer.Id = UndoProposed
+	rule.AddFact(a.Events[0], "change", "undo")
+	a.Answer.Id = UndoProposed
 	return a.saveList(l)
 }
 
 func (a *applier) hasPendingUndo(l *command.List) bool {
-	now := a.monotonicTime()
-	return PendingUndo(l, now) != nil && (a.isVersionActive(sinceProposalLife) || now-l.Undo.AtNs < int64(ProposedListUndo.Spec().earlyTTL))
+	now := a.MonotonicTime()
+	return PendingUndo(l, now) != nil && (a.IsVersionActive(sinceProposalLife) || now-l.Undo.AtNs < int64(ProposedListUndo.Spec().earlyTTL))
 }
 
 // PendingUndo returns the undo proposal of l that awaits a second approver at time ns, or nil.
@@ -331,12 +332,12 @@ func (a *applier) removeList(p *command.RemoveList) error {
 		return err
 	}
 	if l.Active != nil {
-		return refuse(ListInForce)
+		return rule.Refuse(ListInForce)
 	}
 	a.deleteListVersion(l.Waiting)
 	a.deleteListVersion(l.Before)
 	a.Del(table.Lists, table.Key(a.Tenant, l.Name))
-	a.answer.Id = l.Name
+	a.Answer.Id = l.Name
 	return nil
 }
 

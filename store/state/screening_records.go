@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -40,7 +41,7 @@ const MaxHitsPerCommand = 100
 
 // appendRecord adds r to the history of r.Subject. Unless r has a time, it gets the command's actor and time.
 func (a *applier) appendRecord(r *command.ScreeningRecord) error {
-	if !a.isVersionActive(sinceScreeningHistory) {
+	if !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
 	if live, err := a.isLiveSubject(r.Subject); err != nil || !live { // an incremental erasure has yet to reach the session
@@ -65,18 +66,18 @@ func newRecord(kind, subject, session string, hit *command.ScreeningRecord) *com
 
 func areValidHits(hits []*command.ScreeningRecord) bool {
 	return len(hits) <= MaxHitsPerCommand && !slices.ContainsFunc(hits, func(h *command.ScreeningRecord) bool {
-		return !isValidListName(h.GetList()) || !isValidName(h.Entry) || len(h.Sum) == 0 || !isHashOrEmpty(h.Sum)
+		return !isValidListName(h.GetList()) || !rule.IsValidName(h.Entry) || len(h.Sum) == 0 || !rule.IsHashOrEmpty(h.Sum)
 	})
 }
 
 // recordAlerts adds the alerts of a session to its subject's history, except those that it already has from
 // earlier pictures or another name.
 func (a *applier) recordAlerts(subject, session string, alerts []*command.ScreeningRecord) error {
-	if len(alerts) == 0 || !a.isVersionActive(sinceScreeningHistory) {
+	if len(alerts) == 0 || !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
 	if !areValidHits(alerts) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	history, err := loadScreeningHistory(a, a.Tenant, []string{subject})
 	if err != nil {
@@ -85,7 +86,7 @@ func (a *applier) recordAlerts(subject, session string, alerts []*command.Screen
 	known := currentAlerts(a, history)
 	for _, h := range alerts {
 		k := known[alertKey{session, h.List, h.Entry}]
-		if bytes.Equal(k.GetSum(), h.Sum) && !h.Beyond && (k.Kind == RecordAlert || !a.isVersionActive(sinceKeptAlerts)) {
+		if bytes.Equal(k.GetSum(), h.Sum) && !h.Beyond && (k.Kind == RecordAlert || !a.IsVersionActive(sinceKeptAlerts)) {
 			continue
 		}
 		if err := a.appendRecord(newRecord(RecordAlert, subject, session, h)); err != nil {
@@ -102,7 +103,7 @@ func (a *applier) recordRaisedHit(s *command.Session, kind string, h *command.Ra
 }
 
 func (a *applier) recordWithdrawal(h *command.Raised) error {
-	if !a.isVersionActive(sinceScreeningHistory) {
+	if !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, h.Session))
@@ -195,13 +196,13 @@ func (a *applier) deleteJudgements(tenant, subject string) {
 }
 
 func (c *checker) checkScreeningHistory(tenant string) error {
-	return c.eachRow(table.ScreeningRecords, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.ScreeningRecords, table.TenantPrefix(tenant), func(k, v []byte) error {
 		r := &command.ScreeningRecord{}
-		if ok, err := c.decode(table.ScreeningRecords, k, v, r); !ok {
+		if ok, err := c.Decode(table.ScreeningRecords, k, v, r); !ok {
 			return err
 		}
-		u := loadOrNil[command.Subject](c, table.Subjects, tenant, table.SplitKey(k, 3)[1])
-		return c.expect(u != nil && u.ErasedNs == 0 && u.Id == r.Subject, "subject", table.DescribeRow(table.ScreeningRecords, k),
+		u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, table.SplitKey(k, 3)[1])
+		return c.Expect(u != nil && u.ErasedNs == 0 && u.Id == r.Subject, "subject", table.DescribeRow(table.ScreeningRecords, k),
 			"the screening record's subject is missing, erased or another")
 	})
 }

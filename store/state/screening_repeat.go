@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -22,18 +23,18 @@ func (a *applier) recordRescreening(p *command.RepeatScreening) error {
 	r, run := l.Repeat, a.findRun(l, p)
 	switch {
 	case run == nil: // another node got there first, or the list has changed
-		return refuse(ListChanged)
+		return rule.Refuse(ListChanged)
 	case len(p.Raised)+len(p.Withdrawn) > len(a.Events) || p.Finished && len(a.Events) == 0:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case len(p.Changes) > MaxChanges || len(p.Skipped) > MaxSkipped || (p.Finished && len(p.Skipped) > 0):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	for i, h := range p.Raised {
-		if !isValidName(h.Session) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 {
-			return refuse(Malformed)
+		if !rule.IsValidName(h.Session) || !rule.IsValidName(h.Entry) || !rule.IsHashOrEmpty(h.Sum) || len(h.Sum) == 0 {
+			return rule.Refuse(Malformed)
 		}
 		h.List = l.Name
-		is, err := a.raiseHit(h, p, a.deriveEventID(uint64(i)+1))
+		is, err := a.raiseHit(h, p, a.DeriveEventID(uint64(i)+1))
 		if err != nil {
 			return err
 		}
@@ -52,7 +53,7 @@ func (a *applier) recordRescreening(p *command.RepeatScreening) error {
 		}
 	}
 	a.advanceRun(l, run, p)
-	a.answer.Id = p.Version
+	a.Answer.Id = p.Version
 	return a.saveList(l)
 }
 
@@ -67,7 +68,7 @@ func (a *applier) checkScreenedVersions(with *command.Screened) (err error) {
 		if err = proto.Unmarshal(v, l); err != nil {
 			err = db.CorruptRowError(table.Lists, k, err)
 		} else if ListApplies(l) && !slices.Contains(with.Versions, l.Active.Id) {
-			err = refuse(ScreenAgain)
+			err = rule.Refuse(ScreenAgain)
 		}
 		return err == nil
 	})
@@ -116,10 +117,10 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 		return false, err
 	}
 	reason, triage := p.Reason, p.Triage
-	if a.isVersionActive(sinceJoinedCases) && h.Triage != nil && h.Reason != "" {
+	if a.IsVersionActive(sinceJoinedCases) && h.Triage != nil && h.Reason != "" {
 		reason, triage = h.Reason, h.Triage
 	}
-	if h.Reason, h.Triage = "", nil; a.isVersionActive(sinceJoinedCases) {
+	if h.Reason, h.Triage = "", nil; a.IsVersionActive(sinceJoinedCases) {
 		h.Reason = reason
 	}
 	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved() && !rejected
@@ -143,7 +144,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 		s.Past.Rejected = true
 	}
 	reasons := s.Reasons
-	if IsCleared(s) && a.isVersionActive(sinceRecords) { // the approval has settled the others
+	if IsCleared(s) && a.IsVersionActive(sinceRecords) { // the approval has settled the others
 		reasons = []string{reason}
 	}
 	at := len(a.Events) // a case is opened before it joins another
@@ -163,7 +164,7 @@ func (a *applier) isRaisedAgain(s *command.Session, h *command.Raised) (bool, er
 		open, err := a.isOpenIn(s, h.List, h.Entry)
 		return !open, err
 	}
-	if !a.isVersionActive(sinceScreeningHistory) || !IsCleared(s) {
+	if !a.IsVersionActive(sinceScreeningHistory) || !IsCleared(s) {
 		return false, nil
 	}
 	all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, s.Subject))
@@ -188,7 +189,7 @@ func (a *applier) reopenForHit(s *command.Session, reasons []string, t *command.
 		return nil, err
 	}
 	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return e, a.saveAndNotify(s)
 }
 
@@ -228,7 +229,7 @@ func (a *applier) raiseUrgency(c *command.Case, t *command.Triage) error {
 		c.Triage.Priority = t.Priority
 	}
 	if urgent && t.WithinNs > 0 {
-		c.Triage.WithinNs, c.DueNs = min(c.Triage.WithinNs, t.WithinNs), min(c.DueNs, a.monotonicTime()+t.WithinNs)
+		c.Triage.WithinNs, c.DueNs = min(c.Triage.WithinNs, t.WithinNs), min(c.DueNs, a.MonotonicTime()+t.WithinNs)
 	}
 	if queued {
 		return a.enqueueCase(c)
@@ -279,7 +280,7 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 		}
 	}
 	if a.Corrected && a.enrolled { // an entry can enrol one customer: the proposer must split it
-		return false, refuse(Malformed)
+		return false, rule.Refuse(Malformed)
 	}
 	return true, a.concludeCase(c, Approved)
 }

@@ -52,17 +52,17 @@ func HasPassed(r *command.Repeat, session string) bool {
 // startRescreening starts to screen everybody against the changes in a list.
 func (a *applier) startRescreening(l *command.List) {
 	r := &command.Repeat{StartedNs: a.ProposedAtNs}
-	if a.isVersionActive(sinceFullRescreening) { // the time identifies the run
+	if a.IsVersionActive(sinceFullRescreening) { // the time identifies the run
 		r.StartedNs = max(r.StartedNs, l.Repeat.GetStartedNs()+1)
 	}
 	if ListApplies(l) {
 		r.Version = l.Active.Id
 	}
-	if before := l.Repeat; before.GetFinishedNs() != 0 || a.isVersionActive(sinceRuns) {
+	if before := l.Repeat; before.GetFinishedNs() != 0 || a.IsVersionActive(sinceRuns) {
 		r.Against = before.GetVersion()
 	}
 
-	if a.isVersionActive(sinceRuns) && r.Version != "" && r.Against != "" {
+	if a.IsVersionActive(sinceRuns) && r.Version != "" && r.Against != "" {
 		r.Earlier, r.CompleteNs = PendingRuns(l), RescreenedNs(l)
 		l.Repeat.Earlier = nil
 		if len(r.Earlier) > 0 {
@@ -105,7 +105,7 @@ func isBehind(milder bool, after string, r *command.Repeat) bool {
 // compared with another version than the active one.
 func (a *applier) findRun(l *command.List, p *command.RepeatScreening) *command.Repeat {
 	started := p.StartedNs // which also tells a list that has changed, and changed back
-	if started == 0 || !a.isVersionActive(sinceFullRescreening) {
+	if started == 0 || !a.IsVersionActive(sinceFullRescreening) {
 		started = l.Repeat.GetStartedNs()
 	}
 
@@ -119,7 +119,7 @@ func (a *applier) findRun(l *command.List, p *command.RepeatScreening) *command.
 
 // advanceRun stores the progress of a run.
 func (a *applier) advanceRun(l *command.List, r *command.Repeat, p *command.RepeatScreening) {
-	if a.isVersionActive(sinceFullRescreening) && beginsWholeList(r) {
+	if a.IsVersionActive(sinceFullRescreening) && beginsWholeList(r) {
 		l.Matcher = p.Matcher
 	}
 	if p.Milder && !r.Milder && p.After == "" { // it passes everybody again

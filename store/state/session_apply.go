@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -28,26 +29,26 @@ const (
 const MaxAttempts = 3
 
 func (a *applier) createSession(p *command.CreateSession) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	s, u := initialSession(p.Session), p.Subject
-	if !isValidName(s.Id) || s.Tenant != a.Tenant || u.GetTenant() != a.Tenant || s.ExpiresNs <= 0 || s.TtlNs <= 0 ||
-		len(u.Reference) > maxName || u.ErasedNs != 0 || !IsPerson(u) {
-		return refuse(Malformed)
+	if !rule.IsValidName(s.Id) || s.Tenant != a.Tenant || u.GetTenant() != a.Tenant || s.ExpiresNs <= 0 || s.TtlNs <= 0 ||
+		len(u.Reference) > rule.MaxName || u.ErasedNs != 0 || !IsPerson(u) {
+		return rule.Refuse(Malformed)
 	}
 	if !hasValidMetadata(s) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	// sessions and blocklist entries share the templates table
 	if a.Get(table.Sessions, table.Key(a.Tenant, s.Id)) != nil || a.Get(table.Blocked, table.Key(a.Tenant, s.Id)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	if len(u.Reference) > 0 {
 		if known := a.Get(table.References, table.Key(a.Tenant, string(u.Reference))); known != nil {
 			if string(known) != u.Id && len(s.Metadata)+len(s.Expected)+len(p.Session.GetTicket().GetJourney()) > 0 { // sealed under another subject's key
-				return refuse(SearchAgain)
+				return rule.Refuse(SearchAgain)
 			}
 			u = &command.Subject{Id: string(known)}
 		}
@@ -55,11 +56,11 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	row, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Id))
 	switch {
 	case errors.Is(err, ErrNotFound):
-		if len(u.Key) == 0 || !isValidName(u.Id) {
-			return refuse(NoSubject)
+		if len(u.Key) == 0 || !rule.IsValidName(u.Id) {
+			return rule.Refuse(NoSubject)
 		}
 		if !a.hasCurrentKeyEpoch(u) {
-			return refuse(KeyEnded)
+			return rule.Refuse(KeyEnded)
 		}
 		if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 			return err
@@ -70,20 +71,20 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	case err != nil:
 		return err
 	case !IsPerson(row):
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	case row.ErasedNs != 0:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
-	if !a.isVersionActive(sinceChip) { // earlier releases drop it
+	if !a.IsVersionActive(sinceChip) { // earlier releases drop it
 		s.ChipNonce = nil
 	}
-	if link := p.Session.GetTicket(); link != nil && a.isVersionActive(sinceTickets) {
+	if link := p.Session.GetTicket(); link != nil && a.IsVersionActive(sinceTickets) {
 		if err := setLink(s, link.Link, link.LinkUntilNs); err != nil {
 			return err
 		}
 		s.Ticket.Journey = link.Journey
 	}
-	s.Attended = p.Session.GetAttended() && a.isVersionActive(sincePresence)
+	s.Attended = p.Session.GetAttended() && a.IsVersionActive(sincePresence)
 	s.Subject, s.State = u.Id, Created
 	if err := a.chooseFace(s); err != nil {
 		return err
@@ -95,7 +96,7 @@ func (a *applier) createSession(p *command.CreateSession) error {
 		return err
 	}
 	a.Put(table.SessionsBySubject, table.Key(a.Tenant, s.Subject, s.Id), nil)
-	a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	a.Put(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	for _, m := range s.Pairs {
 		a.Put(table.Metadata, metadataKey(s, m), nil)
 	}
@@ -103,7 +104,7 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	if err := a.countStart(s); err != nil {
 		return err
 	}
-	a.answer.Id = s.Id
+	a.Answer.Id = s.Id
 	return a.saveSession(s)
 }
 
@@ -120,19 +121,19 @@ func initialSession(s *command.Session) *command.Session {
 func (a *applier) loadSession(id string) (*command.Session, error) {
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
-		return nil, refuse(NoSession)
+		return nil, rule.Refuse(NoSession)
 	}
 	if err != nil {
 		return nil, err
 	}
 	isOverdue := isCollecting(s) && a.ProposedAtNs >= s.ExpiresNs
 	if s.State == Expired || (isOverdue && !a.isSubmittedByNode(s)) {
-		return nil, refuse(SessionExpired)
+		return nil, rule.Refuse(SessionExpired)
 	}
 	if a.Actor.GetType() == ActorCustomer && a.Type != command.Type_REDEEM_LINK && !a.isHolder(s) {
-		return nil, refuse(TicketInvalid)
+		return nil, rule.Refuse(TicketInvalid)
 	}
-	a.answer.Id = s.Id
+	a.Answer.Id = s.Id
 	return s, nil
 }
 
@@ -163,42 +164,42 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	same := i >= 0 && len(e.Request) > 0 && string(s.Evidence[i].Request) == string(e.Request)
 	switch {
 	case same && (s.Evidence[i].Refused == "" || s.Evidence[i].OnArrival || p.Repeated):
-		a.answer.Id, a.Events = s.Evidence[i].Id, nil // same bytes again: no-op
+		a.Answer.Id, a.Events = s.Evidence[i].Id, nil // same bytes again: no-op
 		return nil
 	case p.Repeated && (i >= 0 || !isCollecting(s)):
-		return refuse(KeyReused)
+		return rule.Refuse(KeyReused)
 	case !isCollecting(s):
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	case AwaitsConsent(s):
-		return refuse(NoConsent)
+		return rule.Refuse(NoConsent)
 	}
 	n := uint32(1)
 	if i >= 0 {
 		n = s.Evidence[i].Tries + 1
 	}
 	slot := LookupSlot(e.GetSlot())
-	if n > slot.Tries || !a.isVersionActive(slot.Since) { // earlier releases give an unknown slot no tries
-		return refuse(TriesUsedUp)
+	if n > slot.Tries || !a.IsVersionActive(slot.Since) { // earlier releases give an unknown slot no tries
+		return rule.Refuse(TriesUsedUp)
 	}
 	if i >= 0 && s.Evidence[i].Challenged {
-		return refuse(TriesUsedUp)
+		return rule.Refuse(TriesUsedUp)
 	}
-	if !isValidName(e.Id) || !isValidName(e.Blob) || !TakesSlot(s, e.Slot) {
-		return refuse(Malformed)
+	if !rule.IsValidName(e.Id) || !rule.IsValidName(e.Blob) || !TakesSlot(s, e.Slot) {
+		return rule.Refuse(Malformed)
 	}
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	if (t.Test == SpecimenTenant) != (e.Specimen != "") { // never mix real pictures and specimens
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Blobs, table.Key(e.Blob)) != nil { // a shared blob would be deleted with its first owner
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
 	reason := e.Refused
-	if !a.isVersionActive(4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
+	if !a.IsVersionActive(4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
 		e.Refused = ""
 	}
 	e.OnArrival = e.Refused != ""
@@ -224,7 +225,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		s.Evidence = append(s.Evidence, e)
 	}
 	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
-	a.answer.Named = append(a.answer.Named, e.Blob)
+	a.Answer.Named = append(a.Answer.Named, e.Blob)
 	if err := a.countStoredBytes(a.Tenant, s.Id, e.Stored); err != nil {
 		return err
 	}
@@ -240,7 +241,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if s.Retakes && firstSlotToRetake(s) == "" {
 		s.Failure = ""
 	}
-	a.answer.Id, a.answer.Sessions = e.Id, append(a.answer.Sessions, s.Id) // wakes the session's watchers on every node
+	a.Answer.Id, a.Answer.Sessions = e.Id, append(a.Answer.Sessions, s.Id) // wakes the session's watchers on every node
 	return a.saveSession(s)
 }
 
@@ -269,7 +270,7 @@ func (a *applier) submitSession(p *command.Submit) error {
 		return err
 	}
 	if !isCollecting(s) {
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	}
 	isCharged := IsAdvised(EvidenceIn(s, SlotSelfie))
 	if err := cmp.Or(a.closeEvidence(s), a.dropWalletResponse(s)); err != nil {
@@ -283,7 +284,7 @@ func (a *applier) submitSession(p *command.Submit) error {
 	}
 	s.State, s.SubmittedNs, s.Node, s.Attempt = Submitted, a.ProposedAtNs, p.Node, s.Attempt+1
 	s.Failure = ""
-	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
 	a.Put(table.Jobs, table.Key(a.Tenant, s.Id), nil)
 	return a.saveSession(s)
 }
@@ -295,7 +296,7 @@ func (a *applier) loadRunningJob(session string, n uint32) (*command.Session, er
 		return nil, err
 	}
 	if s.State != Submitted || s.Attempt != n {
-		return nil, refuse(StaleAttempt)
+		return nil, rule.Refuse(StaleAttempt)
 	}
 	return s, nil
 }
@@ -304,7 +305,7 @@ func (a *applier) loadRunningJob(session string, n uint32) (*command.Session, er
 func (a *applier) finishSession(s *command.Session, state string) error {
 	a.Del(table.Jobs, table.Key(a.Tenant, s.Id))
 	if state == Failed && AwaitsRetake(s) { // the reviewer decides on the existing pictures
-		e, err := a.requeueCase(s, a.deriveEventID(0), "failed")
+		e, err := a.requeueCase(s, a.DeriveEventID(0), "failed")
 		if err != nil {
 			return err
 		}
@@ -345,10 +346,10 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	again := AwaitsRetake(s)
 	if p.Outcome != Approved && p.Outcome != Rejected && p.Outcome != InReview || p.Result == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if again && p.Outcome != InReview { // only a reviewer may decide after a retake
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkCompletionOfKind(s, p); err != nil {
 		return err
@@ -369,7 +370,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	if p.SameAs != "" {
 		if p.Outcome != Approved {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if err := a.linkSubject(s.Subject, p.SameAs); err != nil {
 			return err
@@ -398,8 +399,8 @@ func (a *applier) completeJob(p *command.Complete) error {
 			return err
 		}
 	}
-	if p.Outcome == InReview && a.isVersionActive(sinceCases) {
-		e, err := a.openCase(s, p.Triage, a.deriveEventID(0), why)
+	if p.Outcome == InReview && a.IsVersionActive(sinceCases) {
+		e, err := a.openCase(s, p.Triage, a.DeriveEventID(0), why)
 		if err != nil {
 			return err
 		}
@@ -413,7 +414,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	switch {
 	case p.Template == nil:
-	case p.Outcome == Approved || !a.isVersionActive(sinceApplicants):
+	case p.Outcome == Approved || !a.IsVersionActive(sinceApplicants):
 		err = a.enrolFace(a.Tenant, FaceListSubjects, s.Subject, p.Template)
 	default:
 		keep := cmp.Or(p.KeepNs, int64(ApplicantRetention))
@@ -453,12 +454,12 @@ func (a *applier) returnForRetake(p *command.Return) error {
 		found++
 	}
 	hasBack := EvidenceIn(s, SlotBack) != nil
-	if why := again[SlotBack]; why != "" && !hasBack && s.Retakes && a.isVersionActive(sinceApplicantChecks) {
+	if why := again[SlotBack]; why != "" && !hasBack && s.Retakes && a.IsVersionActive(sinceApplicantChecks) {
 		s.BackMissing = why
 		found++
 	}
 	if found < len(again) {
-		return refuse(EvidenceMissing)
+		return rule.Refuse(EvidenceMissing)
 	}
 	if a.asksForOtherDocument(s, again[SlotFront]) || a.asksForOtherDocument(s, again[SlotBack]) {
 		markUnaccepted(s)
@@ -469,7 +470,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	// The session's deadline may have passed during processing.
 	s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+s.TtlNs)
 	a.Del(table.Jobs, table.Key(a.Tenant, s.Id))
-	a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	a.Put(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	return a.saveAndNotify(s)
 }
 

@@ -50,7 +50,7 @@ func isOfDocument(e *command.Evidence) bool {
 // asksForOtherDocument reports whether a reason makes the customer of a capture link replace the whole document.
 func (a *applier) asksForOtherDocument(s *command.Session, reason string) bool {
 	front := EvidenceIn(s, SlotFront)
-	return a.isVersionActive(sinceSetAside) && (reason == ReasonExpired || reason == ReasonNotTaken) &&
+	return a.IsVersionActive(sinceSetAside) && (reason == ReasonExpired || reason == ReasonNotTaken) &&
 		s.Ticket != nil && s.Retakes && front != nil && front.Specimen == ""
 }
 
@@ -85,15 +85,15 @@ const maxSetAside = 8
 
 // keepsReplaced reports whether evidence that has left its slot may show a name, which must still be screened, or an attack.
 func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
-	if s.Ticket == nil && !a.isVersionActive(sinceRecords) {
+	if s.Ticket == nil && !a.IsVersionActive(sinceRecords) {
 		return false
 	}
 	isSentAgain := len(e.Request) > 0 && bytes.Equal(e.Request, EvidenceIn(s, e.Slot).GetRequest())
-	if isSentAgain && a.isVersionActive(sinceRecords) {
+	if isSentAgain && a.IsVersionActive(sinceRecords) {
 		return false
 	}
 	if mayShowAttack(e) {
-		return a.isVersionActive(sinceRecords)
+		return a.IsVersionActive(sinceRecords)
 	}
 
 	kept := 0
@@ -102,7 +102,7 @@ func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
 			kept++
 		}
 	}
-	return a.isVersionActive(sinceSetAside) && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
+	return a.IsVersionActive(sinceSetAside) && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
 }
 
 // MayShowName reports whether evidence is a side of a real document, and not a file that the decoder has refused.
@@ -144,7 +144,7 @@ func HasChangedDocument(s *command.Session) bool {
 // leaveToVerification withdraws the refusals on arrival that a program of an earlier release does not expect, and so submits
 // anyway: those of a customer's document, and those for liveness. The verification judges the pictures, and asks again.
 func (a *applier) leaveToVerification(s *command.Session) {
-	takesSides := a.isVersionActive(sinceSetAside) && a.Actor.GetType() == ActorCustomer
+	takesSides := a.IsVersionActive(sinceSetAside) && a.Actor.GetType() == ActorCustomer
 	for _, e := range s.Evidence {
 		if (takesSides && IsRefusedSide(e)) || IsAdvised(e) {
 			e.Refused, e.OnArrival = "", false

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -39,7 +40,7 @@ func (a *applier) attach(p *command.Attach) error {
 		return err
 	}
 	if s == nil {
-		return refuse(NoSession)
+		return rule.Refuse(NoSession)
 	}
 	u, err := a.loadLivePerson(s.Subject)
 	accepts := AcceptsAttachments
@@ -49,7 +50,7 @@ func (a *applier) attach(p *command.Attach) error {
 	switch {
 	case err != nil:
 	case !accepts(s):
-		err = refuse(SessionClosed)
+		err = rule.Refuse(SessionClosed)
 	case p.Remove != "":
 		err = a.removeAttachment(u, s, p.Remove)
 	default:
@@ -62,18 +63,18 @@ func (a *applier) attach(p *command.Attach) error {
 }
 
 func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts []*command.Evidence) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	switch {
 	case err != nil:
 		return err
-	case !isValidName(e.GetId()) || !isValidName(e.Blob) || len(e.About) == 0 || t.Test != "": // a test tenant holds no real files
-		return refuse(Malformed)
+	case !rule.IsValidName(e.GetId()) || !rule.IsValidName(e.Blob) || len(e.About) == 0 || t.Test != "": // a test tenant holds no real files
+		return rule.Refuse(Malformed)
 	case a.Get(table.Blobs, table.Key(e.Blob)) != nil || EvidenceIn(s, AttachmentSlot(e.Id)) != nil:
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	case len(Attachments(s)) >= MaxAttachments:
-		return refuse(TooManyAttachments)
+		return rule.Refuse(TooManyAttachments)
 	}
-	a.answer.Id = e.Id
+	a.Answer.Id = e.Id
 	first := &command.Evidence{
 		Id:      e.Id,
 		Slot:    AttachmentSlot(e.Id),
@@ -94,11 +95,11 @@ func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts [
 // appendEvidence adds evidence to a session that collects none, and counts its bytes. The caller saves the session.
 func (a *applier) appendEvidence(s *command.Session, e *command.Evidence) error {
 	if a.Get(table.Blobs, table.Key(e.Blob)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	s.Evidence = append(s.Evidence, e)
 	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
-	a.answer.Named = append(a.answer.Named, e.Blob)
+	a.Answer.Named = append(a.Answer.Named, e.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)
 }
@@ -107,11 +108,11 @@ func (a *applier) removeAttachment(u *command.Subject, s *command.Session, id st
 	e := EvidenceIn(s, AttachmentSlot(id))
 	switch {
 	case e == nil || isLaterPart(e):
-		return refuse(NoAttachment)
+		return rule.Refuse(NoAttachment)
 	case isSessionHeld(a, u, s.Id):
-		return refuse(OnHold)
+		return rule.Refuse(OnHold)
 	}
-	a.answer.Id = id
+	a.Answer.Id = id
 	_, err := a.deleteEvidenceWhere(s, func(o *command.Evidence) bool { return o == e || (isLaterPart(o) && FileID(o) == id) })
 	return err
 }

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -28,26 +29,26 @@ func IsCancellable(s *command.Session) bool { return isCollecting(s) && !AwaitsR
 func (a *applier) cancelSession(p *command.CancelSession) error {
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoSession)
+		return rule.Refuse(NoSession)
 	}
 	if err != nil {
 		return err
 	}
-	switch a.answer.Id = s.Id; {
+	switch a.Answer.Id = s.Id; {
 	case s.State == Expired:
 		a.Events = nil
 		return nil
 	case s.State == Erased:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	case !IsCancellable(s):
-		return refuse(SessionClosed)
-	case a.isVersionActive(sinceRecords) && p.Examined != 0 && p.Examined != s.Revision:
-		return refuse(SearchAgain)
+		return rule.Refuse(SessionClosed)
+	case a.IsVersionActive(sinceRecords) && p.Examined != 0 && p.Examined != s.Revision:
+		return rule.Refuse(SearchAgain)
 	}
-	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
 	s.State, s.FinishedNs, s.CancelledNs = Expired, a.ProposedAtNs, a.ProposedAtNs
 	a.Put(table.Deadlines, purgeDeadlineKey(s), nil)
 	a.count(s, Tally{CountExpired, "", 1}, Tally{CountCancelled, "", 1})
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return a.saveAndNotify(s)
 }

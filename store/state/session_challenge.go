@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -48,13 +49,13 @@ func (a *applier) advanceChallenge(p *command.AdvanceChallenge) error {
 	old, next := s.Challenge, p.Challenge
 	switch {
 	case !isCollecting(s):
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	case next.GetRevision() != old.GetRevision()+1:
-		return refuse(StaleAttempt)
+		return rule.Refuse(StaleAttempt)
 	case IsChallengeOver(s), next.Draws > MaxChallengeDraws:
-		return refuse(TriesUsedUp)
+		return rule.Refuse(TriesUsedUp)
 	case !TakesSelfie(s), next.Draws < old.GetDraws(), next.Failures < old.GetFailures(), next.Passed && len(next.Running) > 0:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	for _, frame := range p.Frames {
 		if err := a.keepChallengeFrame(s, frame); err != nil {
@@ -65,25 +66,25 @@ func (a *applier) advanceChallenge(p *command.AdvanceChallenge) error {
 		shown.Judged = JudgedAttack
 	}
 	s.Challenge, s.State = next, Collecting
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return a.saveSession(s)
 }
 
 // keepChallengeFrame puts a frame into its slot. The first slot starts a try, and displaces the frames of earlier ones.
 func (a *applier) keepChallengeFrame(s *command.Session, frame *command.Evidence) error {
 	slot := LookupSlot(frame.Slot)
-	if slot.Kind != FrameSlot || !isValidName(frame.Id) || !isValidName(frame.Blob) {
-		return refuse(Malformed)
+	if slot.Kind != FrameSlot || !rule.IsValidName(frame.Id) || !rule.IsValidName(frame.Blob) {
+		return rule.Refuse(Malformed)
 	}
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	if (t.Test == SpecimenTenant) != (frame.Specimen != "") {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Blobs, table.Key(frame.Blob)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	isDisplaced := func(e *command.Evidence) bool {
 		return e.Slot == slot.Name || e.Challenged && slot.Name == SlotChallengeFace
@@ -99,7 +100,7 @@ func (a *applier) keepChallengeFrame(s *command.Session, frame *command.Evidence
 	frame.Challenged, frame.Tries, frame.Refused, frame.OnArrival = true, slot.Tries, "", false
 	s.Evidence = append(slices.DeleteFunc(s.Evidence, isDisplaced), frame)
 	a.Put(table.Blobs, table.Key(frame.Blob), table.Key(a.Tenant, s.Id))
-	a.answer.Named = append(a.answer.Named, frame.Blob)
+	a.Answer.Named = append(a.Answer.Named, frame.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, frame.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, frame.Stored)
 }
@@ -136,14 +137,14 @@ func (a *applier) attendSession(p *command.Attend) error {
 	case err != nil:
 		return err
 	case a.Actor.GetType() == ActorCustomer:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case s.Attended:
 		a.Events = nil // the same statement again: no-op
 		return nil
 	case !isCollecting(s):
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	}
 	s.Attended = true
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return a.saveSession(s)
 }

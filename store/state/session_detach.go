@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -21,21 +22,21 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 		return a.stepDeletion(p.Session, p.Step)
 	}
 	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, p.Session))
-	t, err2 := a.loadTenant()
+	t, err2 := a.LoadTenant()
 	switch err := errors.Join(err1, err2); {
 	case err != nil:
 		return err
 	case s == nil || IsMonitoring(s) || t.Test == LoadTestTenant: // a load test's cleanup goes by the subject's sessions
-		return refuse(NoSession)
+		return rule.Refuse(NoSession)
 	case s.State == Erased:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
 	u, err := a.loadLivePerson(s.Subject)
 	if err != nil {
 		return err
 	}
 	if p.Step == StepApprove && a.hasAnyHold(u) { // a teller may propose, and must not learn of a hold
-		return refuse(OnHold)
+		return rule.Refuse(OnHold)
 	}
 	if err := a.stepDeletion(s.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err
@@ -55,13 +56,13 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 		if r.FaceSession != s.Id || r.State != Approved {
 			continue
 		}
-		a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.SessionDetach), ObjectType: "session", ObjectId: id,
+		a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.SessionDetach), ObjectType: "session", ObjectId: id,
 			Subject: r.Subject, Result: string(audit.OK), Reason: StepApprove, Facts: map[string]string{"with": s.Id}})
 		if err := a.detach(r); err != nil {
 			return err
 		}
 	}
-	a.answer.Id = s.Id
+	a.Answer.Id = s.Id
 	return a.detach(s)
 }
 
@@ -156,7 +157,7 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 	case err != nil || p.Successor == nil && len(records) == 0:
 		return err
 	case len(records) != len(p.Records) || p.Successor == nil: // an alert has arrived meanwhile
-		return refuse(ScreenAgain)
+		return rule.Refuse(ScreenAgain)
 	}
 	successor, err := a.createSuccessor(s, p.Successor, "")
 	if err != nil {
@@ -184,10 +185,10 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 	}
 	for _, h := range p.Successor.Raised {
 		if c.GetState() == CaseOpen && h.Triage != nil { // an alert that has been waiting gets no new time
-			h.Triage.WithinNs = min(h.Triage.WithinNs, max(1, c.DueNs-a.monotonicTime()))
+			h.Triage.WithinNs = min(h.Triage.WithinNs, max(1, c.DueNs-a.MonotonicTime()))
 		}
 	}
-	addFact(a.Events[0], "alerts_kept_in", successor.Id)
+	rule.AddFact(a.Events[0], "alerts_kept_in", successor.Id)
 	return a.raiseOnce(successor.Id, p.Successor.Raised)
 }
 
@@ -201,11 +202,11 @@ func (a *applier) raiseOnce(session string, alerts []*command.Raised) error {
 
 func (a *applier) raiseAll(session string, alerts []*command.Raised) error {
 	for _, h := range alerts {
-		if !isValidListName(h.List) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 || h.Reason == "" {
-			return refuse(Malformed)
+		if !isValidListName(h.List) || !rule.IsValidName(h.Entry) || !rule.IsHashOrEmpty(h.Sum) || len(h.Sum) == 0 || h.Reason == "" {
+			return rule.Refuse(Malformed)
 		}
 		h.Session = session
-		if _, err := a.raiseHit(h, &command.RepeatScreening{Triage: h.Triage, Reason: h.Reason}, a.deriveEventID(0)); err != nil {
+		if _, err := a.raiseHit(h, &command.RepeatScreening{Triage: h.Triage, Reason: h.Reason}, a.DeriveEventID(0)); err != nil {
 			return err
 		}
 	}
@@ -274,19 +275,19 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 	}
 
 	switch {
-	case !isValidName(m.Session) || !isValidName(u.Id) || len(u.Key) == 0 || len(m.Identity) == 0:
-		return nil, refuse(Malformed)
+	case !rule.IsValidName(m.Session) || !rule.IsValidName(u.Id) || len(u.Key) == 0 || len(m.Identity) == 0:
+		return nil, rule.Refuse(Malformed)
 	case a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil || a.Get(table.Sessions, table.Key(a.Tenant, m.Session)) != nil ||
 		a.Get(table.Blocked, table.Key(a.Tenant, m.Session)) != nil:
-		return nil, refuse(Exists)
+		return nil, rule.Refuse(Exists)
 	case !a.hasCurrentKeyEpoch(u):
-		return nil, refuse(KeyEnded)
+		return nil, rule.Refuse(KeyEnded)
 	}
 	s := &command.Session{Id: m.Session, Tenant: a.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: of.Id,
 		CreatedBy: a.Actor.GetId(), CreatedNs: a.ProposedAtNs, ExpiresNs: a.ProposedAtNs}
 	a.Put(table.SessionsBySubject, table.Key(a.Tenant, u.Id, s.Id), nil)
 	a.Events = append(a.Events, &command.Event{
-		Id:         a.deriveEventID(0),
+		Id:         a.DeriveEventID(0),
 		Action:     string(audit.MonitoringStart),
 		ObjectType: "session",
 		ObjectId:   s.Id,

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -85,13 +86,13 @@ func (a *applier) chooseFace(s *command.Session) error {
 	}
 	from, err := findFaceSession(a, s.Tenant, s.Subject)
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoFaceOnFile)
+		return rule.Refuse(NoFaceOnFile)
 	}
 	if err != nil {
 		return err
 	}
 	if stands, err := hasConsent(a, from); err != nil || !stands {
-		return cmp.Or(err, refuse(ConsentWithdrawn))
+		return cmp.Or(err, rule.Refuse(ConsentWithdrawn))
 	}
 	s.FaceSession = from.Id
 	return nil
@@ -114,7 +115,7 @@ func (a *applier) beginAttempt(s *command.Session, limit uint32, isCharged bool)
 		return err
 	}
 	if u.Reauthentications >= cmp.Or(limit, DefaultMaxReauthentications) {
-		return refuse(TooManyAttempts)
+		return rule.Refuse(TooManyAttempts)
 	}
 	u.Reauthentications++
 	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
@@ -129,10 +130,10 @@ const sinceFreeOutages = 6
 // settleAttempts updates a person's count when a session ends. The approval of their face clears it. A failure, which
 // compared nothing, gives its attempt back, and so does a matching face that lacks only a connector's answer.
 func (a *applier) settleAttempts(s *command.Session) error {
-	isOutage := s.State == InReview && a.isVersionActive(sinceFreeOutages) &&
+	isOutage := s.State == InReview && a.IsVersionActive(sinceFreeOutages) &&
 		slices.Equal(slices.Compact(slices.Clone(s.Reasons)), []string{ReasonNoConnector})
 	approved, failed := s.State == Approved && NeedsSelfie(s.Kind) && !LacksSignedFace(s), (s.State == Failed || isOutage) && IsReauthentication(s)
-	if !approved && !failed || !a.isVersionActive(sinceKinds) {
+	if !approved && !failed || !a.IsVersionActive(sinceKinds) {
 		return nil
 	}
 	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
@@ -158,15 +159,15 @@ func (a *applier) requireApprovedFace(s *command.Session) (err error) {
 		from, err = findApprovedFace(a, s)
 	}
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoFaceOnFile)
+		return rule.Refuse(NoFaceOnFile)
 	}
 	if err != nil {
 		return err
 	}
 
 	since := from.Imported.GetFaceNs() // it lies ahead only after a reset of the time
-	if s.SubmittedNs < since && since <= a.monotonicTime() {
-		return refuse(NoFaceOnFile) // an import has replaced the face
+	if s.SubmittedNs < since && since <= a.MonotonicTime() {
+		return rule.Refuse(NoFaceOnFile) // an import has replaced the face
 	}
 	return nil
 }
@@ -174,7 +175,7 @@ func (a *applier) requireApprovedFace(s *command.Session) (err error) {
 // checkCompletionOfKind refuses a decision that does more than its kind of session may.
 func (a *applier) checkCompletionOfKind(s *command.Session, p *command.Complete) error {
 	if !VerifiesPerson(s) && (p.Template != nil || p.SameAs != "") || IsReauthentication(s) && len(p.Identity) > 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if p.Outcome != Approved {
 		return nil
@@ -191,7 +192,7 @@ func (a *applier) checkApprovingVote(c *command.Case, p *command.DecideCase) err
 	case !IsReauthentication(s):
 		return a.requireScreening(p.Screened)
 	case p.SameAs != "":
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	return a.requireApprovedFace(s) // it has no name to screen
 }
@@ -201,13 +202,13 @@ func (a *applier) unlockSubject(p *command.UnlockSubject) error {
 	u, err := loadFirstSubject(a, a.Tenant, p.Subject)
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	case err != nil:
 		return err
 	case u.ErasedNs != 0:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
-	u.Reauthentications, a.answer.Id = 0, p.Subject
+	u.Reauthentications, a.Answer.Id = 0, p.Subject
 	return a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u)
 }
 

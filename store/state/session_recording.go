@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 // A recording is an attachment that is stored in parts, each a blob with a row of evidence. So whatever copies, repairs or moves a
@@ -76,7 +77,7 @@ func (a *applier) isRecordingCommand(s *command.Session, p *command.Attach) bool
 	if p.Remove != "" {
 		e = EvidenceIn(s, AttachmentSlot(p.Remove))
 	}
-	return a.isVersionActive(sinceRecordings) && e != nil && IsRecording(e)
+	return a.IsVersionActive(sinceRecordings) && e != nil && IsRecording(e)
 }
 
 // addLaterParts adds the rest of a recording whose first part the session has.
@@ -85,15 +86,15 @@ func (a *applier) addLaterParts(s *command.Session, first *command.Evidence, par
 		return nil
 	}
 	if !IsRecording(first) || FileID(first) != first.Id {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if len(s.Evidence)-countFiles(s.Evidence)+len(parts) > maxSessionParts {
-		return refuse(TooManyAttachments)
+		return rule.Refuse(TooManyAttachments)
 	}
 
 	for i, part := range parts {
-		if !isValidName(part.GetBlob()) {
-			return refuse(Malformed)
+		if !rule.IsValidName(part.GetBlob()) {
+			return rule.Refuse(Malformed)
 		}
 		id := PartID(first.Id, i+1)
 		err := a.appendEvidence(s, &command.Evidence{

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -45,7 +46,7 @@ func (v *View) SupportsJourneys() bool { return v.Version() >= sinceJourneys }
 // TenantOfSession returns the tenant that has a session, or "". A link names no tenant, so that it stays short.
 func (v *View) TenantOfSession(session string) (tenant string) {
 	v.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
-		if v.Get(table.Sessions, table.Key(string(k), session)) != nil && !isTenantDeleted(v, string(k)) {
+		if v.Get(table.Sessions, table.Key(string(k), session)) != nil && !rule.IsTenantDeleted(v, string(k)) {
 			tenant = string(k)
 		}
 		return tenant == ""
@@ -68,14 +69,14 @@ func (a *applier) isHolder(s *command.Session) bool {
 func (a *applier) loadCollectingSession(id string) (*command.Session, error) {
 	s, err := a.loadSession(id)
 	if err == nil && !isCollecting(s) {
-		return nil, refuse(SessionClosed)
+		return nil, rule.Refuse(SessionClosed)
 	}
 	return s, err
 }
 
 func setLink(s *command.Session, serial string, untilNs int64) error {
-	if !isValidName(serial) || untilNs <= 0 || serial == s.Ticket.GetHolder() {
-		return refuse(Malformed)
+	if !rule.IsValidName(serial) || untilNs <= 0 || serial == s.Ticket.GetHolder() {
+		return rule.Refuse(Malformed)
 	}
 	if s.Ticket == nil {
 		s.Ticket = &command.Ticket{}
@@ -89,13 +90,13 @@ func setLink(s *command.Session, serial string, untilNs int64) error {
 // saveTicket saves a collecting session whose deadline was at wasNs, and wakes its watchers.
 func (a *applier) saveTicket(s *command.Session, wasNs int64) error {
 	if s.ExpiresNs != wasNs {
-		a.Del(table.Deadlines, deadlineKey(wasNs, deadlineExpire, s))
-		a.Put(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+		a.Del(table.Deadlines, rule.DeadlineKey(wasNs, deadlineExpire, s))
+		a.Put(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	}
 	for _, e := range a.Events {
 		e.Subject = s.Subject
 	}
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return a.saveSession(s)
 }
 
@@ -108,7 +109,7 @@ func (a *applier) issueLink(p *command.IssueLink) error {
 	}
 	was, isMove := s.ExpiresNs, a.Actor.GetType() == ActorCustomer
 	if isMove && !MayMove(s.Ticket) {
-		return refuse(TriesUsedUp)
+		return rule.Refuse(TriesUsedUp)
 	}
 	if err := setLink(s, p.Link, p.UntilNs); err != nil {
 		return err
@@ -138,14 +139,14 @@ func (a *applier) redeemLink(p *command.RedeemLink) error {
 	}
 	t, was := s.Ticket, s.ExpiresNs
 	switch {
-	case !isHashOrEmpty(p.Claim):
-		return refuse(Malformed)
+	case !rule.IsHashOrEmpty(p.Claim):
+		return rule.Refuse(Malformed)
 	case t == nil || t.Link != p.Link || t.Holder == p.Link || a.ProposedAtNs >= t.LinkUntilNs:
-		return refuse(TicketInvalid)
+		return rule.Refuse(TicketInvalid)
 	}
 	if t.Holder == "" { // a move does not restart TicketLife
 		t.RedeemedNs = a.ProposedAtNs
-	} else if a.isVersionActive(sinceJourneys) {
+	} else if a.IsVersionActive(sinceJourneys) {
 		t.Follower = cmp.Or(t.Follower, t.Holder)
 	}
 	if err := a.dropWalletResponse(s); err != nil { // it was for another browser
@@ -164,7 +165,7 @@ func (a *applier) extendTicket(p *command.ExtendTicket) error {
 		return err
 	}
 	if !a.isHolder(s) {
-		return refuse(TicketInvalid)
+		return rule.Refuse(TicketInvalid)
 	}
 	t, was := s.Ticket, s.ExpiresNs
 	t.HolderUntilNs = max(t.HolderUntilNs, min(a.ProposedAtNs+int64(TicketIdle), t.RedeemedNs+int64(TicketLife)))
@@ -196,7 +197,7 @@ func (a *applier) changeTicket(p *command.ChangeTicket) error {
 		}
 	case p.Resume && t.GetStaffAskedNs() != 0:
 		if !MayResume(t) {
-			return refuse(TriesUsedUp)
+			return rule.Refuse(TriesUsedUp)
 		}
 		t.StaffAskedNs = 0
 	default:
@@ -217,7 +218,7 @@ func (a *applier) withdrawBack(s *command.Session) error {
 		return nil
 	}
 	if !MayMove(s.Ticket) || IsKeptForReviewer(s, SlotBack) {
-		return refuse(TriesUsedUp)
+		return rule.Refuse(TriesUsedUp)
 	}
 	s.Ticket.Requests++
 	s.Evidence = slices.DeleteFunc(s.Evidence, func(e *command.Evidence) bool { return e == back })

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -52,10 +53,10 @@ func (a *applier) closeEvidence(s *command.Session) error {
 	a.leaveToVerification(s)
 	isRefused := func(slot string) bool { return EvidenceIn(s, slot).GetRefused() != "" }
 	if len(MissingSlots(s)) > 0 || slices.ContainsFunc(RequiredSlots(s.Kind), isRefused) {
-		return refuse(EvidenceMissing)
+		return rule.Refuse(EvidenceMissing)
 	}
 	if s.Retakes && firstSlotToRetake(s) != "" {
-		return refuse(EvidenceMissing)
+		return rule.Refuse(EvidenceMissing)
 	}
 	return nil
 }
@@ -63,7 +64,7 @@ func (a *applier) closeEvidence(s *command.Session) error {
 // isSubmittedByNode reports whether the command is a node's submission of a session in which it has found something.
 func (a *applier) isSubmittedByNode(s *command.Session) bool {
 	isByNode := a.Type == command.Type_SUBMIT && a.Actor.GetType() == actorNode
-	return isByNode && a.isVersionActive(sinceRecords) && MayHoldFinding(s)
+	return isByNode && a.IsVersionActive(sinceRecords) && MayHoldFinding(s)
 }
 
 func withdrawRefusals(s *command.Session) {
@@ -90,7 +91,7 @@ func awaitsExamination(r db.Reader, s *command.Session) bool {
 // waitingForExamination returns the session of a deadline that is an expiry and waits for its examination, or else nil.
 func waitingForExamination(r db.Reader, deadline []byte) *command.Session {
 	parts := table.SplitKey(deadline[8:], 3)
-	if parts[0] != deadlineExpire || isTenantDormant(r, parts[1]) {
+	if parts[0] != deadlineExpire || rule.IsTenantDormant(r, parts[1]) {
 		return nil
 	}
 	s, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(parts[1], parts[2]))
@@ -129,14 +130,14 @@ func (a *applier) expireSession(p *command.ExpireSession) error {
 	case err != nil:
 		return err
 	case s == nil:
-		return refuse(NoSession)
+		return rule.Refuse(NoSession)
 	case !isCollecting(s):
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	case s.Revision != p.Examined || a.ProposedAtNs < s.ExpiresNs:
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	}
 
-	a.answer.Id = s.Id
-	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Answer.Id = s.Id
+	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
 	return a.runSessionDeadline(deadlineExpire, s, 0)
 }

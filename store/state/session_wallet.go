@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -82,12 +83,12 @@ func (a *applier) changeWallet(p *command.ChangeWallet) error {
 	}
 	isReturn := p.Evidence == nil && len(p.Code) > 0
 	switch {
-	case a.Actor.GetType() != ActorCustomer, p.Evidence == nil && !isValidName(p.Outcome):
-		return refuse(Malformed)
+	case a.Actor.GetType() != ActorCustomer, p.Evidence == nil && !rule.IsValidName(p.Outcome):
+		return rule.Refuse(Malformed)
 	case isReturn:
 		err = a.settleWalletResponse(s, p)
 	case !MayUseWallet(s) || p.Request != s.Wallet.GetRequests():
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	default:
 		err = a.endWalletRequest(s, p)
 	}
@@ -99,18 +100,18 @@ func (a *applier) changeWallet(p *command.ChangeWallet) error {
 
 // endWalletRequest keeps the one response to a request, or why there is none.
 func (a *applier) endWalletRequest(s *command.Session, p *command.ChangeWallet) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	e := p.Evidence
 	switch {
 	case p.Outcome == WalletPresented || t.Test == SpecimenTenant:
-		return refuse(Malformed)
-	case e != nil && (!isValidName(e.Id) || !isValidName(e.Blob) || len(p.Code) != sha256.Size):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
+	case e != nil && (!rule.IsValidName(e.Id) || !rule.IsValidName(e.Blob) || len(p.Code) != sha256.Size):
+		return rule.Refuse(Malformed)
 	case e != nil && a.Get(table.Blobs, table.Key(e.Blob)) != nil:
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 
 	if err := a.dropWalletResponse(s); err != nil {
@@ -134,7 +135,7 @@ func (a *applier) endWalletRequest(s *command.Session, p *command.ChangeWallet) 
 		AddedNs: e.AddedNs,
 	})
 	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
-	a.answer.Named = append(a.answer.Named, e.Blob)
+	a.Answer.Named = append(a.Answer.Named, e.Blob)
 	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)
 }
@@ -143,7 +144,7 @@ func (a *applier) endWalletRequest(s *command.Session, p *command.ChangeWallet) 
 func (a *applier) settleWalletResponse(s *command.Session, p *command.ChangeWallet) error {
 	e := WalletResponse(s, p.Code)
 	if e == nil {
-		return refuse(SessionClosed)
+		return rule.Refuse(SessionClosed)
 	}
 	if p.Outcome != WalletPresented {
 		s.Wallet.Outcome = p.Outcome

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,26 +28,26 @@ func (a *applier) noteStandby(p *command.NoteStandby) error {
 	if err != nil {
 		return err
 	}
-	if !isValidName(p.Id) || len(p.Name) > MaxStandbyName || p.WipedUntil > a.entry.Index {
-		return refuse(Malformed)
+	if !rule.IsValidName(p.Id) || len(p.Name) > MaxStandbyName || p.WipedUntil > a.Index {
+		return rule.Refuse(Malformed)
 	}
 	i := slices.IndexFunc(all, func(s *command.Standby) bool { return s.Id == p.Id })
 	if i < 0 {
 		if len(all) >= MaxStandbys {
 			removed := slices.IndexFunc(all, func(s *command.Standby) bool { return s.RemovedNs != 0 })
 			if removed < 0 {
-				return refuse(Malformed)
+				return rule.Refuse(Malformed)
 			}
 			all = slices.Delete(all, removed, removed+1)
 		}
-		i, all = len(all), append(all, &command.Standby{Id: p.Id, SinceNs: a.monotonicTime()})
+		i, all = len(all), append(all, &command.Standby{Id: p.Id, SinceNs: a.MonotonicTime()})
 	}
 	s := all[i]
 	s.Name, s.RemovedNs, s.LastReportNs = p.Name, 0, 0
 	if p.WipedUntil > s.WipedUntil {
-		s.WipedUntil, s.WipedNs = p.WipedUntil, a.monotonicTime()
+		s.WipedUntil, s.WipedNs = p.WipedUntil, a.MonotonicTime()
 	}
-	a.answer.Id = p.Id
+	a.Answer.Id = p.Id
 	return a.Store(table.Meta, table.MetaStandbys, &command.Standbys{All: all})
 }
 
@@ -57,16 +58,16 @@ func (a *applier) removeStandby(p *command.RemoveStandby) error {
 	if err != nil {
 		return err
 	}
-	a.answer.Id = p.Id
+	a.Answer.Id = p.Id
 	switch i := slices.IndexFunc(all, func(s *command.Standby) bool { return s.Id == p.Id }); {
 	case i < 0 && p.Promoted:
 		return nil
 	case i < 0:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case p.Promoted:
 		all = slices.Delete(all, i, i+1)
 	case all[i].RemovedNs == 0:
-		all[i].RemovedNs, all[i].LastReportNs = a.monotonicTime(), p.LastReportNs
+		all[i].RemovedNs, all[i].LastReportNs = a.MonotonicTime(), p.LastReportNs
 	}
 	if len(all) == 0 {
 		a.Del(table.Meta, table.MetaStandbys)
@@ -79,9 +80,9 @@ func (a *applier) removeStandby(p *command.RemoveStandby) error {
 // signature.
 func (a *applier) storeFence(p *command.Fence) error {
 	if p.Epoch < 2 || len(p.Note) == 0 || len(p.Note) > MaxFence {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	a.answer.Id = BackupID
+	a.Answer.Id = BackupID
 	return a.Store(table.Meta, table.MetaFence, p)
 }
 
@@ -92,18 +93,18 @@ func loadStandbys(r db.Reader) ([]*command.Standby, error) {
 
 func (c *checker) checkStandbys() error {
 	row := &command.Standbys{}
-	if ok, err := c.decode(table.Meta, table.MetaStandbys, c.Get(table.Meta, table.MetaStandbys), row); !ok {
+	if ok, err := c.Decode(table.Meta, table.MetaStandbys, c.Get(table.Meta, table.MetaStandbys), row); !ok {
 		return err
 	}
 	seen := map[string]bool{}
 	for _, s := range row.All {
-		valid := isValidName(s.Id) && !seen[s.Id] && (s.WipedUntil == 0) == (s.WipedNs == 0)
-		if err := c.expect(valid, "row", table.DescribeRow(table.Meta, table.MetaStandbys), "a standby is invalid or listed twice"); err != nil {
+		valid := rule.IsValidName(s.Id) && !seen[s.Id] && (s.WipedUntil == 0) == (s.WipedNs == 0)
+		if err := c.Expect(valid, "row", table.DescribeRow(table.Meta, table.MetaStandbys), "a standby is invalid or listed twice"); err != nil {
 			return err
 		}
 		seen[s.Id] = true
 	}
-	_, err := c.decode(table.Meta, table.MetaFence, c.Get(table.Meta, table.MetaFence), &command.Fence{})
+	_, err := c.Decode(table.Meta, table.MetaFence, c.Get(table.Meta, table.MetaFence), &command.Fence{})
 	return err
 }
 
@@ -125,11 +126,11 @@ func (v *View) LastRotatedErasure() uint64 { return lastRotatedErasure(v.Tables)
 // returns the refusal, or "" if they count as two people. Each client's tenant has a say.
 func (v *View) CheckFourEyes(first, second *command.Client, ns int64) (Refusal, error) {
 	for _, tenant := range []string{first.Tenant, second.Tenant} {
-		a := &applier{Tx: db.Tx{Tables: v.Tables, Corrected: true},
-			Command: &command.Command{Tenant: tenant, ProposedAtNs: ns, Actor: &command.Actor{Type: "client", Id: second.Id}}}
-		_, err := a.checkFourEyes(ProposedStandbyPromotion, []*command.Proposal{{By: &command.Actor{Type: "client", Id: first.Id}, AtNs: a.monotonicTime()}})
-		if r := (refusalError{}); errors.As(err, &r) {
-			return r.code, nil
+		c := &command.Command{Tenant: tenant, ProposedAtNs: ns, Actor: &command.Actor{Type: "client", Id: second.Id}}
+		a := newApplier(db.Tx{Tables: v.Tables, Corrected: true}, c, Entry{})
+		_, err := a.checkFourEyes(ProposedStandbyPromotion, []*command.Proposal{{By: &command.Actor{Type: "client", Id: first.Id}, AtNs: a.MonotonicTime()}})
+		if r := (rule.RefusalError{}); errors.As(err, &r) {
+			return r.Code, nil
 		}
 		if err != nil {
 			return "", err

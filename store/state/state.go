@@ -17,6 +17,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/disk/killpoint"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -142,20 +143,22 @@ func (s *State) applyEntry(w db.Writer, e Entry) (*command.Answer, error) {
 			return nil, err
 		}
 	}
-	a := &applier{Tx: db.Tx{Tables: w.Tables()}, Command: c, entry: e, answer: &command.Answer{Index: e.Index}, segments: s.segments}
+	a := newApplier(db.Tx{Tables: w.Tables()}, c, e)
+	a.Segments = s.segments
 	a.rowBudget = s.budget
 	err = a.runRecovering(func() error { return a.run(payload) })
 	fault := a.fault
 	if isFault(err) {
-		fault, err = err, refuse(Faulted)
+		fault, err = err, rule.Refuse(Faulted)
 	}
 	if err != nil {
-		var r refusalError
+		var r rule.RefusalError
 		if !errors.As(err, &r) {
 			return nil, err
 		}
-		a = &applier{Tx: db.Tx{Tables: w.Tables()}, Command: c, entry: e, answer: &command.Answer{Index: e.Index, Refusal: string(r.code)}}
-		if err := a.recordRefusal(r.code); err != nil {
+		a = newApplier(db.Tx{Tables: w.Tables()}, c, e)
+		a.Answer.Refusal = string(r.Code)
+		if err := a.recordRefusal(r.Code); err != nil {
 			return nil, err
 		}
 	}
@@ -178,7 +181,7 @@ func (s *State) applyEntry(w db.Writer, e Entry) (*command.Answer, error) {
 		s.setSegmentHome(w.Tables())
 	}
 	w.Advance(e.Index, e.Term, db.MetaUint64(a, table.MetaVersion))
-	return a.answer, nil
+	return a.Answer, nil
 }
 
 // View calls read with the state as of the last applied entry. read must be quick, and must not retain the

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -32,23 +33,23 @@ func (v *View) SupportsCredentialLimits() bool { return v.Version() >= sinceCred
 
 // isValidBranch reports whether a credential may have this label. The empty one means none, to which nobody can be limited.
 func isValidBranch(name string, limited bool) bool {
-	return name == "" && !limited || isValidName(name) && name[0] != '('
+	return name == "" && !limited || rule.IsValidName(name) && name[0] != '('
 }
 
 func (a *applier) setBranch(p *command.SetBranch) error {
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 	switch {
 	case errors.Is(err, ErrNotFound):
-		return refuse(NoClient)
+		return rule.Refuse(NoClient)
 	case err != nil:
 		return err
 	}
 	old := proto.CloneOf(c)
 	c.Branch, c.OwnBranch, c.MinApiVersion = p.Branch, *cmp.Or(p.OwnBranch, &c.OwnBranch), *cmp.Or(p.MinApiVersion, &c.MinApiVersion)
 	if !isValidBranch(c.Branch, c.OwnBranch) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	if a.answer.Id = c.Id; proto.Equal(c, old) {
+	if a.Answer.Id = c.Id; proto.Equal(c, old) {
 		a.Events = nil // no change, so no audit event
 	}
 	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)
@@ -56,10 +57,10 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 
 // activateVersion sets the active command version, and notes the time if that starts the statistics.
 func (a *applier) activateVersion(version uint64) {
-	if version >= sinceStatistics && !a.isVersionActive(sinceStatistics) && a.hasSessions() {
+	if version >= sinceStatistics && !a.IsVersionActive(sinceStatistics) && a.hasSessions() {
 		a.Put(table.Meta, table.MetaStatisticsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
-	if version >= sinceCustomerRecords && !a.isVersionActive(sinceCustomerRecords) && a.hasSessions() {
+	if version >= sinceCustomerRecords && !a.IsVersionActive(sinceCustomerRecords) && a.hasSessions() {
 		a.Put(table.Meta, table.MetaReviewsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
 	a.Put(table.Meta, table.MetaVersion, []byte(table.Uint64Key(version)))
@@ -73,7 +74,7 @@ func (a *applier) hasSessions() (found bool) {
 // count adds tallies to the statistics of a session's tenant and branch, at the command's time. The rows name
 // no session and no subject, and so erasure leaves them alone.
 func (a *applier) count(s *command.Session, tallies ...Tally) {
-	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.isVersionActive(sinceStatistics) {
+	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.IsVersionActive(sinceStatistics) {
 		return
 	}
 	add := func(k []byte) {
@@ -94,7 +95,7 @@ func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally
 		if err := w.Begin(); err != nil {
 			return err
 		}
-		a := &applier{Tx: db.Tx{Tables: w.Tables()}, Command: &command.Command{ProposedAtNs: ns}}
+		a := newApplier(db.Tx{Tables: w.Tables()}, &command.Command{ProposedAtNs: ns}, Entry{})
 		a.count(&command.Session{Tenant: tenant, Branch: branch}, tallies...)
 		if err := w.Flush(&a.Tx); err != nil {
 			return w.Fail(err)
@@ -108,7 +109,7 @@ func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally
 
 // countStart counts a new session and fixes its branch, so that a later change of the label rewrites no history.
 func (a *applier) countStart(s *command.Session) error {
-	if !a.isVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(sinceStatistics) {
 		return nil
 	}
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(s.Tenant, a.Actor.GetId()))
@@ -128,7 +129,7 @@ func (a *applier) countStart(s *command.Session) error {
 
 // countRetakes counts the reason for each picture that is requested again, and the session the first time.
 func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]string) {
-	if !a.isVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(sinceStatistics) {
 		return
 	}
 	if !s.Retaken {
@@ -143,7 +144,7 @@ func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]stri
 
 // countResult counts a decision of the rules. Only a session's first one is a verification.
 func (a *applier) countResult(s *command.Session, p *command.Complete) {
-	if !a.isVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(sinceStatistics) {
 		return
 	}
 	tallies := []Tally{{CountComputeMS, "", p.Observed.GetComputeMs()}}
@@ -212,8 +213,8 @@ func (a *applier) countFailure(s *command.Session) {
 func (a *applier) countDecision(s *command.Session, c *command.Case, outcome string) {
 	if s.InReviewNs == 0 {
 		label := ""
-		if a.isVersionActive(sinceCustomerRecords) {
-			if label = DecidedLate; !c.Late && a.monotonicTime() < c.DueNs {
+		if a.IsVersionActive(sinceCustomerRecords) {
+			if label = DecidedLate; !c.Late && a.MonotonicTime() < c.DueNs {
 				label = DecidedInTime
 			}
 		}
@@ -221,7 +222,7 @@ func (a *applier) countDecision(s *command.Session, c *command.Case, outcome str
 		return
 	}
 	tallies := []Tally{DurationTally(CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}
-	if !c.Late && a.monotonicTime() < c.DueNs {
+	if !c.Late && a.MonotonicTime() < c.DueNs {
 		tallies = append(tallies, Tally{CountDeadlinesMet, "", 1})
 	}
 	if outcome != Rejected {
@@ -238,13 +239,13 @@ func (a *applier) countDecision(s *command.Session, c *command.Case, outcome str
 
 // countClaim counts the time for which a claim that now ends was held. A renewal ends the claim before it.
 func (a *applier) countClaim(c *command.Case) {
-	if !a.isVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(sinceStatistics) {
 		return
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
 	if err != nil { // Check reports a case without its session; a statistic must not stop the command
 		return
 	}
-	held := ClaimLease - time.Duration(max(0, c.LeaseNs-a.monotonicTime()))
+	held := ClaimLease - time.Duration(max(0, c.LeaseNs-a.MonotonicTime()))
 	a.count(s, Tally{CountReviewMS, "", uint64(max(0, held.Milliseconds()))})
 }

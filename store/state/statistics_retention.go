@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -40,12 +41,12 @@ func statisticsPeriod(r db.Reader, tenant string) (days int, sinceNs int64, err 
 // pruneStatistics deletes a bounded number of the rows that have outlived their tenants' periods. Like all retention, it
 // waits while the clock may be wrong.
 func (a *applier) pruneStatistics() error {
-	if !a.isVersionActive(sinceStatisticsRetention) || !a.clockSteady {
+	if !a.IsVersionActive(sinceStatisticsRetention) || !a.clockSteady {
 		return nil
 	}
 	var all []string
 	a.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
-		if !isTenantDeleted(a, string(k)) {
+		if !rule.IsTenantDeleted(a, string(k)) {
 			all = append(all, string(k))
 		}
 		return true

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -24,17 +25,17 @@ const rowsPerSession = 16
 func (a *applier) eraseSubject(p *command.EraseSubject) error {
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	if errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u) {
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	}
 	if err != nil {
 		return err
 	}
-	a.answer.Id = u.Id
+	a.Answer.Id = u.Id
 	if u.ErasedNs != 0 {
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
 	if a.hasAnyHold(u) {
-		return refuse(OnHold)
+		return rule.Refuse(OnHold)
 	}
 	return a.erasePerson(u, a.Events[0])
 }
@@ -52,7 +53,7 @@ func (a *applier) erasePerson(u *command.Subject, e *command.Event) error {
 		}
 	}
 	if a.linked > 0 {
-		addFact(e, "linked", strconv.Itoa(a.linked))
+		rule.AddFact(e, "linked", strconv.Itoa(a.linked))
 		a.nameLinkedSubjects(u, e)
 	}
 	return nil
@@ -153,7 +154,7 @@ func (a *applier) isErased(u *command.Subject) bool {
 // erasureDeadlineKey returns the key of the deadline that exists while an erased subject still has rows to
 // delete.
 func erasureDeadlineKey(u *command.Subject) []byte {
-	return deadlineKey(u.ErasedNs, deadlineErase, &command.Session{Tenant: u.Tenant, Id: u.Id})
+	return rule.DeadlineKey(u.ErasedNs, deadlineErase, &command.Session{Tenant: u.Tenant, Id: u.Id})
 }
 
 // IsErasureInProgress reports whether an erased person still has rows that later TICKs will delete.
@@ -204,14 +205,14 @@ func (a *applier) emptySession(s *command.Session) error {
 	if s.Challenge = nil; s.Ticket != nil {
 		s.Ticket.Journey = nil
 	}
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	s.State, s.Evidence, s.Attempt = Erased, nil, s.Attempt+1 // invalidates a running worker's result
 	return nil
 }
 
 // deleteSessionData deletes everything stored for a session except its own row.
 func (a *applier) deleteSessionData(s *command.Session) error {
-	a.Del(table.Deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
 	a.Del(table.Jobs, table.Key(s.Tenant, s.Id))
 	a.Del(table.Results, table.Key(s.Tenant, s.Id))
 	if k := table.Key(s.Tenant, s.Id); a.Get(table.Identities, k) != nil { // the previous release writes nothing here

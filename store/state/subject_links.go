@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -16,7 +17,7 @@ import (
 func (a *applier) linkSubject(subject, other string) error {
 	first, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, other))
 	if errors.Is(err, ErrNotFound) || err == nil && (a.isErased(first) || !IsPerson(first)) {
-		return refuse(SearchAgain) // erased since the face search
+		return rule.Refuse(SearchAgain) // erased since the face search
 	}
 	if err != nil {
 		return err
@@ -26,10 +27,10 @@ func (a *applier) linkSubject(subject, other string) error {
 		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, subject), err)
 	}
 	if a.Corrected && a.isErased(u) { // an incremental erasure has not reached its session yet
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	}
 	if subject == other || u.Person != "" || len(linkedSubjects(a, a.Tenant, subject)) > 1 { // a new subject cannot have links yet
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	u.Person = personID(first)
 	a.Put(table.Links, table.Key(a.Tenant, u.Person, subject), nil)
@@ -55,8 +56,8 @@ func (a *applier) unlinkSubject(p *command.UnlinkSubject) error {
 	if err != nil {
 		return err
 	}
-	if a.answer.Id = u.Id; u.Person == "" {
-		return refuse(NotLinked)
+	if a.Answer.Id = u.Id; u.Person == "" {
+		return rule.Refuse(NotLinked)
 	}
 	return a.unlink(u, a.Events[0])
 }
@@ -67,7 +68,7 @@ func (a *applier) unlink(u *command.Subject, e *command.Event) error {
 	if err != nil {
 		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, u.Person), err)
 	}
-	addFact(e, "from", first.Id)
+	rule.AddFact(e, "from", first.Id)
 	a.noteCorrection(u, NoteUnlinked, first.Id)
 	a.noteCorrection(first, NoteUnlinked, u.Id)
 	return errors.Join(a.separate(u, first), a.notifyOfSubject(u.Id, EventUnlinked, nil))
@@ -76,7 +77,7 @@ func (a *applier) unlink(u *command.Subject, e *command.Event) error {
 // separate makes a linked subject a person of its own. Nobody knows whom of the two a hold on the person, an active
 // relationship or a true match was meant for, so both keep it.
 func (a *applier) separate(u, first *command.Subject) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
@@ -147,16 +148,16 @@ func (v *View) LinkedSubjects(tenant, subject string) []string {
 }
 
 func (c *checker) checkLinks(tenant string) error {
-	return c.eachRow(table.Links, table.TenantPrefix(tenant), func(k, _ []byte) error {
+	return c.EachRow(table.Links, table.TenantPrefix(tenant), func(k, _ []byte) error {
 		parts := table.SplitKey(k, 3)
-		first, other := loadOrNil[command.Subject](c, table.Subjects, tenant, parts[1]), loadOrNil[command.Subject](c, table.Subjects, tenant, parts[2])
+		first, other := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, parts[1]), rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, parts[2])
 		ok := first != nil && first.Person == "" && other.GetPerson() == parts[1]
 		// An erased subject linked to a live first subject is harmless. Version 4 causes that if it links a
 		// subject that is being erased.
 		if ok && first.ErasedNs != 0 && other.ErasedNs == 0 { // valid only while the erasure is in progress
 			ok = c.Get(table.Deadlines, erasureDeadlineKey(first)) != nil
 		}
-		return c.expect(ok, "subject", table.DescribeRow(table.Links, k), "the link refers to a missing or erased subject, or to another person")
+		return c.Expect(ok, "subject", table.DescribeRow(table.Links, k), "the link refers to a missing or erased subject, or to another person")
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,9 +28,9 @@ func (a *applier) loadLivePerson(subject string) (*command.Subject, error) {
 	case err != nil:
 		return nil, err
 	case u == nil || !IsPerson(u):
-		return nil, refuse(NoSubject)
+		return nil, rule.Refuse(NoSubject)
 	case a.isErased(u):
-		return nil, refuse(SubjectErased)
+		return nil, rule.Refuse(SubjectErased)
 	}
 	return u, nil
 }
@@ -41,11 +42,11 @@ func (a *applier) noteSubject(p *command.NoteSubject) error {
 	case err != nil:
 		return err
 	case len(p.Note) == 0:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case len(u.Notes) >= MaxSubjectNotes:
-		return refuse(TooManyNotes)
+		return rule.Refuse(TooManyNotes)
 	}
-	a.answer.Id = u.Id
+	a.Answer.Id = u.Id
 	u.Notes = append(u.Notes, &command.Note{By: a.Actor, AtNs: a.ProposedAtNs, Sealed: p.Note})
 	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil || !p.WithdrawsConsent {
 		return err
@@ -69,14 +70,14 @@ func (a *applier) noteCorrection(u *command.Subject, action, object string) {
 // withdrawConsent ends what rests on a person's consent alone: collecting pictures, and re-authentication with the face
 // on file. Screening, holds, the blocklist and the duplicate search rest on the law, and go on.
 func (a *applier) withdrawConsent(subject string) error {
-	defer func(id string) { a.answer.Id = id }(a.answer.Id)
+	defer func(id string) { a.Answer.Id = id }(a.Answer.Id)
 	for _, id := range linkedSubjects(a, a.Tenant, subject) {
 		u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, id))
 		if err != nil {
 			return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, id), err)
 		}
-		u.ConsentWithdrawnNs = a.monotonicTime()
-		if a.isVersionActive(sinceClock) {
+		u.ConsentWithdrawnNs = a.MonotonicTime()
+		if a.IsVersionActive(sinceClock) {
 			u.ConsentWithdrawnThrough = "ses_" // sorts before every session
 			eachRecentID(a, table.SessionsBySubject, table.Key(a.Tenant, id), func(newest string) (skipped, more bool) {
 				u.ConsentWithdrawnThrough = newest
@@ -95,7 +96,7 @@ func (a *applier) withdrawConsent(subject string) error {
 		if !IsCancellable(s) {
 			continue
 		}
-		a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.SessionCancel), ObjectType: "session", ObjectId: id,
+		a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.SessionCancel), ObjectType: "session", ObjectId: id,
 			Subject: s.Subject, Result: string(audit.OK), Reason: "consent_withdrawn"})
 		if err := a.cancelSession(&command.CancelSession{Session: id}); err != nil {
 			return err
@@ -136,11 +137,11 @@ func IsConsentWithdrawn(u *command.Subject, s *command.Session) bool {
 // rating and a document's expiry.
 func (a *applier) announceDue(p *command.AnnounceDue) error {
 	if len(p.Subjects) > maxPerTick {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	for _, due := range p.Subjects {
 		u, err := a.loadLivePerson(due.GetId())
-		if errors.As(err, &refusalError{}) { // erased meanwhile
+		if errors.As(err, &rule.RefusalError{}) { // erased meanwhile
 			continue
 		}
 		if err != nil {
@@ -159,7 +160,7 @@ const maxRiskPeriods = 16
 
 // noteRiskPeriod records that newly activated rules rate customers differently.
 func (a *applier) noteRiskPeriod(kind string, s *command.Standing) error {
-	if kind != Rules || !a.isVersionActive(sinceCustomerRecords) {
+	if kind != Rules || !a.IsVersionActive(sinceCustomerRecords) {
 		return nil
 	}
 	p, err := db.LoadOptional[command.Policy](a, table.Policies, table.Key(a.Tenant, kind, table.Uint64Key(s.Number)))

@@ -3,6 +3,7 @@ package state
 import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,7 +28,7 @@ func referencesOf(u *command.Subject) [][]byte {
 
 // addReference lets a customer's other reference find their subject too. It never takes a reference from anybody.
 func (a *applier) addReference(m *command.MonitoredCustomer) error {
-	if len(m.OtherReference) == 0 || !a.isVersionActive(sinceOtherReferences) {
+	if len(m.OtherReference) == 0 || !a.IsVersionActive(sinceOtherReferences) {
 		return nil
 	}
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, m.Subject.Id))
@@ -35,10 +36,10 @@ func (a *applier) addReference(m *command.MonitoredCustomer) error {
 	switch owner := a.Get(table.References, row); {
 	case err != nil || string(owner) == u.Id:
 		return err
-	case len(m.OtherReference) > maxName:
-		return refuse(Malformed)
+	case len(m.OtherReference) > rule.MaxName:
+		return rule.Refuse(Malformed)
 	case owner != nil || len(u.OtherReferences) >= maxOtherReferences:
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	}
 	u.OtherReferences = append(u.OtherReferences, m.OtherReference)
 	if len(m.Subject.Sealed) > 0 {

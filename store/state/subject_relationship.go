@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -13,15 +14,15 @@ func (a *applier) setRelationship(p *command.SetRelationship) error {
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
-		return refuse(NoSubject)
+		return rule.Refuse(NoSubject)
 	case err != nil:
 		return err
 	case u.ErasedNs != 0:
-		return refuse(SubjectErased)
+		return rule.Refuse(SubjectErased)
 	case p.Relationship != RelationshipActive && p.Relationship != RelationshipEnded || p.SinceNs <= 0:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	a.answer.Id = u.Id
+	a.Answer.Id = u.Id
 	if u.Person != "" {
 		if u, err = db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, u.Person)); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -17,7 +18,7 @@ const sinceLastTenantAdmin = 6
 // keepTenantAdmin makes a change, and refuses it if it removes the tenant's last administrator. That is allowed once
 // the tenant's deletion is approved. A request is not enough, because it can be withdrawn.
 func (a *applier) keepTenantAdmin(change func() error) error {
-	if !a.isVersionActive(sinceLastTenantAdmin) {
+	if !a.IsVersionActive(sinceLastTenantAdmin) {
 		return change()
 	}
 	had, err := a.hasTenantAdmin()
@@ -30,15 +31,15 @@ func (a *applier) keepTenantAdmin(change func() error) error {
 	if has, err := a.hasTenantAdmin(); err != nil || has {
 		return err
 	}
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil || t.Deletion != nil {
 		return err
 	}
-	return refuse(LastTenantAdmin)
+	return rule.Refuse(LastTenantAdmin)
 }
 
 func (a *applier) hasTenantAdmin() (bool, error) {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return false, err
 	}

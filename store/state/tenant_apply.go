@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -24,7 +25,7 @@ const (
 
 func (a *applier) bootstrapCluster(p *command.Found) error {
 	if a.Get(table.Meta, table.MetaFound) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	if _, err := audit.Origin(p.Cluster, audit.System, 1); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnusable, err)
@@ -35,16 +36,16 @@ func (a *applier) bootstrapCluster(p *command.Found) error {
 	a.Put(table.Meta, table.MetaSetup, p.SetupCode)
 	a.Put(table.Meta, table.MetaEpoch, binary.BigEndian.AppendUint64(nil, 1))
 	a.Put(table.Meta, table.MetaVersion, binary.BigEndian.AppendUint64(nil, max(1, uint64(p.Version))))
-	a.answer.Id = p.Cluster
-	if a.isVersionActive(sinceChecksums) {
+	a.Answer.Id = p.Cluster
+	if a.IsVersionActive(sinceChecksums) {
 		a.afterFlush = a.BeginWithChecksums
 	}
-	if p.Pack != nil && a.isVersionActive(sinceModels) {
+	if p.Pack != nil && a.IsVersionActive(sinceModels) {
 		if err := a.saveModels(&command.Models{Active: p.Pack}); err != nil {
 			return err
 		}
 	}
-	if ca := p.ApiAuthority; ca != nil && a.isVersionActive(sinceClusterTrust) {
+	if ca := p.ApiAuthority; ca != nil && a.IsVersionActive(sinceClusterTrust) {
 		p.ApiAuthority = nil // a key rotation could not reseal it in this row
 		if err := a.Store(table.Meta, table.MetaAPIAuthority, ca); err != nil {
 			return err
@@ -56,40 +57,31 @@ func (a *applier) bootstrapCluster(p *command.Found) error {
 func (a *applier) setUpCluster(p *command.Setup) error {
 	want := a.Get(table.Meta, table.MetaSetup)
 	if want == nil {
-		return refuse(SetUpAlready)
+		return rule.Refuse(SetUpAlready)
 	}
 	if len(want) != 32 || string(want) != string(p.SetupCode) {
-		return refuse(WrongSetupCode)
+		return rule.Refuse(WrongSetupCode)
 	}
 	if p.Tenant.GetTest() != "" { // the first tenant administers the cluster
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.createTenant(p.Tenant, p.Admin); err != nil {
 		return err
 	}
 	a.Del(table.Meta, table.MetaSetup)
-	a.answer.Id = p.Admin.GetId()
+	a.Answer.Id = p.Admin.GetId()
 	return nil
 }
 
 func (a *applier) renewSetupCode(p *command.RenewCode) error {
 	if a.Get(table.Meta, table.MetaSetup) == nil {
-		return refuse(SetUpAlready)
+		return rule.Refuse(SetUpAlready)
 	}
 	if len(p.SetupCode) != sha256.Size {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	a.Put(table.Meta, table.MetaSetup, p.SetupCode)
 	return nil
-}
-
-// loadTenant returns the command's tenant.
-func (a *applier) loadTenant() (*command.Tenant, error) {
-	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
-	if errors.Is(err, ErrNotFound) {
-		return nil, refuse(NoTenant)
-	}
-	return t, err
 }
 
 func (a *applier) addTenant(p *command.CreateTenant) error { return a.createTenant(p.Tenant, p.Admin) }
@@ -97,27 +89,27 @@ func (a *applier) addTenant(p *command.CreateTenant) error { return a.createTena
 // createTenant creates a tenant and its first client.
 func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) || t.HsmKey != nil { // the id must also be a valid log name
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	if t.Id == audit.System || a.Get(table.Tenants, table.Key(t.Id)) != nil || isImporting(a, t.Id) {
-		return refuse(Exists)
+	if t.Id == audit.System || a.Get(table.Tenants, table.Key(t.Id)) != nil || rule.IsImporting(a, t.Id) {
+		return rule.Refuse(Exists)
 	}
-	if a.isVersionActive(sinceRecords) {
+	if a.IsVersionActive(sinceRecords) {
 		t.CreatedVersion = uint32(db.MetaUint64(a, table.MetaVersion))
 	}
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
-	if a.isVersionActive(sinceFindings) { // it has no earlier sessions
+	if a.IsVersionActive(sinceFindings) { // it has no earlier sessions
 		a.Put(table.Meta, table.FilingKey(t.Id), nil)
 	}
-	if a.isVersionActive(sinceRecords) {
+	if a.IsVersionActive(sinceRecords) {
 		a.Put(table.Meta, table.RecordingKey(t.Id), nil)
 	}
 	if err := a.createClient(t.Id, admin); err != nil {
 		return err
 	}
-	a.answer.Id = t.Id
+	a.Answer.Id = t.Id
 	return nil
 }
 
@@ -130,19 +122,19 @@ func (a *applier) addClient(p *command.CreateClient) error {
 
 // createClient creates a client, which must belong to the given tenant.
 func (a *applier) createClient(tenant string, c *command.Client) error {
-	if c.GetTenant() != tenant || !isValidName(c.GetId()) || !isHashOrEmpty(c.Key) || !isHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch, c.OwnBranch) {
-		return refuse(Malformed)
+	if c.GetTenant() != tenant || !rule.IsValidName(c.GetId()) || !rule.IsHashOrEmpty(c.Key) || !rule.IsHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch, c.OwnBranch) {
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Tenants, table.Key(tenant)) == nil {
-		return refuse(NoTenant)
+		return rule.Refuse(NoTenant)
 	}
 	k := table.Key(c.Tenant, c.Id)
 	if a.Get(table.Clients, k) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	for kind, hash := range map[string][]byte{byKey: c.Key, byCertificate: c.Certificate} {
 		if len(hash) > 0 && a.Get(table.Credentials, table.Key(kind, string(hash))) != nil {
-			return refuse(Exists)
+			return rule.Refuse(Exists)
 		}
 	}
 	a.indexKeys(c)
@@ -152,7 +144,7 @@ func (a *applier) createClient(tenant string, c *command.Client) error {
 	if by := a.actorAsIssuer(); by != nil { // a restore has no actor, and keeps the recorded issuer
 		c.Issuer = by
 	}
-	a.answer.Id = c.Id
+	a.Answer.Id = c.Id
 	return a.Store(table.Clients, k, c)
 }
 
@@ -163,13 +155,13 @@ func (a *applier) revokeClient(p *command.RevokeClient) error {
 func (a *applier) markRevoked(p *command.RevokeClient) error {
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, p.Client))
 	if errors.Is(err, ErrNotFound) {
-		return refuse(NoClient)
+		return rule.Refuse(NoClient)
 	}
 	if err != nil {
 		return err
 	}
 	if c.RevokedNs != 0 {
-		a.answer.Id, a.Events = c.Id, nil // no change, so no audit event
+		a.Answer.Id, a.Events = c.Id, nil // no change, so no audit event
 		return nil
 	}
 	if slices.Contains(c.Roles, PlatformAdmin) {
@@ -189,7 +181,7 @@ func (a *applier) markRevoked(p *command.RevokeClient) error {
 			return err
 		}
 		if left == 0 {
-			return refuse(LastAdministrator)
+			return rule.Refuse(LastAdministrator)
 		}
 	}
 	c.RevokedNs = max(a.ProposedAtNs, 1)
@@ -197,7 +189,7 @@ func (a *applier) markRevoked(p *command.RevokeClient) error {
 	if len(c.Certificate) > 0 {
 		a.Del(table.Credentials, table.Key(byCertificate, string(c.Certificate)))
 	}
-	a.answer.Id = c.Id
+	a.Answer.Id = c.Id
 	if err := a.Store(table.Clients, table.Key(c.Tenant, c.Id), c); err != nil {
 		return err
 	}
@@ -206,7 +198,7 @@ func (a *applier) markRevoked(p *command.RevokeClient) error {
 
 func (a *applier) finaliseVersion(p *command.Finalise) error {
 	if uint64(p.Version) < db.MetaUint64(a, table.MetaVersion) {
-		return refuse(VersionUnsupported)
+		return rule.Refuse(VersionUnsupported)
 	}
 	present, err := a.currentMembers()
 	if err != nil {
@@ -214,13 +206,13 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	}
 	for _, m := range present {
 		if m.Commands < p.Version { // that member would have to stop
-			return refuse(VersionUnsupported)
+			return rule.Refuse(VersionUnsupported)
 		}
 	}
 	switch {
 	case p.Version <= command.Version:
 	case len(present) == 0: // a single node can refuse without diverging from anyone
-		return refuse(VersionUnsupported)
+		return rule.Refuse(VersionUnsupported)
 	default: // the other members support the version
 		return fmt.Errorf("%w: version %d of the commands is not supported (this release supports up to %d)", command.ErrUnknown, p.Version, command.Version)
 	}

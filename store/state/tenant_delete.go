@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -25,8 +26,8 @@ func (a *applier) carryOutDeletion(t *command.Tenant, r *command.TenantRequest) 
 	}
 	e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.OK)}
 	describeTenantRequest(e, r)
-	addFact(e, "requested_by", r.By.GetId())
-	addFact(e, "approved_by", r.ApprovedBy.GetId())
+	rule.AddFact(e, "requested_by", r.By.GetId())
+	rule.AddFact(e, "approved_by", r.ApprovedBy.GetId())
 	if err := a.logInBothLogs(t.Id, e); err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func (a *applier) carryOutDeletion(t *command.Tenant, r *command.TenantRequest) 
 func (a *applier) logInBothLogs(tenant string, e *command.Event) error {
 	e.ObjectType, e.ObjectId = "tenant", tenant
 	for _, log := range []string{tenant, audit.System} {
-		e.Id = a.deriveEventID(0)
+		e.Id = a.DeriveEventID(0)
 		if _, err := a.appendEvent(log, e); err != nil {
 			return err
 		}
@@ -54,17 +55,17 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 		return "", err
 	}
 	if t.SuspendedNs == 0 {
-		return "", refuse(NotSuspended)
+		return "", rule.Refuse(NotSuspended)
 	}
 	if _, held := a.keySuffixes(table.Holds, table.TenantPrefix(t.Id), "", 0); held {
-		return "", refuse(OnHold)
+		return "", rule.Refuse(OnHold)
 	}
-	open, err := openTenantRequests(a, t, a.monotonicTime())
+	open, err := openTenantRequests(a, t, a.MonotonicTime())
 	if err != nil {
 		return "", err
 	}
 	if ExportRequest(open) != nil {
-		return "", refuse(ExportOpen)
+		return "", rule.Refuse(ExportOpen)
 	}
 	r, err := loadRetention(a, t.Id)
 	if err != nil || blockingPeriods(t, r) == nil {
@@ -77,7 +78,7 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 			return "", err
 		}
 		if IsPerson(u) && !a.isErased(u) {
-			return "", refuse(UnderRetention)
+			return "", rule.Refuse(UnderRetention)
 		}
 	}
 	if more {
@@ -101,29 +102,15 @@ func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error
 	d.AtNs, d.Table = a.ProposedAtNs, purgeOrder()[0].Name()
 	a.Del(table.Retentions, table.Key(t.Id)) // it would schedule new deadlines
 	a.Del(table.Quotas, table.Key(t.Id))     // it reserves workers
-	a.answer.Id = t.Id                       // notifies the galleries on all nodes
+	a.Answer.Id = t.Id                       // notifies the galleries on all nodes
 	return a.Store(table.Tenants, table.Key(t.Id),
 		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d,
 			Imported: t.Imported, Exports: t.Exports})
 }
 
-// isTenantDeleted reports whether a tenant's row is a tombstone. The next use of a damaged row reports the damage.
-func isTenantDeleted(r db.Reader, tenant string) bool {
-	if db.MetaUint64(r, table.MetaVersion) < sinceTenantLife {
-		return false
-	}
-	var t *command.Tenant
-	if a, ok := r.(*applier); ok {
-		t, _ = db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(tenant))
-	} else {
-		t, _ = db.Load[command.Tenant](r, table.Tenants, table.Key(tenant))
-	}
-	return t.GetDeletion() != nil
-}
-
 // tenantsBeingDeleted returns the tenants for whose deletion a TICK at time ns has work.
 func tenantsBeingDeleted(r db.Scanner, ns int64) (ids []string) {
-	if db.MetaUint64(r, table.MetaVersion) < sinceTenantLife {
+	if db.MetaUint64(r, table.MetaVersion) < rule.SinceTenantLife {
 		return nil
 	}
 	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
@@ -151,11 +138,11 @@ func (a *applier) continueTenantDeletions() error {
 			return a.continuePurge(t)
 		}
 		r := t.Requests[slices.IndexFunc(t.Requests, isDeletionApproved)]
-		var refused refusalError
+		var refused rule.RefusalError
 		if err := a.carryOutDeletion(t, r); !errors.As(err, &refused) {
 			return err
 		}
-		e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.Refused), Reason: string(refused.code)}
+		e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.Refused), Reason: string(refused.Code)}
 		describeTenantRequest(e, r)
 		dropTenantRequest(t, ActionDelete)
 		return errors.Join(a.logInBothLogs(t.Id, e), a.Store(table.Tenants, table.Key(t.Id), t))
@@ -171,7 +158,7 @@ func (a *applier) continuePurge(t *command.Tenant) error {
 		return err
 	}
 	if d.Table == "" {
-		d.PurgedNs, d.Purged = a.ProposedAtNs, a.entry.Index
+		d.PurgedNs, d.Purged = a.ProposedAtNs, a.Index
 		a.Put(table.Erasures, tenantErasureKey(t), encodeEpoch(1, a.ProposedAtNs))
 	}
 	return a.Store(table.Tenants, table.Key(t.Id), t)
@@ -215,7 +202,7 @@ const rowsPerBlob = 4
 // the key from. It returns where to go on, or "" at the end.
 func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []byte, error) {
 	order := purgeOrder()
-	if isImporting(a, tenant) {
+	if rule.IsImporting(a, tenant) {
 		order = importPurgeOrder()
 	}
 	first := slices.IndexFunc(order, func(t table.Table) bool { return t.Name() == name })

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -22,7 +23,7 @@ func (v *View) TenantRecords() (all []*command.Tenant, err error) {
 }
 
 // IsTenantDeleted reports whether the id is that of a deleted tenant.
-func (v *View) IsTenantDeleted(id string) bool { return isTenantDeleted(v, id) }
+func (v *View) IsTenantDeleted(id string) bool { return rule.IsTenantDeleted(v, id) }
 
 // DeletionBlockers counts what keeps a tenant from being deleted.
 type DeletionBlockers struct {
@@ -129,35 +130,30 @@ func (m *restoreMerger) reportTenantStatus(then, now *command.Tenant) {
 
 // findDeletedTenants notes the tombstones for isLeftOver.
 func (c *checker) findDeletedTenants() {
-	c.deleted = map[string]*command.TenantDeletion{}
+	c.Deleted = map[string]*command.TenantDeletion{}
 	c.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {
-		if d := loadOrNil[command.Tenant](c, table.Tenants, string(k)).GetDeletion(); d != nil {
-			c.deleted[string(k)] = d
+		if d := rule.LoadOrNil[command.Tenant](c, table.Tenants, string(k)).GetDeletion(); d != nil {
+			c.Deleted[string(k)] = d
 		}
 		return true
 	})
 }
 
-// isLeftOver reports whether a row belongs to a deleted tenant and is to be purged. Such rows need not agree with others.
-func (c *checker) isLeftOver(t table.Table, k, v []byte) bool {
-	return len(c.deleted) > 0 && t != table.Tenants && t.Ownership() != table.OwnedByLog && c.deleted[table.RowTenant(t, k, v)] != nil
-}
-
 // checkDeletedTenant checks that a tombstone has no key, that the purge has left nothing behind, and that the
 // destruction of the tenant's keys is queued until it is final.
 func (c *checker) checkDeletedTenant(id string) error {
-	t, at := loadOrNil[command.Tenant](c, table.Tenants, id), table.DescribeRow(table.Tenants, table.Key(id))
+	t, at := rule.LoadOrNil[command.Tenant](c, table.Tenants, id), table.DescribeRow(table.Tenants, table.Key(id))
 	d := t.Deletion
 	err := errors.Join(
-		c.expect(len(t.Key)+len(t.Connectors)+len(t.Requests) == 0, "tenant", at, "the tenant is deleted but still has a key, secrets or requests"),
-		c.expect((d.Table == "" && d.FinalNs == 0) == (c.Get(table.Erasures, tenantErasureKey(t)) != nil), "tenant", at,
+		c.Expect(len(t.Key)+len(t.Connectors)+len(t.Requests) == 0, "tenant", at, "the tenant is deleted but still has a key, secrets or requests"),
+		c.Expect((d.Table == "" && d.FinalNs == 0) == (c.Get(table.Erasures, tenantErasureKey(t)) != nil), "tenant", at,
 			"the destruction of the deleted tenant's keys is not queued, or queued at the wrong time"))
 	for _, of := range purgeOrder() {
 		if of.Name() == d.Table || err != nil {
 			break
 		}
 		db.ScanTenantRows(c, of, id, nil, func(k, _ []byte, own bool) bool {
-			err = c.expect(!own, "tenant", table.DescribeRow(of, k), "the row is left over from a deleted tenant")
+			err = c.Expect(!own, "tenant", table.DescribeRow(of, k), "the row is left over from a deleted tenant")
 			return err == nil && !own
 		})
 	}

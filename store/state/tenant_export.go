@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -30,16 +31,16 @@ func (a *applier) recordExport(p *command.RecordExport) error {
 	if err != nil {
 		return err
 	}
-	a.answer.Id = p.Export
+	a.Answer.Id = p.Export
 	x, e, action := FindExport(t, p.Export), a.Events[0], audit.TenantExport
-	addFact(e, "request", p.Export)
+	rule.AddFact(e, "request", p.Export)
 	switch {
 	case p.Start != nil:
 		if err := a.startExport(t, p.Export, p.Start); err != nil {
 			return err
 		}
 	case x == nil:
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	case x.ReceivedNs != 0:
 		a.Events = nil // no change, so no audit event
 		return nil
@@ -47,10 +48,10 @@ func (a *applier) recordExport(p *command.RecordExport) error {
 		x.Failure, e.Result = p.Failure, string(audit.Failed)
 	case len(p.Received) == sha256.Size:
 		x.Failure, x.ReceivedNs, x.Sha256, action = "", a.ProposedAtNs, p.Received, audit.TenantExportReceive
-		addFact(e, "sha256", hex.EncodeToString(x.Sha256))
+		rule.AddFact(e, "sha256", hex.EncodeToString(x.Sha256))
 		t.Requests = slices.DeleteFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Action == ActionExport && r.Id == x.Id })
 	default:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.logTenantEvent(t.Id, action); err != nil {
 		return err
@@ -65,16 +66,16 @@ func (a *applier) startExport(t *command.Tenant, id string, at *command.ExportPo
 		return err
 	}
 	if r.Action != ActionExport || r.ApprovedBy == nil {
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	}
-	if at.Index >= a.entry.Index || at.Epoch == 0 || at.Epoch > db.MetaUint64(a, table.MetaEpoch) {
-		return refuse(Malformed)
+	if at.Index >= a.Index || at.Epoch == 0 || at.Epoch > db.MetaUint64(a, table.MetaEpoch) {
+		return rule.Refuse(Malformed)
 	}
 	e := a.Events[0]
 	describeTenantRequest(e, r)
-	addFact(e, "requested_by", r.By.GetId())
-	addFact(e, "approved_by", r.ApprovedBy.Id)
-	addFact(e, "index", strconv.FormatUint(at.Index, 10))
+	rule.AddFact(e, "requested_by", r.By.GetId())
+	rule.AddFact(e, "approved_by", r.ApprovedBy.Id)
+	rule.AddFact(e, "index", strconv.FormatUint(at.Index, 10))
 	x := FindExport(t, id)
 	if x == nil {
 		x = &command.TenantExport{Id: id, First: at, Last: at}
@@ -123,11 +124,11 @@ func ExportsHolding(t *command.Tenant, u *command.Subject) (all []*command.Tenan
 // nameLinkedSubjects adds the person's other subjects to the event of an erasure. A copy of the tenant may lack the link,
 // and once the tenant is deleted, only its log can say whom to erase there.
 func (a *applier) nameLinkedSubjects(u *command.Subject, e *command.Event) {
-	if !a.isVersionActive(sinceTenantLife) {
+	if !a.IsVersionActive(rule.SinceTenantLife) {
 		return
 	}
 	first := personID(u)
 	all, _ := a.keySuffixes(table.Links, table.Key(u.Tenant, first, ""), "", maxNamedLinks)
 	all = slices.DeleteFunc(slices.Insert(all, 0, first), func(id string) bool { return id == u.Id })
-	addFact(e, "linked_subjects", strings.Join(all[:min(len(all), maxNamedLinks)], " "))
+	rule.AddFact(e, "linked_subjects", strings.Join(all[:min(len(all), maxNamedLinks)], " "))
 }

@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -34,14 +35,14 @@ func isValidHSMKey(k *command.HSMKey) bool {
 
 // setTenantKey turns a tenant's protection on or off, or moves it to another key in the HSM.
 func (a *applier) setTenantKey(p *command.SetTenantKey) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	switch {
 	case err != nil:
 		return err
 	case len(p.Key) == 0, p.HsmKey != nil && !isValidHSMKey(p.HsmKey):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case !bytes.Equal(t.Key, p.Before):
-		return refuse(TenantKeyChanged)
+		return rule.Refuse(TenantKeyChanged)
 	}
 	var next *command.HSMKey
 	if p.HsmKey != nil {
@@ -50,7 +51,7 @@ func (a *applier) setTenantKey(p *command.SetTenantKey) error {
 			return err
 		}
 		if owner != "" && owner != t.Id {
-			return refuse(HSMKeyInUse)
+			return rule.Refuse(HSMKeyInUse)
 		}
 		next = &command.HSMKey{Label: p.HsmKey.Label, Secret: p.HsmKey.Secret, SinceNs: a.ProposedAtNs}
 		if t.HsmKey != nil {
@@ -60,20 +61,20 @@ func (a *applier) setTenantKey(p *command.SetTenantKey) error {
 	if p.Rotated {
 		t.KeyNs = a.ProposedAtNs
 	}
-	t.Key, t.HsmKey, a.answer.Id = p.Key, next, t.Id
+	t.Key, t.HsmKey, a.Answer.Id = p.Key, next, t.Id
 	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
 // noteProtected records that no subject's key of a tenant can be used without its key in the HSM.
 func (a *applier) noteProtected(p *command.NoteProtected) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	if t.HsmKey == nil || t.HsmKey.SinceNs != p.SinceNs || t.HsmKey.SubjectsNs != 0 {
-		return refuse(TenantKeyChanged)
+		return rule.Refuse(TenantKeyChanged)
 	}
-	t.HsmKey.SubjectsNs, a.answer.Id = max(a.ProposedAtNs, p.SinceNs), t.Id
+	t.HsmKey.SubjectsNs, a.Answer.Id = max(a.ProposedAtNs, p.SinceNs), t.Id
 	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 
@@ -125,7 +126,7 @@ func (c *checker) checkHSMKey(t *command.Tenant) error {
 		return nil
 	}
 	owner, err := tenantOfHSMKey(c, t.HsmKey.Label)
-	return c.expect(isValidHSMKey(t.HsmKey) && t.HsmKey.SinceNs > 0 && (err != nil || owner == t.Id),
+	return c.Expect(isValidHSMKey(t.HsmKey) && t.HsmKey.SinceNs > 0 && (err != nil || owner == t.Id),
 		"tenant", table.DescribeRow(table.Tenants, table.Key(t.Id)),
 		"the tenant's key in the HSM is incomplete, or is another tenant's")
 }

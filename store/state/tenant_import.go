@@ -10,12 +10,13 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 // A tenant is imported in three steps. BEGIN_IMPORT reserves its id, IMPORT_ROWS writes its rows into the ordinary
 // tables, and FINISH_IMPORT writes its own row. Until then it has no row and no key, so nothing lists it and nothing
-// can decrypt its data. Code that reads a table across tenants skips it: see isImporting.
+// can decrypt its data. Code that reads a table across tenants skips it: see IsImporting.
 
 // sinceImport is the version from which tenants can be imported.
 const sinceImport = 5
@@ -35,16 +36,6 @@ const (
 	// maxImports limits the unfinished imports, which every TICK reads.
 	maxImports = 8
 )
-
-func importKey(tenant string) []byte { return table.Key(table.MetaImport, tenant) }
-
-// isImporting reports whether a tenant's rows belong to an import that is unfinished, or is being undone.
-func isImporting(r db.Reader, tenant string) bool { return r.Get(table.Meta, importKey(tenant)) != nil }
-
-// isTenantDormant reports whether a tenant's rows must be left alone, because they are not or no longer complete.
-func isTenantDormant(r db.Reader, tenant string) bool {
-	return isImporting(r, tenant) || isTenantDeleted(r, tenant)
-}
 
 func loadImports(r db.Scanner) (all []*command.TenantImport, err error) {
 	r.Scan(table.Meta, table.TenantPrefix(table.MetaImport), nil, func(k, _ []byte) bool {
@@ -76,14 +67,14 @@ func (v *View) HasImports() bool { return hasImports(v) }
 
 // Import returns a tenant's unfinished import. Error: ErrNotFound.
 func (v *View) Import(tenant string) (*command.TenantImport, error) {
-	return db.Load[command.TenantImport](v, table.Meta, importKey(tenant))
+	return db.Load[command.TenantImport](v, table.Meta, rule.ImportKey(tenant))
 }
 
 // beginImport starts an import, or takes over an unfinished one. Its entry becomes the import's attempt, which shuts
 // out the commands of an earlier upload that is still running.
 func (a *applier) beginImport(p *command.BeginImport) error {
 	if _, err := audit.Origin(p.Cluster, p.Tenant, 1); err != nil || p.Tenant == audit.System || p.Tenant == packOwner || p.Name == "" || len(p.File) == 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkImportable(p.Tenant, p.Name); err != nil {
 		return err
@@ -95,10 +86,10 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 	is := &command.TenantImport{Tenant: p.Tenant, BegunNs: a.ProposedAtNs}
 	switch i := slices.IndexFunc(all, func(o *command.TenantImport) bool { return o.Tenant == p.Tenant }); {
 	case i < 0 && len(all) >= maxImports:
-		return refuse(TooManyImports)
+		return rule.Refuse(TooManyImports)
 	case i < 0:
 	case all[i].Table != "" || all[i].Rows > 0 && !bytes.Equal(all[i].File, p.File):
-		return refuse(OtherImport)
+		return rule.Refuse(OtherImport)
 	default:
 		is = all[i]
 	}
@@ -108,9 +99,9 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 		}
 	}
 	is.Name, is.Cluster, is.File, is.By = p.Name, p.Cluster, p.File, a.Actor
-	is.Attempt, is.ProgressNs, is.Partial = a.entry.Index, a.ProposedAtNs, nil
-	a.answer.Id = p.Tenant
-	return a.Store(table.Meta, importKey(p.Tenant), is)
+	is.Attempt, is.ProgressNs, is.Partial = a.Index, a.ProposedAtNs, nil
+	a.Answer.Id = p.Tenant
+	return a.Store(table.Meta, rule.ImportKey(p.Tenant), is)
 }
 
 // checkTakeover refuses the command unless the cluster can take over an import's pack, and returns the cluster's packs. Without
@@ -128,9 +119,9 @@ func (a *applier) checkTakeover(is *command.TenantImport) (*command.Models, erro
 	})
 	switch {
 	case !isValidPack(is.Pack) || len(is.Pack.Blobs) > 0:
-		return nil, refuse(Malformed)
+		return nil, rule.Refuse(Malformed)
 	case isInUse:
-		return nil, refuse(PackConflict)
+		return nil, rule.Refuse(PackConflict)
 	}
 	return m, nil
 }
@@ -144,7 +135,7 @@ func (a *applier) takeOverPack(is *command.TenantImport) error {
 	if err != nil {
 		return err
 	}
-	addFact(a.Events[0], "pack", is.Pack.Name)
+	rule.AddFact(a.Events[0], "pack", is.Pack.Name)
 	m.Active = is.Pack
 	return a.saveModels(m)
 }
@@ -153,7 +144,7 @@ func (a *applier) takeOverPack(is *command.TenantImport) error {
 // that would miss the new rows.
 func (a *applier) checkImportable(tenant, name string) error {
 	if a.Get(table.Tenants, table.Key(tenant)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	taken := false
 	err := db.EachRow(a.Tables, table.Tenants, func(_ []byte, t *command.Tenant) error {
@@ -166,25 +157,25 @@ func (a *applier) checkImportable(tenant, name string) error {
 	case err != nil:
 		return err
 	case taken:
-		return refuse(NameTaken)
+		return rule.Refuse(NameTaken)
 	case models.Other != nil || migration.Sweeping:
-		return refuse(OtherPackInUse)
+		return rule.Refuse(OtherPackInUse)
 	case !isBackfillDone(a, table.MetaUsage):
-		return refuse(StillUpgrading)
+		return rule.Refuse(StillUpgrading)
 	}
 	return nil
 }
 
 // loadAttempt returns the import that a command continues, if that has as many rows as the proposer has sent.
 func (a *applier) loadAttempt(tenant string, attempt, rows uint64) (*command.TenantImport, error) {
-	is, err := db.Load[command.TenantImport](a, table.Meta, importKey(tenant))
+	is, err := db.Load[command.TenantImport](a, table.Meta, rule.ImportKey(tenant))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && is.Table != "":
-		return nil, refuse(NoImport)
+		return nil, rule.Refuse(NoImport)
 	case err == nil && (is.Attempt != attempt || is.Rows != rows):
-		return nil, refuse(OtherImport)
+		return nil, rule.Refuse(OtherImport)
 	}
-	a.answer.Id = tenant
+	a.Answer.Id = tenant
 	return is, err
 }
 
@@ -196,20 +187,20 @@ func (a *applier) importRows(p *command.ImportRows) error {
 	case err != nil:
 		return err
 	case len(p.Rows) > MaxImportedRows || len(is.Partial)+len(p.Part) > table.MaxValue:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case is.Rows > 0 && !bytes.Equal(is.Digest, p.Digest): // rows of two files were never checked together
-		return refuse(OtherImport)
+		return rule.Refuse(OtherImport)
 	}
 	for _, row := range p.Rows {
 		t, ok := table.ByName(row.Table)
 		if !ok {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		value := append(is.Partial, row.Value...)
 		is.Partial = nil
 		serial, err := checkImportedRow(p.Tenant, t, row.Key, value)
 		if err != nil {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if err := a.putImportedRow(t, row.Key, value); err != nil {
 			return err
@@ -217,17 +208,17 @@ func (a *applier) importRows(p *command.ImportRows) error {
 		is.Rows, is.Serial = is.Rows+1, max(is.Serial, serial)
 	}
 	is.Partial, is.Digest, is.ProgressNs = append(is.Partial, p.Part...), p.Digest, a.ProposedAtNs
-	return a.Store(table.Meta, importKey(p.Tenant), is)
+	return a.Store(table.Meta, rule.ImportKey(p.Tenant), is)
 }
 
 func (a *applier) putImportedRow(t table.Table, k, v []byte) error {
 	switch {
 	case t == table.Credentials && a.Get(t, k) != nil, a.isIDTaken(t, k):
-		return refuse(CredentialTaken)
+		return rule.Refuse(CredentialTaken)
 	case a.Get(t, k) != nil:
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	case t == table.Blobs:
-		a.answer.Named = append(a.answer.Named, string(k))
+		a.Answer.Named = append(a.Answer.Named, string(k))
 	}
 	a.Put(t, k, v)
 	if t == table.Quotas {
@@ -289,14 +280,14 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests)+len(t.Exports) > 0 ||
 		t.HsmKey != nil || from == nil || len(from.Logs) > MaxImportedLogs || slices.ContainsFunc(from.Logs, hasKeyOfOtherLog) ||
 		!bytes.Equal(is.Digest, p.Digest) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if err := a.checkImportable(t.Id, t.Name); err != nil {
 		return err
 	}
 	if t.TokenIssuer != nil {
-		if err := a.checkTokenIssuer(t.TokenIssuer); err == refuse(Exists) { // its tokens would be another tenant's too
-			return refuse(CredentialTaken)
+		if err := a.checkTokenIssuer(t.TokenIssuer); err == rule.Refuse(Exists) { // its tokens would be another tenant's too
+			return rule.Refuse(CredentialTaken)
 		} else if err != nil {
 			return err
 		}
@@ -304,9 +295,9 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if err := a.takeOverPack(is); err != nil {
 		return err
 	}
-	from.Cluster, from.AtNs, from.SerialOffset = is.Cluster, a.ProposedAtNs, is.Serial-min(is.Serial, a.entry.Index)
+	from.Cluster, from.AtNs, from.SerialOffset = is.Cluster, a.ProposedAtNs, is.Serial-min(is.Serial, a.Index)
 	t.SuspendedNs = a.ProposedAtNs
-	a.Del(table.Meta, importKey(t.Id))
+	a.Del(table.Meta, rule.ImportKey(t.Id))
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
@@ -317,8 +308,8 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if start := table.Key(t.Id); isBackfillDone(a, table.MetaErasureBackfill) || bytes.Compare(a.Get(table.Meta, table.MetaErasureBackfill), start) > 0 {
 		a.Put(table.Meta, table.MetaErasureBackfill, start)
 	}
-	addFact(a.Events[0], "cluster", is.Cluster)
-	addFact(a.Events[0], "rows", strconv.FormatUint(is.Rows, 10))
+	rule.AddFact(a.Events[0], "cluster", is.Cluster)
+	rule.AddFact(a.Events[0], "rows", strconv.FormatUint(is.Rows, 10))
 	return a.logTenantEvent(t.Id, audit.TenantImport)
 }
 
@@ -326,8 +317,8 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 // and revisions. It is the entry's index, except that an imported tenant continues above the numbers that it has
 // brought from its source.
 func (a *applier) serial(tenant string) uint64 {
-	t, _ := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(tenant)) // the next use of a damaged row reports the damage
-	return a.entry.Index + t.GetImported().GetSerialOffset()
+	t, _ := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(tenant)) // the next use of a damaged row reports the damage
+	return a.Index + t.GetImported().GetSerialOffset()
 }
 
 // Serial is like Index, in the numbers that a tenant's enrolments and removals have.

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -20,14 +21,14 @@ func importPurgeOrder() []table.Table {
 
 // abandonImport starts to delete the rows of an unfinished import. TICKs delete what one entry cannot.
 func (a *applier) abandonImport(p *command.AbandonImport) error {
-	is, err := db.Load[command.TenantImport](a, table.Meta, importKey(p.Tenant))
+	is, err := db.Load[command.TenantImport](a, table.Meta, rule.ImportKey(p.Tenant))
 	if errors.Is(err, ErrNotFound) || err == nil && p.Attempt != 0 && p.Attempt != is.Attempt {
-		return refuse(NoImport)
+		return rule.Refuse(NoImport)
 	}
 	if err != nil {
 		return err
 	}
-	if a.answer.Id = p.Tenant; is.Table != "" {
+	if a.Answer.Id = p.Tenant; is.Table != "" {
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
@@ -46,10 +47,10 @@ func (a *applier) purgeImport(is *command.TenantImport) (done bool, err error) {
 		}
 	}
 	if is.Rows == 0 || is.Table == "" {
-		a.Del(table.Meta, importKey(is.Tenant))
+		a.Del(table.Meta, rule.ImportKey(is.Tenant))
 		return true, nil
 	}
-	return false, a.Store(table.Meta, importKey(is.Tenant), is)
+	return false, a.Store(table.Meta, rule.ImportKey(is.Tenant), is)
 }
 
 // nextImportToPurge returns an import that was abandoned, or has made no progress for too long at time ns, or nil.
@@ -74,7 +75,7 @@ func (a *applier) purgeAbandonedImports() error {
 		return err
 	}
 	if is.Table == "" {
-		if _, err := a.appendEvent(audit.System, &command.Event{Id: a.deriveEventID(0), Action: string(audit.TenantImportAbandon),
+		if _, err := a.appendEvent(audit.System, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TenantImportAbandon),
 			ObjectType: "tenant", ObjectId: is.Tenant, Result: string(audit.OK), Reason: "no_progress"}); err != nil {
 			return err
 		}
@@ -150,23 +151,18 @@ func (m *restoreMerger) mergeTenants() error {
 	return nil
 }
 
-// findImports notes the unfinished imports for isBeingImported, and checks that none has the id of a tenant.
+// findImports notes the unfinished imports for IsBeingImported, and checks that none has the id of a tenant.
 func (c *checker) findImports() error {
-	c.importing = map[string]bool{}
-	return c.eachRow(table.Meta, table.TenantPrefix(table.MetaImport), func(k, v []byte) error {
+	c.Importing = map[string]bool{}
+	return c.EachRow(table.Meta, table.TenantPrefix(table.MetaImport), func(k, v []byte) error {
 		is := &command.TenantImport{}
-		if ok, err := c.decode(table.Meta, k, v, is); !ok {
+		if ok, err := c.Decode(table.Meta, k, v, is); !ok {
 			return err
 		}
-		ok := string(importKey(is.Tenant)) == string(k) && c.Get(table.Tenants, table.Key(is.Tenant)) == nil
+		ok := string(rule.ImportKey(is.Tenant)) == string(k) && c.Get(table.Tenants, table.Key(is.Tenant)) == nil
 		if ok {
-			c.importing[is.Tenant] = true
+			c.Importing[is.Tenant] = true
 		}
-		return c.expect(ok, "tenant", table.DescribeRow(table.Meta, k), "the import does not match its key, or its tenant exists")
+		return c.Expect(ok, "tenant", table.DescribeRow(table.Meta, k), "the import does not match its key, or its tenant exists")
 	})
-}
-
-// isBeingImported reports whether a row belongs to an unfinished import. Such rows need not agree with others yet.
-func (c *checker) isBeingImported(t table.Table, k, v []byte) bool {
-	return len(c.importing) > 0 && c.importing[table.RowTenant(t, k, v)]
 }

@@ -13,12 +13,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 const (
 	// maxImportedKey is the length of the longest key: four names with their separators.
-	maxImportedKey = 4 * (maxName + 1)
+	maxImportedKey = 4 * (rule.MaxName + 1)
 	// maxImportedSerial leaves room to count on within the numbers of applicants, and within the integers of JSON.
 	maxImportedSerial = 1 << 48
 )
@@ -157,9 +158,9 @@ func isWellFormedRow(t table.Table, parts int, k, v []byte) bool {
 	case table.Revisions, table.FollowUps:
 		return len(all) == 2 && len(v) == 8
 	case table.Clients, table.Users: // the id is a principal, as the holder of the setup code is
-		return len(all) == 2 && isValidName(string(last)) && string(last) != "setup"
+		return len(all) == 2 && rule.IsValidName(string(last)) && string(last) != "setup"
 	}
-	return len(all) == parts && len(last) > 0 && (parts > 1 || isValidName(string(k)))
+	return len(all) == parts && len(last) > 0 && (parts > 1 || rule.IsValidName(string(k)))
 }
 
 // checkImportedMessage checks a message and those within it. It goes by the names of the fields, so that it also covers

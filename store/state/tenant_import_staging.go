@@ -85,7 +85,7 @@ func (s *Staging) write(do func(*applier) error) error {
 		if err := w.Begin(); err != nil {
 			return err
 		}
-		a := &applier{Tx: db.Tx{Tables: w.Tables(), Corrected: true}, Command: &command.Command{Tenant: s.Tenant}, answer: &command.Answer{}}
+		a := newApplier(db.Tx{Tables: w.Tables(), Corrected: true}, &command.Command{Tenant: s.Tenant}, Entry{})
 		if err := do(a); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -18,11 +19,11 @@ const MaxReserved = 80
 
 func (a *applier) setQuota(p *command.SetQuota) error {
 	q := p.Quota
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	if q.GetTenant() != a.Tenant {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if q.Reserved > 0 {
 		others, err := reservedPercent(a, a.Tenant)
@@ -30,10 +31,10 @@ func (a *applier) setQuota(p *command.SetQuota) error {
 			return err
 		}
 		if q.Reserved > MaxReserved-min(others, MaxReserved) {
-			return refuse(OverReserved)
+			return rule.Refuse(OverReserved)
 		}
 	}
-	a.answer.Id = a.Tenant
+	a.Answer.Id = a.Tenant
 	if q.PerMinute == 0 && q.Bytes == 0 && q.Faces == 0 && q.Reserved == 0 {
 		a.Del(table.Quotas, table.Key(a.Tenant))
 		return nil
@@ -85,7 +86,7 @@ func SubmissionsPerMinute(u *command.Usage, ns int64) uint64 {
 
 // countSubmission counts a verification, or refuses it if the tenant is over its rate quota.
 func (a *applier) countSubmission() error {
-	if !a.isVersionActive(sinceUsage) {
+	if !a.IsVersionActive(sinceUsage) {
 		return nil
 	}
 	u, err := loadUsage(a, a.Tenant)
@@ -97,7 +98,7 @@ func (a *applier) countSubmission() error {
 		return err
 	}
 	if most := q.GetPerMinute(); most > 0 && SubmissionsPerMinute(u, a.ProposedAtNs) >= most {
-		return refuse(OverQuota)
+		return rule.Refuse(OverQuota)
 	}
 	advanceRateWindow(u, a.ProposedAtNs)
 	u.Submitted++
@@ -107,7 +108,7 @@ func (a *applier) countSubmission() error {
 // countStoredBytes adds a change in a session's evidence size to the tenant's usage. It skips sessions that
 // backfillUsage has yet to count.
 func (a *applier) countStoredBytes(tenant, session string, bytes int64) error {
-	if !a.isVersionActive(sinceUsage) ||
+	if !a.IsVersionActive(sinceUsage) ||
 		(!isBackfillDone(a, table.MetaUsage) && string(table.Key(tenant, session)) > string(a.Get(table.Meta, table.MetaUsage))) {
 		return nil
 	}
@@ -128,7 +129,7 @@ func (a *applier) addUsage(tenant string, bytes int64) error {
 
 // backfillUsage counts the evidence that earlier releases stored, a bounded part per entry.
 func (a *applier) backfillUsage() error {
-	if !a.isVersionActive(sinceUsage) {
+	if !a.IsVersionActive(sinceUsage) {
 		return nil
 	}
 	tenant, sum := "", int64(0)
@@ -194,10 +195,10 @@ func (c *checker) checkUsage(tenant string) error {
 		return true
 	})
 	c.Scan(table.Blocked, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
-		sum += loadOrNil[command.Blocked](c, table.Blocked, string(k)).GetPicture().GetStored()
+		sum += rule.LoadOrNil[command.Blocked](c, table.Blocked, string(k)).GetPicture().GetStored()
 		return true
 	})
-	u := loadOrNil[command.Usage](c, table.Usages, tenant)
-	return c.expect(int64(u.GetBytes()) == sum, "tenant", table.DescribeRow(table.Usages, table.Key(tenant)),
+	u := rule.LoadOrNil[command.Usage](c, table.Usages, tenant)
+	return c.Expect(int64(u.GetBytes()) == sum, "tenant", table.DescribeRow(table.Usages, table.Key(tenant)),
 		"the usage counter shows %d bytes of evidence, but there are %d", u.GetBytes(), sum)
 }

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -29,7 +30,7 @@ const (
 )
 
 func isValidTenantRequest(r *command.TenantRequest) bool {
-	if !isValidName(r.GetId()) || !isValidName(r.Home) || len(r.Recipients) > MaxRecipients ||
+	if !rule.IsValidName(r.GetId()) || !rule.IsValidName(r.Home) || len(r.Recipients) > MaxRecipients ||
 		slices.ContainsFunc(r.Recipients, func(s string) bool { return s == "" || len(s) > maxRecipient }) {
 		return false
 	}
@@ -40,13 +41,13 @@ func isValidTenantRequest(r *command.TenantRequest) bool {
 // created since can approve it.
 func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 	if !isValidTenantRequest(p.Request) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	t, err := a.loadLiveTenant(p.Tenant)
 	if err != nil {
 		return err
 	}
-	now, action := a.monotonicTime(), p.Request.Action
+	now, action := a.MonotonicTime(), p.Request.Action
 	open, err := openTenantRequests(a, t, now)
 	if err != nil {
 		return err
@@ -54,7 +55,7 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 	if slices.ContainsFunc(open, func(o *command.TenantRequest) bool {
 		return o.Action == action && (o.By.GetId() != a.Actor.GetId() || isDeletionApproved(o))
 	}) {
-		return refuse(ProposalPending)
+		return rule.Refuse(ProposalPending)
 	}
 	if action == ActionDelete {
 		if _, err := a.checkDeletable(t, ""); err != nil {
@@ -73,7 +74,7 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 	t.Requests = open
 	dropTenantRequest(t, action)
 	t.Requests = append(t.Requests, r)
-	a.answer.Id = r.Id
+	a.Answer.Id = r.Id
 	describeTenantRequest(a.Events[0], r)
 	if err := a.logTenantEvent(t.Id, audit.TenantRequest); err != nil {
 		return err
@@ -87,9 +88,9 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 	if err != nil {
 		return err
 	}
-	a.answer.Id = t.Id
+	a.Answer.Id = t.Id
 	describeTenantRequest(a.Events[0], r)
-	addFact(a.Events[0], "requested_by", r.By.GetId())
+	rule.AddFact(a.Events[0], "requested_by", r.By.GetId())
 	switch {
 	case !p.Approve:
 		dropTenantRequest(t, r.Action)
@@ -107,7 +108,7 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 	if t, r, err = a.loadTenantRequest(p.Tenant, p.Request); err != nil { // the check may have changed the home tenant's row
 		return err
 	}
-	r.ApprovedBy, r.ApprovedNs, r.UntilNs = a.Actor, a.ProposedAtNs, a.monotonicTime()+int64(ExportApprovalTTL)
+	r.ApprovedBy, r.ApprovedNs, r.UntilNs = a.Actor, a.ProposedAtNs, a.MonotonicTime()+int64(ExportApprovalTTL)
 	if err := a.logTenantEvent(t.Id, audit.TenantRequestApprove); err != nil {
 		return err
 	}
@@ -123,12 +124,12 @@ func (a *applier) loadTenantRequest(tenant, id string) (*command.Tenant, *comman
 	if err != nil {
 		return nil, nil, err
 	}
-	if t.Requests, err = openTenantRequests(a, t, a.monotonicTime()); err != nil {
+	if t.Requests, err = openTenantRequests(a, t, a.MonotonicTime()); err != nil {
 		return nil, nil, err
 	}
 	i := slices.IndexFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Id == id })
 	if i < 0 {
-		return nil, nil, refuse(NoChange)
+		return nil, nil, rule.Refuse(NoChange)
 	}
 	return t, t.Requests[i], nil
 }
@@ -176,11 +177,11 @@ func dropTenantRequest(t *command.Tenant, action string) {
 
 // describeTenantRequest adds a request to an event. A recipient can be too long for a fact, so they are hashed.
 func describeTenantRequest(e *command.Event, r *command.TenantRequest) {
-	addFact(e, "request", r.Id)
-	addFact(e, "action", r.Action)
+	rule.AddFact(e, "request", r.Id)
+	rule.AddFact(e, "action", r.Action)
 	if len(r.Recipients) > 0 {
 		sum := sha256.Sum256([]byte(strings.Join(r.Recipients, "\n") + "\n"))
-		addFact(e, "recipients_sha256", hex.EncodeToString(sum[:]))
+		rule.AddFact(e, "recipients_sha256", hex.EncodeToString(sum[:]))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -46,7 +47,7 @@ func (a *applier) isTestLog(log string) (bool, error) {
 	if log == audit.System {
 		return false, nil
 	}
-	t, err := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(log))
+	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(log))
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}
@@ -104,13 +105,13 @@ func (v *View) SimulatedReviews() ([]*command.Session, error) {
 // tenant.
 func (a *applier) scheduleLoadTestExpiry(t *command.Tenant, id string) {
 	if t.Test == LoadTestTenant {
-		a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs+int64(LoadTestRetention), deadlineLoadTest, &command.Session{Tenant: t.Id, Id: id}), nil)
+		a.Put(table.Deadlines, rule.DeadlineKey(a.ProposedAtNs+int64(LoadTestRetention), deadlineLoadTest, &command.Session{Tenant: t.Id, Id: id}), nil)
 	}
 }
 
 // shortenLoadTestHistory lets the next tick delete what exceeds a subject's LoadTestHistory, if t is a load test tenant.
 func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) error {
-	if t.Test != LoadTestTenant || !a.isVersionActive(sinceShortLoadTests) {
+	if t.Test != LoadTestTenant || !a.IsVersionActive(sinceShortLoadTests) {
 		return nil
 	}
 	const maxRead = 4096 // older ones are reached once these are deleted
@@ -133,7 +134,7 @@ func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) erro
 		g := group{s.Kind, s.State}
 		seen[g]++
 		// The time is the session's own, so that it has one such deadline, however many sessions begin before the tick.
-		if due := deadlineKey(s.CreatedNs, deadlineLoadTest, s); seen[g] > LoadTestHistory && a.Get(table.Deadlines, due) == nil {
+		if due := rule.DeadlineKey(s.CreatedNs, deadlineLoadTest, s); seen[g] > LoadTestHistory && a.Get(table.Deadlines, due) == nil {
 			a.Put(table.Deadlines, due, nil)
 		}
 	}
@@ -143,7 +144,7 @@ func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) erro
 // expireLoadTestData deletes everything that a load test has stored under an id. n numbers the event within
 // this entry.
 func (a *applier) expireLoadTestData(tenant, id string, n uint64) error {
-	e := &command.Event{Id: a.deriveEventID(n), Action: string(audit.RetentionDelete), ObjectId: id, Result: string(audit.OK), Reason: "load_test"}
+	e := &command.Event{Id: a.DeriveEventID(n), Action: string(audit.RetentionDelete), ObjectId: id, Result: string(audit.OK), Reason: "load_test"}
 	b, err := db.Load[command.Blocked](a, table.Blocked, table.Key(tenant, id))
 	if errors.Is(err, ErrNotFound) {
 		return a.expireLoadTestSession(tenant, id, e)
@@ -176,7 +177,7 @@ func (a *applier) expireLoadTestSession(tenant, id string, e *command.Event) err
 	}
 	a.Del(table.Sessions, table.Key(tenant, id))
 	a.Del(table.SessionsBySubject, table.Key(tenant, s.Subject, id))
-	a.answer.Sessions = append(a.answer.Sessions, id)
+	a.Answer.Sessions = append(a.Answer.Sessions, id)
 	return a.logAndDeleteSubject(tenant, s.Subject, e)
 }
 
@@ -228,9 +229,9 @@ func (a *applier) deleteUnusedSubject(tenant, id string) error {
 
 // checkSimulatedReviews checks that each session in the SimulatedReviews table waits for a simulated review.
 func (c *checker) checkSimulatedReviews() error {
-	return c.eachRow(table.SimulatedReviews, nil, func(k, _ []byte) error {
-		s := loadOrNil[command.Session](c, table.Sessions, table.SplitKey(k, 2)...)
-		return c.expect(s != nil && SimulatedOutcome(s) != "", "session", table.DescribeRow(table.SimulatedReviews, k),
+	return c.EachRow(table.SimulatedReviews, nil, func(k, _ []byte) error {
+		s := rule.LoadOrNil[command.Session](c, table.Sessions, table.SplitKey(k, 2)...)
+		return c.Expect(s != nil && SimulatedOutcome(s) != "", "session", table.DescribeRow(table.SimulatedReviews, k),
 			"the session does not await a simulated review")
 	})
 }

@@ -9,14 +9,12 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
-// sinceTenantLife is the version from which tenants can be suspended and deleted.
-const sinceTenantLife = 5
-
 // SupportsTenantLife reports whether all members can suspend and delete tenants.
-func (v *View) SupportsTenantLife() bool { return v.Version() >= sinceTenantLife }
+func (v *View) SupportsTenantLife() bool { return v.Version() >= rule.SinceTenantLife }
 
 // isNewWork reports whether a command brings a new person, picture or list into a tenant. Everything else goes on in a
 // suspended tenant, so that running jobs finish and the obligations towards its customers can be met.
@@ -33,19 +31,19 @@ func isNewWork(t command.Type) bool {
 
 // checkTenantStatus refuses new work in a suspended tenant, and everything but a witness's signature in a deleted one.
 func (a *applier) checkTenantStatus() error {
-	if a.Tenant == "" || !a.isVersionActive(sinceTenantLife) {
+	if a.Tenant == "" || !a.IsVersionActive(rule.SinceTenantLife) {
 		return nil
 	}
-	t, err := db.LoadShared[command.Tenant](&a.Tx, table.Tenants, table.Key(a.Tenant))
+	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
 	switch {
 	case errors.Is(err, ErrNotFound): // each command has its own refusal
 		return nil
 	case err != nil:
 		return err
 	case t.Deletion != nil && a.Type != command.Type_COSIGN:
-		return refuse(NoTenant)
+		return rule.Refuse(NoTenant)
 	case t.SuspendedNs != 0 && isNewWork(a.Type):
-		return refuse(TenantSuspended)
+		return rule.Refuse(TenantSuspended)
 	}
 	return nil
 }
@@ -54,7 +52,7 @@ func (a *applier) checkTenantStatus() error {
 func (a *applier) loadLiveTenant(id string) (*command.Tenant, error) {
 	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(id))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Deletion != nil {
-		return nil, refuse(NoTenant)
+		return nil, rule.Refuse(NoTenant)
 	}
 	return t, err
 }
@@ -65,7 +63,7 @@ func (a *applier) suspendTenant(p *command.SuspendTenant) error {
 	if err != nil {
 		return err
 	}
-	a.answer.Id = t.Id
+	a.Answer.Id = t.Id
 	if (t.SuspendedNs == 0) == p.Resume {
 		a.Events = nil // no change, so no audit event
 		return nil
@@ -90,7 +88,7 @@ func (a *applier) suspendTenant(p *command.SuspendTenant) error {
 func (a *applier) refusePlatformTenant(tenant string) error {
 	runs, err := isPlatformTenant(a, tenant)
 	if runs {
-		return refuse(PlatformTenant)
+		return rule.Refuse(PlatformTenant)
 	}
 	return err
 }
@@ -112,7 +110,7 @@ func (a *applier) logTenantEvent(tenant string, action audit.Action) error {
 	e := a.Events[0]
 	e.Action, e.ObjectType, e.ObjectId = string(action), "tenant", tenant
 	own := proto.CloneOf(e)
-	own.Id = a.deriveEventID(0)
+	own.Id = a.DeriveEventID(0)
 	_, err := a.appendEvent(tenant, own)
 	return err
 }

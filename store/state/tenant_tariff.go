@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -15,13 +16,13 @@ func IsCurrency(code string) bool {
 // setTariff replaces the tenant's prices. They are kept apart from its settings, so that neither change voids the other.
 func (a *applier) setTariff(p *command.SetTariff) error {
 	tariff := p.Tariff
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	if !IsCurrency(tariff.GetCurrency()) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	t.Tariff, a.answer.Id = tariff, a.Tenant
+	t.Tariff, a.Answer.Id = tariff, a.Tenant
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }

@@ -63,7 +63,7 @@ func (a *applier) applyTick(p *command.Tick) error {
 
 // tick runs the scheduled work that is due. It uses the command's time, never the node's clock.
 func (a *applier) tick() error {
-	if a.isVersionActive(sinceRetention) {
+	if a.IsVersionActive(sinceRetention) {
 		a.clockSteady = a.trackClock()
 	}
 	for _, s := range tickStages() {
@@ -123,7 +123,7 @@ func (a *applier) anchorLogs() error {
 	for i, tenant := range logs {
 		rows[i] = logRowName(tenant, present)
 	}
-	for epoch := uint64(1); epoch < present && a.isVersionActive(sinceClosedAnchors); epoch++ {
+	for epoch := uint64(1); epoch < present && a.IsVersionActive(sinceClosedAnchors); epoch++ {
 		for _, tenant := range logs {
 			rows = append(rows, logRowName(tenant, epoch))
 		}
@@ -155,7 +155,7 @@ func (a *applier) anchorLog(tenant, log string, closed bool, n uint64) error {
 		return err
 	}
 	seq, err := a.appendEvent(audit.System, &command.Event{
-		Id: a.deriveEventID(maxPerTick + n), Action: string(audit.AuditAnchor), ObjectType: "log", ObjectId: tenant, Result: string(audit.OK),
+		Id: a.DeriveEventID(maxPerTick + n), Action: string(audit.AuditAnchor), ObjectType: "log", ObjectId: tenant, Result: string(audit.OK),
 		Facts: map[string]string{"origin": name, "size": strconv.FormatUint(head.Size, 10), "root": root.String()},
 	})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,7 +28,7 @@ func (a *applier) backfill(t table.Table, mark []byte, look func(k []byte) (chan
 			return true
 		}
 		var changed bool
-		if !isTenantDormant(a, table.FirstPart(k)) {
+		if !rule.IsTenantDormant(a, table.FirstPart(k)) {
 			_, err = a.runIsolated(task{t, k}, func() (err error) { changed, err = look(k); return err })
 		}
 		if err != nil {

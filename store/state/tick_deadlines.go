@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -25,14 +26,9 @@ const (
 	deadlineBacklogBatch = "notice" // a webhook has more events to move than fit in one entry
 )
 
-// deadlineKey returns the key of a deadline row, which sorts by time: time, kind, tenant, session.
-func deadlineKey(ns int64, kind string, s *command.Session) []byte {
-	return table.Key(table.Uint64Key(uint64(ns))+kind, s.Tenant, s.Id)
-}
-
 // purgeDeadlineKey returns the key of the deadline for deleting an expired session's evidence.
 func purgeDeadlineKey(s *command.Session) []byte {
-	return deadlineKey(s.FinishedNs+int64(EvidenceAfterExpiry), deadlinePurge, s)
+	return rule.DeadlineKey(s.FinishedNs+int64(EvidenceAfterExpiry), deadlinePurge, s)
 }
 
 // dueDeadlines returns the keys of up to limit deadlines that are due, not paused, parked or left to a node, and not of an
@@ -47,7 +43,7 @@ func dueDeadlines(r db.Scanner, ns int64, limit int) (all [][]byte) {
 		if slices.Contains(paused, table.SplitKey(k[8:], 2)[0]) || isLeftToNode(r, k, ns) {
 			return true
 		}
-		if !(task{table.Deadlines, k}).isParked(r, ns) && !isImporting(r, table.RowTenant(table.Deadlines, k, nil)) {
+		if !(task{table.Deadlines, k}).isParked(r, ns) && !rule.IsImporting(r, table.RowTenant(table.Deadlines, k, nil)) {
 			all = append(all, bytes.Clone(k))
 		}
 		return len(all) < limit
@@ -71,7 +67,7 @@ func (a *applier) runDeadlines() error {
 
 // runDeadline processes the n-th deadline of this entry.
 func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) error {
-	if isTenantDeleted(a, tenant) { // the purge may have removed the rows that it is about
+	if rule.IsTenantDeleted(a, tenant) { // the purge may have removed the rows that it is about
 		a.Del(table.Deadlines, row)
 		return nil
 	}
@@ -92,9 +88,9 @@ func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) err
 	a.Del(table.Deadlines, row)
 	switch kind {
 	case deadlineShorten:
-		return a.activateShorterPeriods(tenant, a.deriveEventID(n))
+		return a.activateShorterPeriods(tenant, a.DeriveEventID(n))
 	case deadlineHold:
-		return a.expireHold(tenant, id, a.deriveEventID(n))
+		return a.expireHold(tenant, id, a.DeriveEventID(n))
 	case deadlineLogin:
 		return a.expireLogin(tenant, id, n)
 	case deadlineBackoff:
@@ -145,7 +141,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 	if kind == deadlineFace && a.Corrected && (hasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
 		return nil
 	}
-	e := &command.Event{Id: a.deriveEventID(n), ObjectType: "session", ObjectId: s.Id, Subject: s.Subject, Result: string(audit.OK)}
+	e := &command.Event{Id: a.DeriveEventID(n), ObjectType: "session", ObjectId: s.Id, Subject: s.Subject, Result: string(audit.OK)}
 	switch {
 	case kind == deadlineExpire && isCollecting(s) && AwaitsRetake(s):
 		opened, err := a.requeueCase(s, e.Id, "no_new_pictures")
@@ -197,7 +193,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 	default:
 		return nil
 	}
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	if err := a.saveSession(s); err != nil {
 		return err
 	}

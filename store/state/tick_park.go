@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -100,7 +101,7 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 	err = a.runRecovering(do)
 	// Nobody can act on a refusal within a TICK, so a refusal is treated as a fault too. Version 4 refuses
 	// the whole TICK instead, unless an earlier fault would have stopped 0.3.0 at this entry anyway.
-	var r refusalError
+	var r rule.RefusalError
 	if !isFault(err) && !(errors.As(err, &r) && (a.Corrected || a.fault != nil)) {
 		return false, err
 	}
@@ -115,14 +116,15 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 // savepoint returns a function that rolls the entry back to this point.
 func (a *applier) savepoint() (undo func()) {
 	writes := a.WriteCount()
-	counters := a.entryCounters
+	counters, eventIDs := a.entryCounters, a.EventIDs
 	events := a.Events
 	fault := a.fault
-	r := a.answer
+	r := a.Answer
 	id, log, seq, blobs, sessions, named := r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named
 	return func() {
 		a.Truncate(writes)
-		a.entryCounters, a.Events, a.fault = counters, events, fault
+		a.entryCounters, a.EventIDs = counters, eventIDs
+		a.Events, a.fault = events, fault
 		r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named = id, log, seq, blobs, sessions, named
 	}
 }
@@ -132,7 +134,7 @@ const failedTaskEventBase = 3 << 32
 
 func (a *applier) recordFailedTask(t Task) error {
 	e := &command.Event{
-		Id:     a.deriveEventID(failedTaskEventBase + uint64(a.WriteCount())),
+		Id:     a.DeriveEventID(failedTaskEventBase + uint64(a.WriteCount())),
 		Action: string(audit.CommandRefused),
 		Result: string(audit.Refused),
 		Reason: string(Faulted),
@@ -143,7 +145,7 @@ func (a *applier) recordFailedTask(t Task) error {
 	}
 	e.Facts["task"], e.Facts["object"] = t.Kind, t.ID
 	_, err := a.appendEvent(t.Tenant, e)
-	if err == refuse(LeafRefused) { // the row's key is not text
+	if err == rule.Refuse(LeafRefused) { // the row's key is not text
 		e.Facts = map[string]string{"command": a.Type.String()}
 		_, err = a.appendEvent(t.Tenant, e)
 	}

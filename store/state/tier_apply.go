@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -62,22 +63,22 @@ func (a *applier) setTier(p *command.SetTier) error {
 			return err
 		}
 	default:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
-	t.Revision, a.answer.Id = a.entry.Index, TierID
+	t.Revision, a.Answer.Id = a.Index, TierID
 	return a.saveTier(t)
 }
 
 // selectTierTarget makes a target the current one. Its id identifies it, so that a folder that is reached under
 // another address is not emptied into itself.
 func (a *applier) selectTierTarget(t *command.Tier, to *command.TierTarget, after int64) error {
-	if !isValidName(to.Id) || to.Address == "" || len(to.Address) > maxFolder || len(to.Access) > maxAccess || after < 0 {
-		return refuse(Malformed)
+	if !rule.IsValidName(to.Id) || to.Address == "" || len(to.Address) > rule.MaxFolder || len(to.Access) > rule.MaxAccess || after < 0 {
+		return rule.Refuse(Malformed)
 	}
 	i := slices.IndexFunc(t.Targets, func(one *command.TierTarget) bool { return one.Id == to.Id })
 	if i < 0 {
 		if len(t.Targets) == MaxTierTargets {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		t.Last++
 		i, t.Targets = len(t.Targets), append(t.Targets, &command.TierTarget{Number: t.Last, Id: to.Id})
@@ -124,7 +125,7 @@ func (a *applier) detachTier(reason string) error {
 func (a *applier) checkTierNeedsNoBackup() error {
 	n, err := countTieredPictures(a)
 	if n > 0 && a.Actor.GetType() != actorOperator {
-		return refuse(BackupNeeded)
+		return rule.Refuse(BackupNeeded)
 	}
 	return err
 }
@@ -135,8 +136,8 @@ func (a *applier) reportTier(p *command.TierReport) error {
 	if err != nil {
 		return err
 	}
-	if len(p.Problem) > MaxTierProblem || p.Repaired < 0 || p.Lost < 0 || len(p.ScrubAfter) > maxName {
-		return refuse(Malformed)
+	if len(p.Problem) > MaxTierProblem || p.Repaired < 0 || p.Lost < 0 || len(p.ScrubAfter) > rule.MaxName {
+		return rule.Refuse(Malformed)
 	}
 	if len(t.Targets) == 0 { // the last target was dropped meanwhile
 		return nil

@@ -20,7 +20,7 @@ func (a *applier) abandonTierTarget(t *command.Tier, target *command.TierTarget)
 	if u.Pictures == 0 && u.Deletions == 0 {
 		return nil
 	}
-	t.Abandoned = append(t.Abandoned, &command.AbandonedTier{AtNs: a.monotonicTime(), UndeletedFrom: cmp.Or(u.DeletionsFrom, a.entry.Index)})
+	t.Abandoned = append(t.Abandoned, &command.AbandonedTier{AtNs: a.MonotonicTime(), UndeletedFrom: cmp.Or(u.DeletionsFrom, a.Index)})
 	if all := t.Abandoned; len(all) > maxAbandonedTiers { // the second record stands for the first too
 		all[1].UndeletedFrom, t.Abandoned = min(all[0].UndeletedFrom, all[1].UndeletedFrom), all[1:]
 	}

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -27,20 +28,20 @@ func tierDeletionKey(target uint32, blob string) []byte {
 // releaseBlob drops the reference to a blob, wherever it is stored.
 func (a *applier) releaseBlob(name string) error {
 	a.Del(table.Blobs, table.Key(name))
-	a.answer.Blobs = append(a.answer.Blobs, name)
+	a.Answer.Blobs = append(a.Answer.Blobs, name)
 	return a.unmarkTiered(name)
 }
 
 func (a *applier) applyTierBatch(p *command.TierBatch) error {
-	if len(p.Blobs) == 0 || len(p.Blobs) > MaxTierBatch || slices.ContainsFunc(p.Blobs, func(name string) bool { return !isValidName(name) }) {
-		return refuse(Malformed)
+	if len(p.Blobs) == 0 || len(p.Blobs) > MaxTierBatch || slices.ContainsFunc(p.Blobs, func(name string) bool { return !rule.IsValidName(name) }) {
+		return rule.Refuse(Malformed)
 	}
 	t, err := loadTier(a)
 	if err != nil {
 		return err
 	}
 	if p.Target != 0 && TierTarget(t, p.Target) == nil {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	for _, name := range p.Blobs {
 		switch {
@@ -49,7 +50,7 @@ func (a *applier) applyTierBatch(p *command.TierBatch) error {
 		case p.Target != 0:
 			err = a.markTiered(t, p.Target, name)
 		case t.Current == 0 && a.Get(table.Tiered, table.Key(name)) != nil:
-			a.answer.Named = append(a.answer.Named, name)
+			a.Answer.Named = append(a.Answer.Named, name)
 			err = a.unmarkTiered(name)
 		}
 		if err != nil {
@@ -84,7 +85,7 @@ func (a *applier) markTiered(t *command.Tier, target uint32, name string) error 
 	if !due || !both.Enabled() || target != t.Current || TierTarget(t, target).Detached {
 		return a.queueTierDeletion(target, name)
 	}
-	a.answer.Blobs = append(a.answer.Blobs, name)
+	a.Answer.Blobs = append(a.Answer.Blobs, name)
 	return errors.Join(a.unmarkTiered(name), a.Store(table.Tiered, table.Key(name), &command.TieredBlob{Target: target, Stored: stored}),
 		a.countTierUsage(target, 1, stored, 0))
 }
@@ -169,7 +170,7 @@ func (a *applier) countTierUsage(target uint32, pictures, bytes, deletions int64
 		return err
 	}
 	if u.Deletions == 0 && deletions > 0 {
-		u.DeletionsFrom = a.entry.Index
+		u.DeletionsFrom = a.Index
 	} else if u.Deletions+deletions == 0 {
 		u.DeletionsFrom = 0
 	}

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -22,7 +23,7 @@ const trustOwner = "/trust"
 // proposeTrust makes a version pending. Its proposer may replace it, but nobody else, so that a colleague's
 // CRL is never dropped unnoticed.
 func (a *applier) proposeTrust(p *command.ProposeTrust) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
@@ -31,14 +32,14 @@ func (a *applier) proposeTrust(p *command.ProposeTrust) error {
 	}
 	isOfOther := t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != a.Actor.GetId()
 	if isOfOther || NewestTrust(t).GetId() != p.Against {
-		return refuse(PolicyChanged)
+		return rule.Refuse(PolicyChanged)
 	}
 	return a.replaceTrustVersion(t, &t.TrustWaiting, p)
 }
 
 // pushStatusLists replaces the tenant's status lists. Its proposer has compared them with those that it names.
 func (a *applier) pushStatusLists(p *command.ProposeTrust) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
@@ -46,7 +47,7 @@ func (a *applier) pushStatusLists(p *command.ProposeTrust) error {
 		return err
 	}
 	if t.StatusLists.GetId() != p.Against {
-		return refuse(SearchAgain)
+		return rule.Refuse(SearchAgain)
 	}
 	return a.replaceTrustVersion(t, &t.StatusLists, p)
 }
@@ -54,13 +55,13 @@ func (a *applier) pushStatusLists(p *command.ProposeTrust) error {
 func (a *applier) checkTrustVersion(p *command.ProposeTrust) error {
 	v, u := p.Version, p.Subject
 	switch {
-	case !isValidName(v.GetId()) || !isValidName(v.Blob) || len(v.StaleItem) > maxName || !isValidName(u.GetId()),
+	case !rule.IsValidName(v.GetId()) || !rule.IsValidName(v.Blob) || len(v.StaleItem) > rule.MaxName || !rule.IsValidName(u.GetId()),
 		u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "":
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case a.Get(table.Subjects, table.Key(a.Tenant, u.Id)) != nil || a.Get(table.Blobs, table.Key(v.Blob)) != nil:
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	case !a.hasCurrentKeyEpoch(u):
-		return refuse(KeyEnded)
+		return rule.Refuse(KeyEnded)
 	}
 	return nil
 }
@@ -72,34 +73,34 @@ func (a *applier) replaceTrustVersion(t *command.Tenant, place **command.TrustVe
 	v.Subject, v.By, v.AtNs, v.ApprovedBy, v.ApprovedNs = u.Id, a.Actor, a.ProposedAtNs, nil, 0
 	*place, u.List = v, trustOwner
 	a.Put(table.Blobs, table.Key(v.Blob), table.Key(a.Tenant, trustOwner))
-	a.answer.Id, a.answer.Named = v.Id, append(a.answer.Named, v.Blob)
+	a.Answer.Id, a.Answer.Named = v.Id, append(a.Answer.Named, v.Blob)
 	return errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Tenants, table.Key(a.Tenant), t))
 }
 
 // settleTrust activates the pending version, subject to the four-eyes check, or drops it.
 func (a *applier) settleTrust(p *command.SettleTrust) error {
-	t, err := a.loadTenant()
+	t, err := a.LoadTenant()
 	if err != nil {
 		return err
 	}
 	v := t.TrustWaiting
 	if v == nil || v.Id != p.Version {
-		return refuse(NoChange)
+		return rule.Refuse(NoChange)
 	}
 	dropped := v
 	if p.Approve {
 		if err := a.requireFourEyes(ProposedTrust, &command.Proposal{By: v.By, AtNs: v.AtNs}); err != nil {
 			return err
 		}
-		if t, err = a.loadTenant(); err != nil { // the check may have changed the row
+		if t, err = a.LoadTenant(); err != nil { // the check may have changed the row
 			return err
 		}
 		v.ApprovedBy, v.ApprovedNs = a.Actor, a.ProposedAtNs
 		dropped, t.Trust = t.Trust, v
 	}
 	a.deleteTrustVersion(dropped)
-	addFact(a.Events[0], "proposed_by", v.By.GetId())
-	t.TrustWaiting, a.answer.Id = nil, v.Id
+	rule.AddFact(a.Events[0], "proposed_by", v.By.GetId())
+	t.TrustWaiting, a.Answer.Id = nil, v.Id
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
@@ -108,7 +109,7 @@ func (a *applier) deleteTrustVersion(v *command.TrustVersion) {
 	if v != nil {
 		a.Del(table.Subjects, table.Key(a.Tenant, v.Subject))
 		a.Del(table.Blobs, table.Key(v.Blob))
-		a.answer.Blobs = append(a.answer.Blobs, v.Blob)
+		a.Answer.Blobs = append(a.Answer.Blobs, v.Blob)
 	}
 }
 
@@ -188,13 +189,13 @@ func (m *restoreMerger) dropTrustProposals() error {
 // checkTrust checks that each version of the trust store has its key and its blob.
 func (c *checker) checkTrust(tenant string) error {
 	at := table.DescribeRow(table.Tenants, table.Key(tenant))
-	for _, v := range TrustVersions(loadOrNil[command.Tenant](c, table.Tenants, tenant)) {
-		u := loadOrNil[command.Subject](c, table.Subjects, tenant, v.Subject)
-		err := c.expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.Get(table.Blobs, table.Key(v.Blob))) == string(table.Key(tenant, trustOwner)),
+	for _, v := range TrustVersions(rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant)) {
+		u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, v.Subject)
+		err := c.Expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.Get(table.Blobs, table.Key(v.Blob))) == string(table.Key(tenant, trustOwner)),
 			"trust store", at, "the subject or the file of version %s is missing or belongs to another owner", v.Id)
 		if err == nil && c.blob != nil {
 			damage := c.blob(v.Blob)
-			err = c.expect(damage == nil, "trust store", at, "cannot verify the file of version %s: %v", v.Id, damage)
+			err = c.Expect(damage == nil, "trust store", at, "cannot verify the file of version %s: %v", v.Id, damage)
 		}
 		if err != nil {
 			return err
@@ -205,6 +206,6 @@ func (c *checker) checkTrust(tenant string) error {
 
 // isTrustPart reports whether name is the blob or the subject of a version of the tenant's trust store.
 func (c *checker) isTrustPart(tenant, name string) bool {
-	return slices.ContainsFunc(TrustVersions(loadOrNil[command.Tenant](c, table.Tenants, tenant)),
+	return slices.ContainsFunc(TrustVersions(rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant)),
 		func(v *command.TrustVersion) bool { return v.Blob == name || v.Subject == name })
 }

@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -45,27 +46,27 @@ func LoginExpiry(l *command.Login) int64 {
 // saveUser creates a user, or replaces the revision that the proposer has read. The proposer authorises the
 // change. saveUser only ensures that no update is lost and that names are unique.
 func (a *applier) saveUser(p *command.SaveUser) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	u := p.User
-	if !isValidName(u.GetId()) || u.Tenant != a.Tenant || !isHashOrEmpty(u.Login) || !isHashOrEmpty(u.External) ||
-		!isHashOrEmpty(u.Link) || (p.Login != nil) != (len(p.Secret) == sha256.Size) || !isValidBranch(u.Branch, u.OwnBranch) {
-		return refuse(Malformed)
+	if !rule.IsValidName(u.GetId()) || u.Tenant != a.Tenant || !rule.IsHashOrEmpty(u.Login) || !rule.IsHashOrEmpty(u.External) ||
+		!rule.IsHashOrEmpty(u.Link) || (p.Login != nil) != (len(p.Secret) == sha256.Size) || !isValidBranch(u.Branch, u.OwnBranch) {
+		return rule.Refuse(Malformed)
 	}
 	k := table.Key(a.Tenant, u.Id)
 	old, err := db.Load[command.User](a, table.Users, k)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if p.Before != 0 {
-			return refuse(NoUser)
+			return rule.Refuse(NoUser)
 		}
 	case err != nil:
 		return err
 	case old.DeletedNs != 0:
-		return refuse(NoUser)
+		return rule.Refuse(NoUser)
 	case old.Revision != p.Before:
-		return refuse(UserChanged)
+		return rule.Refuse(UserChanged)
 	}
 	for _, name := range []struct{ old, new []byte }{{old.GetLogin(), u.Login}, {old.GetExternal(), u.External}} {
 		if err := a.updateNameIndex(u.Id, name.old, name.new); err != nil {
@@ -82,7 +83,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	}
 	if p.Login != nil {
 		if u.DisabledNs != 0 {
-			return refuse(Malformed)
+			return rule.Refuse(Malformed)
 		}
 		if err := a.logIn(u.Id, p); err != nil {
 			return err
@@ -92,12 +93,12 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		return err
 	}
 	u.Revision = a.serial(a.Tenant)
-	a.answer.Id = u.Id
+	a.Answer.Id = u.Id
 	u.LapsedNs, u.SignedOutNs, u.DeletedNs = old.GetLapsedNs(), old.GetSignedOutNs(), 0
-	if !a.isVersionActive(sinceProposalLife) || !losesAuthority(old, u) {
+	if !a.IsVersionActive(sinceProposalLife) || !losesAuthority(old, u) {
 		return a.Store(table.Users, k, u)
 	}
-	u.LapsedNs = a.monotonicTime()
+	u.LapsedNs = a.MonotonicTime()
 	save := func() error { return errors.Join(a.Store(table.Users, k, u), a.dropLapsedProposals()) }
 	if p.Login != nil { // the identity provider has taken the role away, which cannot be refused
 		return save()
@@ -119,7 +120,7 @@ func (a *applier) updateNameIndex(user string, old, now []byte) error {
 	if len(now) > 0 {
 		k := table.Key(a.Tenant, string(now))
 		if a.Get(table.UserNames, k) != nil {
-			return refuse(NameTaken)
+			return rule.Refuse(NameTaken)
 		}
 		a.Put(table.UserNames, k, []byte(user))
 	}
@@ -138,14 +139,14 @@ func (a *applier) logIn(user string, p *command.SaveUser) error {
 			return err
 		}
 		if by == nil || by.CreatedNs != p.ProviderNs { // the provider has changed, so its claims may be stale
-			return refuse(ProviderChanged)
+			return rule.Refuse(ProviderChanged)
 		}
 	}
 	old, err := db.Load[command.Login](a, table.Logins, k)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		if p.Confirm {
-			return refuse(NoLogin)
+			return rule.Refuse(NoLogin)
 		}
 		if err := a.evictOldestLogin(user); err != nil {
 			return err
@@ -213,16 +214,16 @@ func (a *applier) endUserLogins(user string, meant func(*command.Login) bool) er
 }
 
 func (a *applier) endLogins(p *command.EndLogins) error {
-	if !isValidName(p.User) || !isHashOrEmpty(p.Secret) {
-		return refuse(Malformed)
+	if !rule.IsValidName(p.User) || !rule.IsHashOrEmpty(p.Secret) {
+		return rule.Refuse(Malformed)
 	}
 	u, err := db.LoadOptional[command.User](a, table.Users, table.Key(a.Tenant, p.User))
 	if err != nil || u == nil {
-		return cmp.Or(err, refuse(NoUser))
+		return cmp.Or(err, rule.Refuse(NoUser))
 	}
-	a.answer.Id = p.User
-	if len(u.External) > 0 && a.isVersionActive(sinceSignOut) {
-		u.SignedOutNs = a.monotonicTime()
+	a.Answer.Id = p.User
+	if len(u.External) > 0 && a.IsVersionActive(sinceSignOut) {
+		u.SignedOutNs = a.MonotonicTime()
 		if err := a.Store(table.Users, table.Key(a.Tenant, u.Id), u); err != nil {
 			return err
 		}
@@ -280,7 +281,7 @@ func (a *applier) expireLogin(tenant, rest string, n uint64) error {
 		return a.Store(table.Logins, k, l)
 	}
 	a.Del(table.Logins, k)
-	_, err = a.appendEvent(tenant, &command.Event{Id: a.deriveEventID(n), Action: string(audit.AuthSignout), ObjectType: "user",
+	_, err = a.appendEvent(tenant, &command.Event{Id: a.DeriveEventID(n), Action: string(audit.AuthSignout), ObjectType: "user",
 		ObjectId: table.SplitKey([]byte(rest), 2)[0],
 		Result:   string(audit.OK), Reason: "time_over"})
 	return err
@@ -289,11 +290,11 @@ func (a *applier) expireLogin(tenant, rest string, n uint64) error {
 // setSigninBackoff makes every node wait before it accepts another password for a name. It applies to unknown
 // names too, so that it does not reveal which users exist.
 func (a *applier) setSigninBackoff(p *command.SlowSignin) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	if len(p.Name) != sha256.Size || p.UntilNs <= 0 {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	k := table.Key(a.Tenant, string(p.Name))
 	if until := a.Get(table.SigninBackoffs, k); until != nil {
@@ -316,13 +317,13 @@ func (a *applier) setProvider(p *command.SetProvider) error {
 // storeProvider replaces or removes the tenant's identity provider. Logins through the previous one are ended,
 // because the mapping of roles may have changed.
 func (a *applier) storeProvider(p *command.SetProvider) error {
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	k := table.Key(a.Tenant)
 	switch {
 	case p.Provider != nil && (p.Provider.Tenant != a.Tenant || p.Provider.Issuer == "" || p.Provider.Client == ""):
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case p.Provider == nil && a.Get(table.Providers, k) == nil:
 		a.Events = nil // no change, so no audit event
 		return nil

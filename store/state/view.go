@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -76,7 +77,7 @@ func (v *View) ClientByCertificate(hash [32]byte) (*command.Client, error) {
 
 func (v *View) clientByCredential(kind string, hash [32]byte) (*command.Client, error) {
 	k := v.Get(table.Credentials, table.Key(kind, string(hash[:])))
-	if k == nil || isTenantDormant(v, table.FirstPart(k)) {
+	if k == nil || rule.IsTenantDormant(v, table.FirstPart(k)) {
 		return nil, ErrNotFound
 	}
 	return db.Load[command.Client](v, table.Clients, k)
@@ -183,7 +184,7 @@ func (v *View) sessionsInTable(t table.Table) ([]*command.Session, error) {
 	var err error
 	v.Scan(t, nil, nil, func(k, _ []byte) bool {
 		at := table.SplitKey(k, 2)
-		if isTenantDormant(v, at[0]) {
+		if rule.IsTenantDormant(v, at[0]) {
 			return true
 		}
 		var s *command.Session

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -23,30 +24,30 @@ const (
 
 func (a *applier) addWebhook(p *command.AddWebhook) error {
 	w := p.Webhook
-	if _, err := a.loadTenant(); err != nil {
+	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
 	if !a.isValidWebhook(w) {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Webhooks, table.Key(a.Tenant, w.Id)) != nil {
-		return refuse(Exists)
+		return rule.Refuse(Exists)
 	}
 	all, err := a.loadWebhooks()
 	if err != nil {
 		return err
 	}
 	if len(enabledWebhooks(all)) >= MaxWebhooks {
-		return refuse(TooManyWebhooks)
+		return rule.Refuse(TooManyWebhooks)
 	}
 	w.Secrets[0].CreatedNs = a.ProposedAtNs
-	a.answer.Id = w.Id
+	a.Answer.Id = w.Id
 	return a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w)
 }
 
 // isValidWebhook reports whether w is complete and may be added.
 func (a *applier) isValidWebhook(w *command.Webhook) bool {
-	return isValidName(w.GetId()) && w.Tenant == a.Tenant && w.Url != "" && len(w.Url) <= maxURL && len(w.Secrets) == 1 && len(w.Secrets[0].Sealed) > 0
+	return rule.IsValidName(w.GetId()) && w.Tenant == a.Tenant && w.Url != "" && len(w.Url) <= maxURL && len(w.Secrets) == 1 && len(w.Secrets[0].Sealed) > 0
 }
 
 // loadWebhooks returns the webhooks of the command's tenant.
@@ -70,9 +71,9 @@ func enabledWebhooks(all []*command.Webhook) []*command.Webhook {
 func (a *applier) loadWebhook(id string) (*command.Webhook, error) {
 	w, err := db.Load[command.Webhook](a, table.Webhooks, table.Key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
-		return nil, refuse(NoWebhook)
+		return nil, rule.Refuse(NoWebhook)
 	}
-	a.answer.Id = id
+	a.Answer.Id = id
 	return w, err
 }
 
@@ -89,7 +90,7 @@ func (a *applier) changeWebhook(p *command.ChangeWebhook) error {
 	}
 	switch {
 	case given != 1 || len(p.Url) > maxURL:
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	case p.Url != "":
 		w.Url, w.Types, w.Kinds, w.WithReference = p.Url, p.Types, p.Kinds, p.WithReference
 		w.Off, w.Settled, w.Before, w.KindsBefore, w.OffBefore = false, false, nil, nil, false // the latest change overrides the settings
@@ -99,7 +100,7 @@ func (a *applier) changeWebhook(p *command.ChangeWebhook) error {
 	case p.Drop:
 		w.Secrets = w.Secrets[1:]
 	case len(w.Secrets) == maxSecrets:
-		return refuse(TwoSecrets)
+		return rule.Refuse(TwoSecrets)
 	default:
 		w.Secrets = append(w.Secrets, &command.Secret{Sealed: p.Secret, CreatedNs: a.ProposedAtNs})
 	}

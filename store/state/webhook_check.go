@@ -2,13 +2,14 @@ package state
 
 import (
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 func (c *checker) checkWebhooks(tenant string) error {
-	return c.eachRow(table.Webhooks, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.Webhooks, table.TenantPrefix(tenant), func(k, v []byte) error {
 		w := &command.Webhook{}
-		if ok, err := c.decode(table.Webhooks, k, v, w); !ok {
+		if ok, err := c.Decode(table.Webhooks, k, v, w); !ok {
 			return err
 		}
 		for _, e := range []struct {
@@ -19,7 +20,7 @@ func (c *checker) checkWebhooks(tenant string) error {
 			{len(w.Secrets) > 0 && len(w.Secrets) <= maxSecrets, "the webhook has no secret, or too many"},
 			{w.Url != "", "the webhook has no address"},
 		} {
-			if err := c.expect(e.ok, "webhook", table.DescribeRow(table.Webhooks, k), "%s", e.what); err != nil {
+			if err := c.Expect(e.ok, "webhook", table.DescribeRow(table.Webhooks, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
@@ -30,41 +31,41 @@ func (c *checker) checkWebhooks(tenant string) error {
 // checkBacklogs checks that the counters of each webhook's backlog match its rows.
 func (c *checker) checkBacklogs(tenant string) error {
 	rows := map[table.Table]map[string]uint64{table.Outbox: {}, table.AbandonedEvents: {}}
-	brief := loadOrNil[command.Tenant](c, table.Tenants, tenant).GetTest() == LoadTestTenant // its sessions may be deleted before their webhook events
+	brief := rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant).GetTest() == LoadTestTenant // its sessions may be deleted before their webhook events
 	for _, t := range []table.Table{table.Outbox, table.AbandonedEvents} {
-		err := c.eachRow(t, table.TenantPrefix(tenant), func(k, v []byte) error {
+		err := c.EachRow(t, table.TenantPrefix(tenant), func(k, v []byte) error {
 			webhook, n := string(table.Key(table.SplitKey(k, 3)[:2]...)), &command.Notice{}
-			if ok, err := c.decode(t, k, v, n); !ok {
+			if ok, err := c.Decode(t, k, v, n); !ok {
 				return err
 			}
 			rows[t][webhook]++
-			b := loadOrNil[command.Backlog](c, table.Backlogs, webhook)
+			b := rule.LoadOrNil[command.Backlog](c, table.Backlogs, webhook)
 			at, ok := table.ParseKeyNumber(k, len(webhook)+1)
-			if err := c.expect(b != nil && ok && at < b.Next, "webhook", table.DescribeRow(t, k),
+			if err := c.Expect(b != nil && ok && at < b.Next, "webhook", table.DescribeRow(t, k),
 				"the event's number is beyond the webhook's backlog"); err != nil {
 				return err
 			}
-			return c.expect(brief || c.Get(table.Sessions, table.Key(tenant, n.Session)) != nil || c.Get(table.Subjects, table.Key(tenant, n.Subject)) != nil,
+			return c.Expect(brief || c.Get(table.Sessions, table.Key(tenant, n.Session)) != nil || c.Get(table.Subjects, table.Key(tenant, n.Subject)) != nil,
 				"webhook", table.DescribeRow(t, k), "there is no such session")
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return c.eachRow(table.Backlogs, table.TenantPrefix(tenant), func(k, v []byte) error {
+	return c.EachRow(table.Backlogs, table.TenantPrefix(tenant), func(k, v []byte) error {
 		b := &command.Backlog{}
-		if ok, err := c.decode(table.Backlogs, k, v, b); !ok {
+		if ok, err := c.Decode(table.Backlogs, k, v, b); !ok {
 			return err
 		}
-		if err := c.expect(c.Get(table.Webhooks, k) != nil || c.hasPendingBacklogBatch(k), "webhook", table.DescribeRow(table.Backlogs, k),
+		if err := c.Expect(c.Get(table.Webhooks, k) != nil || c.hasPendingBacklogBatch(k), "webhook", table.DescribeRow(table.Backlogs, k),
 			"there is no such webhook"); err != nil {
 			return err
 		}
-		if err := c.expect(b.Again == 0 || (b.Again <= b.GivenUp && c.hasPendingBacklogBatch(k)), "webhook", table.DescribeRow(table.Backlogs, k),
+		if err := c.Expect(b.Again == 0 || (b.Again <= b.GivenUp && c.hasPendingBacklogBatch(k)), "webhook", table.DescribeRow(table.Backlogs, k),
 			"no deadline exists to resend %d events", b.Again); err != nil {
 			return err
 		}
-		return c.expect(b.Waiting == rows[table.Outbox][string(k)] && b.GivenUp == rows[table.AbandonedEvents][string(k)],
+		return c.Expect(b.Waiting == rows[table.Outbox][string(k)] && b.GivenUp == rows[table.AbandonedEvents][string(k)],
 			"webhook", table.DescribeRow(table.Backlogs, k), "the backlog counts %d pending and %d abandoned events, but there are %d and %d",
 			b.Waiting, b.GivenUp, rows[table.Outbox][string(k)], rows[table.AbandonedEvents][string(k)])
 	})

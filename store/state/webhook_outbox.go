@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -96,7 +97,7 @@ func (a *applier) notifyWebhooks(s *command.Session) error {
 
 // notifyWebhooksOf queues an event of the given type, if there is one.
 func (a *applier) notifyWebhooksOf(s *command.Session, what string) error {
-	if what == "" || !a.isVersionActive(sinceWebhooks) {
+	if what == "" || !a.IsVersionActive(sinceWebhooks) {
 		return nil
 	}
 	n := &command.Notice{Id: a.webhookEventID(s.Id), Type: what, Session: s.Id, State: s.State, AtNs: a.ProposedAtNs, SinceNs: a.ProposedAtNs}
@@ -134,7 +135,7 @@ func (a *applier) enqueueForSubscribers(tenant string, n *command.Notice, kind s
 
 // webhookEventID returns the event id for one change of one session. All webhooks get the same id.
 func (a *applier) webhookEventID(session string) string {
-	sum := sha256.Sum256([]byte(a.Id + table.Uint64Key(a.entry.Index) + session))
+	sum := sha256.Sum256([]byte(a.Id + table.Uint64Key(a.Index) + session))
 	return fmt.Sprintf("msg_%x", sum[:16])
 }
 
@@ -231,7 +232,7 @@ func (a *applier) recordDeliveries(p *command.SettleNotices) error {
 		}
 	}
 	for i, f := range all {
-		e := &command.Event{Id: a.deriveEventID(uint64(i)), Action: string(audit.WebhookFail), ObjectType: "webhook", ObjectId: f.webhook,
+		e := &command.Event{Id: a.DeriveEventID(uint64(i)), Action: string(audit.WebhookFail), ObjectType: "webhook", ObjectId: f.webhook,
 			Result: string(audit.Failed), Reason: f.why, Facts: map[string]string{"notifications": strconv.Itoa(f.n)}}
 		if _, err := a.appendEvent(f.tenant, e); err != nil {
 			return err
@@ -251,7 +252,7 @@ func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 		return err
 	}
 	if len(p.Notices) > maxBacklogBatch {
-		return refuse(Malformed)
+		return rule.Refuse(Malformed)
 	}
 	webhook := string(table.Key(a.Tenant, w.Id))
 	b, err := a.loadBacklog(webhook)
@@ -260,7 +261,7 @@ func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 	}
 	count := b.GivenUp
 	if len(p.Notices) == 0 {
-		if a.isVersionActive(sinceResendWaiting) {
+		if a.IsVersionActive(sinceResendWaiting) {
 			b.Resends++
 		}
 		b.Again = b.GivenUp
@@ -284,7 +285,7 @@ func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 			return err
 		}
 		if len(wanted) > 0 {
-			return refuse(NoNotice)
+			return rule.Refuse(NoNotice)
 		}
 		b.Again = min(b.Again, b.GivenUp)
 	}
@@ -358,7 +359,7 @@ func (a *applier) dropWebhookEvents(webhook string, b *command.Backlog) {
 // scheduleBacklogBatch schedules the next batch of a webhook's events to requeue or delete, if more is true.
 func (a *applier) scheduleBacklogBatch(tenant, webhook string, more bool) {
 	if more {
-		a.Put(table.Deadlines, deadlineKey(a.ProposedAtNs, deadlineBacklogBatch, &command.Session{Tenant: tenant, Id: webhook}), nil)
+		a.Put(table.Deadlines, rule.DeadlineKey(a.ProposedAtNs, deadlineBacklogBatch, &command.Session{Tenant: tenant, Id: webhook}), nil)
 	}
 }
 

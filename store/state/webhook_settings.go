@@ -89,7 +89,7 @@ func (v *View) WebhookSwitches(tenant string, said *command.Webhooks) (on, off [
 // logWebhookChange adds an audit event for a webhook that the settings have changed.
 func (a *applier) logWebhookChange(w *command.Webhook, how string) {
 	by := a.Events[0]
-	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(uint64(len(a.Events))), Action: string(audit.WebhookChange),
+	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(uint64(len(a.Events))), Action: string(audit.WebhookChange),
 		ObjectType: "webhook", ObjectId: w.Id,
 		Result: string(audit.OK), RequestId: by.RequestId, Route: by.Route, Facts: map[string]string{"change": how}})
 }

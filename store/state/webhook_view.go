@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -19,7 +20,7 @@ func (v *View) Webhooks(tenant string) ([]*command.Webhook, error) {
 	var all []*command.Webhook
 	var err error
 	v.Scan(table.Webhooks, prefix, nil, func(k, _ []byte) bool {
-		if isImporting(v, table.FirstPart(k)) {
+		if rule.IsImporting(v, table.FirstPart(k)) {
 			return true
 		}
 		var w *command.Webhook

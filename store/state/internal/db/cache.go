@@ -43,7 +43,13 @@ func (c *rowCache) update(w *pendingWrite) {
 func LoadShared[T any, P interface {
 	*T
 	proto.Message
-}](t *Tx, tb table.Table, k []byte) (P, error) {
+}](r Reader, tb table.Table, k []byte) (P, error) {
+	command, isCommand := r.(interface{ tx() *Tx })
+	if !isCommand { // only commands fill the cache
+		return Load[T, P](r, tb, k)
+	}
+
+	t := command.tx()
 	row := t.cachedRow(tb, k)
 	if row == nil || t.lastWrite(tb, k) != nil {
 		return Load[T, P](t, tb, k)
@@ -57,3 +63,6 @@ func LoadShared[T any, P interface {
 	}
 	return m, err
 }
+
+// tx finds the transaction in whatever embeds it.
+func (t *Tx) tx() *Tx { return t }
