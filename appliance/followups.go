@@ -13,6 +13,8 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
+	"gatehouse/store/state/tiered"
 )
 
 // reconcilePause is the delay between scans for this node's jobs, so that one scan covers many session
@@ -56,15 +58,15 @@ func (n *Node) onApplied(answers []*command.Answer) {
 			task.Signal(n.wakeups.tick)
 		case a.Id == state.ModelsID && n.open.Load():
 			n.models.Wake()
-		case a.Id == state.TierID && n.open.Load():
+		case a.Id == tiered.TierID && n.open.Load():
 			n.tier.Wake()
-		case a.Id == state.RingID && n.peersReady.Load():
+		case a.Id == roster.RingID && n.peersReady.Load():
 			n.distributor.Wake()
 		case kind == string(id.Webhook) && n.open.Load():
 			n.webhooks.Wake()
 		case kind == string(id.List) && n.open.Load():
 			n.screening.Wake()
-		case kind == string(id.Node), a.Id == state.AuthorityID:
+		case kind == string(id.Node), a.Id == roster.AuthorityID:
 			task.Signal(n.wakeups.members)
 		case kind == string(id.Subject), kind == string(id.Block), kind == string(id.Tenant):
 			task.Signal(n.wakeups.tidy)

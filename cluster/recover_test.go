@@ -15,6 +15,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 )
 
@@ -82,7 +83,7 @@ func (s *seat) counted(t *testing.T) (epoch uint64, events int64) {
 		logs, err := v.AllLogs()
 		for _, name := range logs {
 			if err == nil {
-				var h state.LogHead
+				var h eventlog.LogHead
 				h, err = v.Head(name)
 				events += h.Size
 			}

@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // LostWorkFile is where a fenced node lists its LostWork.
@@ -92,7 +93,7 @@ func FindLostWork(ctx context.Context, s *state.State, after uint64) (*LostWork,
 	return w, nil
 }
 
-func (w *LostWork) addLog(ctx context.Context, log *state.Log, name, ownCluster string) error {
+func (w *LostWork) addLog(ctx context.Context, log *eventlog.Log, name, ownCluster string) error {
 	tenant, _, _ := strings.Cut(name, "/")
 	if tenant == audit.System {
 		tenant = ""

@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/cluster"
 	"gatehouse/store/id"
-	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/textfile"
 )
 
@@ -57,7 +57,7 @@ func ParsePeers(b []byte) ([]Survivor, error) {
 			return nil, fmt.Errorf("%w: %s appears twice in the peers file", ErrRecovery, s.Node)
 		case len(all) > 0 && s.Cluster != all[0].Cluster:
 			return nil, fmt.Errorf("%w: the peers file names two clusters, %s and %s", ErrRecovery, all[0].Cluster, s.Cluster)
-		case len(all) == state.MaxMembers+state.MaxInferenceNodes:
+		case len(all) == roster.MaxMembers+roster.MaxInferenceNodes:
 			return nil, fmt.Errorf("%w: the peers file has more than %d nodes", ErrRecovery, len(all))
 		}
 		seen[s.Node] = true

@@ -9,13 +9,14 @@ import (
 
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // segmentNames returns the names of an audit log's segment, the preferred one first. A restore that
 // loses entries can close a log in the middle of a segment which the archive already has in full,
 // so the last segment of a closed log is also stored under a name with the log's size.
 // So is every segment of a log that may have forked in a rollback.
-func segmentNames(h state.LogHead, n int64, forked bool) []string {
+func segmentNames(h eventlog.LogHead, n int64, forked bool) []string {
 	name := path.Join(auditFolder, h.Origin, formatNumber(uint64(n)))
 	if forked || h.Size < (n+1)*segment.Leaves {
 		return []string{name + "-" + formatNumber(uint64(h.Size)), name}
@@ -46,7 +47,7 @@ func (a *Archive) PutSegments(ctx context.Context, s *state.State) error {
 	return err
 }
 
-func (a *Archive) putLogSegments(ctx context.Context, log *state.Log, forked bool) error {
+func (a *Archive) putLogSegments(ctx context.Context, log *eventlog.Log, forked bool) error {
 	h, err := log.Head()
 	if err != nil || h.SegmentCount() == 0 {
 		return err
@@ -97,7 +98,7 @@ func (a *Archive) fetchSegments(ctx context.Context, s *state.State) error {
 	return nil
 }
 
-func (a *Archive) fetchLogSegments(ctx context.Context, log *state.Log, mayHaveForked bool) error {
+func (a *Archive) fetchLogSegments(ctx context.Context, log *eventlog.Log, mayHaveForked bool) error {
 	missing, err := log.MissingSegments()
 	if err != nil {
 		return err

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"math"
@@ -13,6 +12,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -134,117 +134,23 @@ func (a *applier) storeIdempotencyKey() error {
 	return a.Store(table.Replays, table.Key(id.Principal, string(id.Key)), r)
 }
 
-func (a *applier) logName() string {
-	if a.Tenant == "" {
-		return audit.System
-	}
-	return a.Tenant
-}
-
 // recordEvents appends events to the command's audit log.
 func (a *applier) recordEvents(events []*command.Event) error {
 	for i, e := range events {
-		seq, err := a.appendEvent(a.logName(), e)
+		seq, err := eventlog.Append(&a.Context, eventlog.LogOf(&a.Context), e)
 		if err != nil {
 			return err
 		}
 		if i == 0 {
-			a.Answer.Log, a.Answer.Seq = a.logName(), seq
+			a.Answer.Log, a.Answer.Seq = eventlog.LogOf(&a.Context), seq
 		}
 	}
 	return nil
 }
 
-func (a *applier) appendEvent(log string, e *command.Event) (uint64, error) {
-	test, err := a.isTestLog(log)
-	if err != nil {
-		return 0, err
-	}
-	log = resolveLogRow(a, log)
-	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
-	if errors.Is(err, ErrNotFound) {
-		head, err = &command.Head{}, nil
-	}
-	if err != nil {
-		return 0, err
-	}
-	name, err := a.logOrigin(log)
-	if err != nil {
-		return 0, err
-	}
-	seq := head.Size
-	advanceHead(head, audit.Action(e.Action), audit.Time(a.ProposedAtNs))
-	leaf, err := a.encodeLeaf(name, seq, head.TsMonoNs, e, test)
-	if err != nil {
-		return 0, err
-	}
-	added, first, err := audit.Append(int64(seq), leaf, newRowHashes(a, log))
-	if err != nil {
-		return 0, fmt.Errorf("%w: cannot append to audit log %s: %v", ErrUnusable, log, err)
-	}
-	a.Put(table.Leaves, table.Key(log, table.Uint64Key(seq)), leaf)
-	for i, h := range added {
-		a.Put(table.Hashes, table.Key(log, table.Uint64Key(uint64(first)+uint64(i))), h[:])
-	}
-	known, err := a.isLiveSubject(e.Subject)
-	if err != nil {
-		return 0, err
-	}
-	if len(e.Openings) > 0 && known { // keep nothing about an erased person
-		a.Put(table.Openings, table.Key(a.Tenant, e.Subject, log, table.Uint64Key(seq)), e.Openings)
-	}
-	return seq, a.Store(table.Heads, table.Key(log), head)
-}
-
-// advanceHead counts one more leaf of a log.
-func advanceHead(head *command.Head, action audit.Action, ts audit.Time) {
-	if action == audit.TimeReset {
-		head.TimeResets = append(head.TimeResets, int64(head.Size))
-	}
-	head.Size++
-	head.TsMonoNs = int64(audit.NextMono(audit.Time(head.TsMonoNs), action, ts))
-}
-
-func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Event, test bool) ([]byte, error) {
-	if !audit.Action(e.Action).Valid() {
-		return nil, fmt.Errorf("%w: action %.40q", command.ErrUnknown, e.Action)
-	}
-	l := audit.Leaf{
-		V: audit.LeafVersion, Seq: int64(seq), Log: log, ID: e.Id, TS: audit.Time(a.ProposedAtNs), TSMono: audit.Time(mono),
-		Node: a.Proposer, Term: a.Term, Index: a.Index,
-		Actor:  audit.Actor{Type: a.Actor.GetType(), ID: a.Actor.GetId(), Authn: a.Actor.GetAuthn()},
-		Action: audit.Action(e.Action), Object: audit.Object{Type: e.ObjectType, ID: e.ObjectId, SHA256: hex.EncodeToString(e.ObjectSha256)},
-		SubjectRef: e.Subject, Result: audit.Result(e.Result), Reason: e.Reason,
-		Req: audit.Request{RequestID: e.RequestId, Route: e.Route, PolicyVersion: e.PolicyVersion, Models: e.Models},
-	}
-	if len(e.Commitments) > 0 {
-		l.PII = make(map[string]audit.Commitment, len(e.Commitments))
-	}
-	for field, c := range e.Commitments {
-		if len(c) != 32 {
-			return nil, rule.Refuse(LeafRefused)
-		}
-		l.PII[field] = audit.Commitment(c)
-	}
-	if len(e.Facts) > 0 || test {
-		l.Data = make(map[string]any, len(e.Facts)+1)
-	}
-	for name, v := range e.Facts {
-		l.Data[name] = v
-	}
-	if test { // so that it cannot be mistaken for a real verification
-		l.Data["test"] = true
-	}
-	b, err := l.Encode()
-	if err != nil { // the proposer's event is not a valid leaf
-		return nil, rule.Refuse(LeafRefused)
-	}
-	return b, nil
-}
-
 // recordRefusal logs the refusal of the command instead of its events.
 func (a *applier) recordRefusal(code Refusal) error {
-	log := a.logName()
+	log := eventlog.LogOf(&a.Context)
 	if a.Tenant != "" && (a.Get(table.Tenants, table.Key(a.Tenant)) == nil || rule.IsTenantDeleted(a, a.Tenant)) {
 		log = audit.System
 	}
@@ -257,12 +163,12 @@ func (a *applier) recordRefusal(code Refusal) error {
 		first := a.Events[0]
 		e.ObjectType, e.ObjectId, e.RequestId, e.Route = first.ObjectType, first.ObjectId, first.RequestId, first.Route
 	}
-	seq, err := a.appendEvent(log, e)
+	seq, err := eventlog.Append(&a.Context, log, e)
 	var r rule.RefusalError
 	if errors.As(err, &r) { // the refusal event was invalid too: retry without the values from the command
 		e = &command.Event{Id: a.DeriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code)}
 		a.Actor, a.Proposer, a.ProposedAtNs = &command.Actor{Type: "unknown"}, "unknown", max(a.ProposedAtNs, 1)
-		seq, err = a.appendEvent(log, e)
+		seq, err = eventlog.Append(&a.Context, log, e)
 	}
 	a.Answer.Log, a.Answer.Seq = log, seq
 	return err

@@ -2,12 +2,9 @@ package state
 
 import (
 	"crypto/sha256"
-	"errors"
 
 	"gatehouse/store/command"
-	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
-	"gatehouse/store/state/table"
 )
 
 // checkWellFormed refuses a command that lacks a required field. A proposer's mistake must not stop every
@@ -31,16 +28,4 @@ func (a *applier) checkWellFormed() error {
 		}
 	}
 	return nil
-}
-
-// isLiveSubject reports whether a subject exists in the command's tenant and is not erased.
-func (a *applier) isLiveSubject(subject string) (bool, error) {
-	if subject == "" {
-		return false, nil
-	}
-	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, subject))
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	return err == nil && u.ErasedNs == 0, err
 }

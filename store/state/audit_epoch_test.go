@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 )
 
@@ -20,7 +21,7 @@ func (w *world) startEpoch(epoch uint64, beyond ...*command.Signed) *command.Com
 	return w.command(command.Type_START_EPOCH, "", &command.StartEpoch{Epoch: epoch, Reason: "quorum_lost", Beyond: beyond})
 }
 
-func (w *world) head(log string) (h state.LogHead) {
+func (w *world) head(log string) (h eventlog.LogHead) {
 	w.t.Helper()
 	w.view(func(v *state.View) {
 		var err error
@@ -51,7 +52,7 @@ func newEpoch(t *testing.T, w *world, version uint32) {
 	w.ok(w.tick(w.now + 1))
 	w.ok(w.evidence("ses_1", "selfie", 2))
 	type closed struct {
-		head   state.LogHead
+		head   eventlog.LogHead
 		root   string
 		leaves [][]byte
 	}
@@ -89,7 +90,7 @@ func newEpoch(t *testing.T, w *world, version uint32) {
 	w.ok(w.tick(w.now + 1))
 	w.ok(w.cosign("ten_a", 1, "witness"))
 	for log, was := range before {
-		old := state.EpochLogName(log, 1)
+		old := eventlog.EpochLogName(log, 1)
 		got := read(old)
 		if version >= 4 && log != audit.System && was.head.Anchored < was.head.Size { // anchored to its end by the new system log
 			anchor := w.decoded(audit.System, uint64(got.head.AnchorSeq))
@@ -184,7 +185,7 @@ func TestSealingAClosedLog(t *testing.T) {
 	w.ok(w.startEpoch(2))
 	n := 0
 	for end := len(all) &^ (1<<16 - 1); n < end; { // in parts, as always
-		n = min(n+state.MaxLeavesPerSeal, end)
+		n = min(n+eventlog.MaxLeavesPerSeal, end)
 		w.ok(w.seal("ten_a/e1", n))
 	}
 	h := w.head("ten_a/e1")

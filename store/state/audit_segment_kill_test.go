@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 )
 
@@ -32,7 +33,7 @@ func sealNext(s *state.State, w *world) (bool, error) {
 		}
 	}
 	index, _ := s.Applied()
-	c := w.seal("ten_a", int(h.Sealed)+state.MaxLeavesPerSeal)
+	c := w.seal("ten_a", int(h.Sealed)+eventlog.MaxLeavesPerSeal)
 	c.ProposedAtNs = start + int64(index) // the same at every try
 	b, err := command.Encode(c)
 	if err != nil {

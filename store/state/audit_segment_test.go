@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 )
 
@@ -138,7 +139,7 @@ func readAsBefore(t *testing.T, w *world, all [][]byte) {
 	for _, bad := range []struct {
 		log   string
 		until int
-	}{{"ten_a", 0}, {"ten_a", state.MaxLeavesPerSeal + 1}, {"ten_a", segment.Leaves}, {"ten_b", 10}, {"ten_x", 10}, {"", 10}, {"system", 1}} {
+	}{{"ten_a", 0}, {"ten_a", eventlog.MaxLeavesPerSeal + 1}, {"ten_a", segment.Leaves}, {"ten_b", 10}, {"ten_x", 10}, {"", 10}, {"system", 1}} {
 		a := w.do(w.seal(bad.log, bad.until))
 		assert.Equal(t, string(state.Malformed), a.Refusal, "%+v: Refusal", bad)
 	}
@@ -149,9 +150,9 @@ func readAsBefore(t *testing.T, w *world, all [][]byte) {
 	}
 	all = all[:len(all):len(all)]
 	_, used := w.s.Size()
-	for until := state.MaxLeavesPerSeal; until <= segment.Leaves; until += state.MaxLeavesPerSeal {
+	for until := eventlog.MaxLeavesPerSeal; until <= segment.Leaves; until += eventlog.MaxLeavesPerSeal {
 		w.ok(w.seal("ten_a", until))
-		if until == 3*state.MaxLeavesPerSeal || until == segment.Leaves {
+		if until == 3*eventlog.MaxLeavesPerSeal || until == segment.Leaves {
 			log := w.s.Log("ten_a")
 			h, err := log.Head()
 			must(t, err)
@@ -276,7 +277,7 @@ func killedAtEachStep(t *testing.T, w *world, all [][]byte) {
 	killed(t, "before anything")
 	writeWhileLocked(t, w.s)
 	killed(t, "the file is there")
-	for n, until := 0, state.MaxLeavesPerSeal; until <= segment.Leaves; n, until = n+1, until+state.MaxLeavesPerSeal {
+	for n, until := 0, eventlog.MaxLeavesPerSeal; until <= segment.Leaves; n, until = n+1, until+eventlog.MaxLeavesPerSeal {
 		w.ok(w.seal("ten_a", until))
 		if n == 1 {
 			killed(t, "dropped and not committed")
@@ -329,7 +330,7 @@ func TestCosignatures(t *testing.T) {
 	}
 	w.ok(w.cosign("ten_a", 2, "one"))
 	w.ok(w.cosign("ten_a", 2, "two"))
-	if a := w.do(w.cosign("ten_a", 2, "three")); a.Refusal != string(state.Cosigned) {
+	if a := w.do(w.cosign("ten_a", 2, "three")); a.Refusal != string(eventlog.Cosigned) {
 		t.Errorf("more than a note has: %v", a)
 	}
 	w.reopen()

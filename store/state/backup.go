@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tiered"
 )
 
 const (
@@ -68,7 +69,7 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 	case p.Disable && p.Backup == nil && both[slot] != nil:
 		wasEnabled := both.Enabled()
 		if both[slot].EnabledNs, both[slot].SecretNs = 0, 0; wasEnabled && !both.Enabled() {
-			if err := a.checkTierNeedsNoBackup(); err != nil {
+			if err := tiered.CheckNeedsNoBackup(&a.Context); err != nil {
 				return err
 			}
 		}
@@ -146,3 +147,13 @@ func (v *View) RetiredBackups() ([]*command.RetiredBackup, error) { return loadR
 // SupportsSecondBackup reports whether the active version allows a second backup, disabling a backup and
 // changing its secret.
 func (v *View) SupportsSecondBackup() bool { return v.Version() >= sinceSecondBackup }
+
+func (c *checker) checkBackups() error {
+	for _, k := range [][]byte{table.MetaBackup, table.MetaSecondBackup} {
+		b, err := db.Load[command.Backup](c, table.Meta, k)
+		if err := c.ExpectComplete(k, err, isValidBackup(b)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -266,7 +266,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding && !(IsImported(s) && s.State == Monitored) {
 		return a.loadCase(session) // which says why there is none
 	}
-	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
+	if live, err := a.IsLiveSubject(s.Subject); err != nil || !live {
 		return nil, cmp.Or(err, rule.Refuse(SubjectErased))
 	}
 	a.Answer.Id = CaseID(session)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -273,7 +274,7 @@ func (a *applier) followerEvent(action audit.Action, f, leader *command.Case) *c
 // logCaseEvent logs e after the command's own events. A TICK has none, and serves all tenants.
 func (a *applier) logCaseEvent(tenant string, e *command.Event) (err error) {
 	if a.Type == command.Type_TICK {
-		_, err = a.appendEvent(tenant, e)
+		_, err = eventlog.Append(&a.Context, tenant, e)
 	} else {
 		a.Events = append(a.Events, e)
 	}

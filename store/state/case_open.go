@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -67,7 +68,7 @@ func (a *applier) openOldCases() error {
 		if err != nil {
 			return false, err
 		}
-		_, err = a.appendEvent(s.Tenant, e)
+		_, err = eventlog.Append(&a.Context, s.Tenant, e)
 		return true, err
 	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -101,7 +102,7 @@ func (a *applier) markOverdue(c *command.Case, event string) error {
 	}
 	e := caseOpenedEvent(c, event, "")
 	e.Action = string(audit.ReviewOverdue)
-	_, err := a.appendEvent(c.Tenant, e)
+	_, err := eventlog.Append(&a.Context, c.Tenant, e)
 	return err
 }
 

@@ -6,8 +6,10 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/state/table"
 )
 
@@ -51,7 +53,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if !rule.IsHashOrEmpty(p.ChangeSum) || (p.EarlierHolder != "" && !slices.Contains(EarlierHolderAnswers(), p.EarlierHolder)) {
 		return rule.Refuse(Malformed)
 	}
-	if p.Location, err = a.acceptLocation(p.Location); err != nil {
+	if p.Location, err = roster.AcceptLocation(&a.Context, p.Location); err != nil {
 		return err
 	}
 	if err := cmp.Or(a.voidLapsedVotes(c), a.weigh(c, p)); err != nil {
@@ -164,7 +166,7 @@ func (a *applier) linkApprovedSubject(c *command.Case, p *command.DecideCase, e 
 		return rule.Refuse(Malformed)
 	}
 	disputed := slices.ContainsFunc(Votes(c), func(s *command.Step) bool { return s.Outcome == Approved && s.Reason != p.Reason })
-	if known, err := a.isLiveSubject(p.SameAs); err != nil || !known || disputed || len(linkedSubjects(a, a.Tenant, c.Subject)) > 1 {
+	if known, err := a.IsLiveSubject(p.SameAs); err != nil || !known || disputed || len(linkedSubjects(a, a.Tenant, c.Subject)) > 1 {
 		return err
 	}
 	rule.AddFact(e, "same_as", p.SameAs)
@@ -174,11 +176,11 @@ func (a *applier) linkApprovedSubject(c *command.Case, p *command.DecideCase, e 
 // recordSecretVote logs a vote's event immediately, because its log position is needed, and withholds the
 // openings of its commitments.
 func (a *applier) recordSecretVote(vote *command.Step, e *command.Event) (err error) {
-	vote.Secret, vote.Log, vote.Openings, e.Openings = true, resolveLogRow(a, a.logName()), e.Openings, nil
-	if vote.Seq, err = a.appendEvent(a.logName(), e); err != nil {
+	vote.Secret, vote.Log, vote.Openings, e.Openings = true, eventlog.ResolveLogRow(a, eventlog.LogOf(&a.Context)), e.Openings, nil
+	if vote.Seq, err = eventlog.Append(&a.Context, eventlog.LogOf(&a.Context), e); err != nil {
 		return err
 	}
-	a.Answer.Log, a.Answer.Seq, a.Events = a.logName(), vote.Seq, a.Events[1:]
+	a.Answer.Log, a.Answer.Seq, a.Events = eventlog.LogOf(&a.Context), vote.Seq, a.Events[1:]
 	return nil
 }
 

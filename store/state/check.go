@@ -4,14 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"iter"
 
 	"gatehouse/store/audit"
-	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/hsmlogin"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tiered"
 )
 
 // Finding describes one inconsistency in the state.
@@ -22,7 +24,8 @@ type Finding = rule.Finding
 // evidence refers to. It blocks Apply, so it is meant for a node that is not serving. It stops after 1,000
 // findings. Errors: ErrUnusable, or the context's.
 func (s *State) Check(ctx context.Context, blob func(name string) error, progress func(done, total int)) ([]Finding, error) {
-	c := &checker{Checker: &rule.Checker{Ctx: ctx, Progress: progress}, blob: blob, segments: s.segments, decodeLeaf: s.decodeLeaf}
+	c := &checker{Checker: &rule.Checker{Ctx: ctx, Progress: progress}, blob: blob}
+	c.logs = &eventlog.LogsChecker{Checker: c.Checker, Segments: s.segments, DecodeLeaf: s.decodeLeaf, Visit: c.noteSessionEvent}
 	err := s.ReadChecked(func(fault error) error { return c.AddFinding("file", "", "%v", fault) }, c.run)
 	if errors.Is(err, rule.ErrTooManyFindings) {
 		err = nil
@@ -33,10 +36,9 @@ func (s *State) Check(ctx context.Context, blob func(name string) error, progres
 // checker holds the state of a running consistency check.
 type checker struct {
 	*rule.Checker
-	blob       func(name string) error
-	segments   *segment.Store
-	decodeLeaf func([]byte) (*audit.Leaf, error)
-	logged     map[string]sessionEvents // what the current tenant's audit log records about each session
+	blob   func(name string) error
+	logs   *eventlog.LogsChecker
+	logged map[string]sessionEvents // what the current tenant's audit log records about each session
 }
 
 // sessionEvents is the set of events that the audit log has for a session.
@@ -46,6 +48,16 @@ const (
 	created sessionEvents = 1 << iota
 	decided
 )
+
+func (c *checker) noteSessionEvent(leaf *audit.Leaf) {
+	switch {
+	case c.logged == nil, leaf.Result != audit.OK: // the system log, or a failure
+	case leaf.Action == audit.SessionCreate, leaf.Action == audit.MonitoringStart:
+		c.logged[leaf.Object.ID] |= created
+	case leaf.Action == audit.DecisionMake:
+		c.logged[leaf.Object.ID] |= decided
+	}
+}
 
 func (c *checker) run(r *db.Tables) (err error) {
 	c.Start(r)
@@ -59,19 +71,11 @@ func (c *checker) run(r *db.Tables) (err error) {
 	if err := c.checkRowOwners(); err != nil {
 		return err
 	}
-	if err := c.checkHSMLogins(); err != nil {
+	if err := hsmlogin.Check(c.Checker); err != nil {
 		return err
 	}
-	// The system log holds the anchors, so it is checked first.
-	anchors := map[string][]anchorRecord{}
-	for epoch := range c.epochs() {
-		of, err := c.checkLog(logRowName(audit.System, epoch), nil)
-		if err != nil {
-			return err
-		}
-		for row, more := range of { // a closed log may be anchored by a later epoch
-			anchors[row] = append(anchors[row], more...)
-		}
+	if err := c.logs.CheckSystem(); err != nil {
+		return err
 	}
 	err = c.EachRow(table.Tenants, nil, func(k, v []byte) error {
 		r := &command.Tenant{}
@@ -85,14 +89,14 @@ func (c *checker) run(r *db.Tables) (err error) {
 		if err != nil {
 			return err
 		}
-		return c.checkTenant(string(k), anchors)
+		return c.checkTenant(string(k))
 	})
 	if err != nil {
 		return err
 	}
-	for _, do := range []func() error{c.checkCredentials, c.checkJobs, c.checkSimulatedReviews, c.checkBlobs, c.checkTier, c.checkPackFiles, c.checkDeadlines,
+	for _, do := range []func() error{c.checkCredentials, c.checkJobs, c.checkSimulatedReviews, c.checkBlobs, func() error { return tiered.Check(c.Checker) }, c.checkPackFiles, c.checkDeadlines,
 		c.checkStandbys,
-		c.checkIdempotencyKeys, c.checkMembers, c.checkInvitations, c.checkClusterKeys, c.checkErasures, c.checkShardRotations, c.checkModels} {
+		c.checkIdempotencyKeys, func() error { return roster.Check(c.Checker) }, c.checkBackups, c.checkErasures, c.checkShardRotations, c.checkModels} {
 		if err := do(); err != nil {
 			return err
 		}
@@ -133,8 +137,8 @@ func (c *checker) checkRowOwners() error {
 			owner := first
 			system := t == table.Heads || t == table.Leaves || t == table.Hashes || t == table.Cosignatures
 			if system {
-				log, _, _ := parseLogRowName(string(first))
-				if err := c.Expect(c.isKnownLog(string(first)), "log", table.DescribeRow(t, k), "there is no such epoch"); err != nil {
+				log, _, _ := eventlog.ParseLogRowName(string(first))
+				if err := c.Expect(c.logs.IsKnownLog(string(first)), "log", table.DescribeRow(t, k), "there is no such epoch"); err != nil {
 					return err
 				}
 				owner = []byte(log)
@@ -156,14 +160,6 @@ func (c *checker) checkRowOwners() error {
 	return nil
 }
 
-// epochs iterates over all epochs of the audit logs.
-func (c *checker) epochs() iter.Seq[uint64] {
-	return func(yield func(uint64) bool) {
-		for epoch := uint64(1); epoch <= db.MetaUint64(c, table.MetaEpoch) && yield(epoch); epoch++ {
-		}
-	}
-}
-
 func (c *checker) checkHeadsExist(t table.Table) error {
 	for k := c.UncheckedKey(t, nil); k != nil; {
 		log, _, _ := bytes.Cut(k, []byte{0})
@@ -177,23 +173,17 @@ func (c *checker) checkHeadsExist(t table.Table) error {
 	return nil
 }
 
-func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) error {
+func (c *checker) checkTenant(id string) error {
 	c.logged = map[string]sessionEvents{}
-	logs := importedLogNames(rule.LoadOrNil[command.Tenant](c, table.Tenants, id))
-	for epoch := range c.epochs() {
-		logs = append(logs, logRowName(id, epoch))
-	}
-	for _, row := range logs {
-		if _, err := c.checkLog(row, anchors[row]); err != nil {
-			return err
-		}
+	if err := c.logs.CheckTenant(id); err != nil {
+		return err
 	}
 	if c.Deleted[id] != nil {
 		return c.checkDeletedTenant(id)
 	}
 	for _, do := range []func(string) error{c.checkClients, c.checkSubjects, c.checkReferences, c.checkSessions, c.checkSubjectIndex, c.checkMetadata,
 		c.checkLinks, c.checkResults, c.checkTemplates, c.checkEnrolments, c.checkApplicants, c.checkRemovals, c.checkBlocklist,
-		c.checkOpenings, c.checkWebhooks, c.checkBacklogs,
+		c.checkOpenings, c.checkWebhooks,
 		c.checkCases, c.checkClaims, c.checkQueues,
 		c.checkUsers, c.checkUserNames, c.checkLogins, c.checkSigninBackoffs, c.checkProvider, c.checkRetention, c.checkHolds, c.checkPolicies, c.checkUsage,
 		c.checkLists, c.checkTrust, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration,

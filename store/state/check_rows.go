@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
 )
 
@@ -240,7 +241,7 @@ func (c *checker) checkDeadlines() error {
 		s := rule.LoadOrNil[command.Session](c, table.Sessions, parts[1], parts[2])
 		ok := c.isValidUserDeadline(k, parts)
 		switch {
-		case parts[0] == deadlineBacklogBatch:
+		case parts[0] == outbox.DeadlineBacklogBatch:
 			ok = c.Get(table.Backlogs, table.Key(parts[1], parts[2])) != nil
 		case parts[0] == deadlineRetention, parts[0] == deadlineReschedule: // a load test's subject may be deleted before its deadline
 			ok = c.Get(table.Subjects, table.Key(parts[1], parts[2])) != nil ||

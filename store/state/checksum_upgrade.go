@@ -25,7 +25,7 @@ func (v *View) NextChecksumStep() (*command.ChecksumRows, error) {
 // checksumRows is the rule of CHECKSUM_ROWS. It compares the rows of the previous step with the majority's, and
 // ignores a repeated step.
 func (a *applier) checksumRows(p *command.ChecksumRows) error {
-	own, err := (&View{Tables: a.Tables}).NextChecksumStep()
+	own, err := newView(a.Tables, 0).NextChecksumStep()
 	if own == nil || own.Step != p.Step {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
 )
 
@@ -107,7 +108,7 @@ func (r redater) moveDeadlines() error {
 		switch kind {
 		case deadlineExpire:
 			return r.moveSession(table.Key(tenant, id))
-		case deadlineBacklogBatch, deadlinePromote:
+		case outbox.DeadlineBacklogBatch, deadlinePromote:
 			r.Put(table.Deadlines, append([]byte(table.Uint64Key(uint64(r.to))), row[8:]...), nil)
 			r.Del(table.Deadlines, row)
 		case deadlineBackoff:

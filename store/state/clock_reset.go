@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -88,11 +89,11 @@ func (a *applier) logReset(e *command.Event) error {
 	a.Events = nil
 	all, _ := a.keySuffixes(table.Tenants, nil, "", math.MaxInt)
 	for _, tenant := range all {
-		if a.Get(table.Heads, table.Key(resolveLogRow(a, tenant))) == nil {
+		if a.Get(table.Heads, table.Key(eventlog.ResolveLogRow(a, tenant))) == nil {
 			continue
 		}
 		e.Id = a.DeriveEventID(0)
-		if _, err := a.appendEvent(tenant, e); err != nil {
+		if _, err := eventlog.Append(&a.Context, tenant, e); err != nil {
 			return err
 		}
 	}

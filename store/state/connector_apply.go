@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
 )
 
@@ -57,7 +58,7 @@ func (a *applier) changeConnectorSecret(p *command.ChangeConnectorSecret) error 
 		return rule.Refuse(ConnectorInUse)
 	case p.Drop:
 		t.Connectors = slices.DeleteFunc(t.Connectors, func(o *command.ConnectorSecrets) bool { return o == c })
-	case len(c.GetSecrets()) == maxSecrets:
+	case len(c.GetSecrets()) == outbox.MaxSecrets:
 		return rule.Refuse(TwoSecrets)
 	case c == nil && len(t.Connectors) == MaxConnectorNames:
 		return rule.Refuse(TooManyConnectors)

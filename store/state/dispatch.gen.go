@@ -8,6 +8,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/hsmlogin"
+	"gatehouse/store/state/outbox"
+	"gatehouse/store/state/roster"
+	"gatehouse/store/state/tiered"
 )
 
 // dispatch calls the rule of the command's type. command.Decode has given the payload that type's message.
@@ -52,27 +57,27 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_UNBLOCK:
 		return a.unblockFace(payload.(*command.Unblock))
 	case command.Type_SEAL_SEGMENT:
-		return a.sealSegment(payload.(*command.SealSegment))
+		return eventlog.SealSegment(&a.Context, payload.(*command.SealSegment))
 	case command.Type_COSIGN:
-		return a.storeCosignature(payload.(*command.Cosign))
+		return eventlog.StoreCosignature(&a.Context, payload.(*command.Cosign))
 	case command.Type_SET_AUTHORITY:
-		return a.setCA(payload.(*command.SetAuthority))
+		return roster.SetCA(&a.Context, payload.(*command.SetAuthority))
 	case command.Type_SET_RING:
-		return a.setKeyRing(payload.(*command.SetRing))
+		return roster.SetKeyRing(&a.Context, payload.(*command.SetRing))
 	case command.Type_INVITE:
-		return a.createInvitation(payload.(*command.Invite))
+		return roster.CreateInvitation(&a.Context, payload.(*command.Invite))
 	case command.Type_JOIN:
-		return a.addMember(payload.(*command.Join))
+		return roster.AddMember(&a.Context, payload.(*command.Join))
 	case command.Type_CHANGE_MEMBER:
-		return a.changeMember(payload.(*command.ChangeMember))
+		return roster.ChangeMember(&a.Context, payload.(*command.ChangeMember))
 	case command.Type_REMOVE_MEMBER:
-		return a.removeMember(payload.(*command.RemoveMember))
+		return roster.RemoveMember(&a.Context, payload.(*command.RemoveMember))
 	case command.Type_REASSIGN:
 		return a.reassignJob(payload.(*command.Reassign))
 	case command.Type_START_EPOCH:
 		return a.startEpoch(payload.(*command.StartEpoch))
 	case command.Type_CHANGE_AUTHORITY:
-		return a.advanceCARotation(payload.(*command.ChangeAuthority))
+		return roster.AdvanceCARotation(&a.Context, payload.(*command.ChangeAuthority))
 	case command.Type_CLAIM_CASE:
 		return a.claimCase(payload.(*command.ClaimCase))
 	case command.Type_RELEASE_CASE:
@@ -82,15 +87,15 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_ESCALATE_CASE:
 		return a.escalateCase(payload.(*command.EscalateCase))
 	case command.Type_ADD_WEBHOOK:
-		return a.addWebhook(payload.(*command.AddWebhook))
+		return outbox.AddWebhook(&a.Context, payload.(*command.AddWebhook))
 	case command.Type_CHANGE_WEBHOOK:
-		return a.changeWebhook(payload.(*command.ChangeWebhook))
+		return outbox.ChangeWebhook(&a.Context, payload.(*command.ChangeWebhook))
 	case command.Type_REMOVE_WEBHOOK:
-		return a.removeWebhook(payload.(*command.RemoveWebhook))
+		return outbox.RemoveWebhook(&a.Context, payload.(*command.RemoveWebhook))
 	case command.Type_SETTLE_NOTICES:
-		return a.recordDeliveries(payload.(*command.SettleNotices))
+		return outbox.RecordDeliveries(&a.Context, payload.(*command.SettleNotices))
 	case command.Type_RESEND_NOTICES:
-		return a.resendWebhookEvents(payload.(*command.ResendNotices))
+		return outbox.ResendWebhookEvents(&a.Context, payload.(*command.ResendNotices))
 	case command.Type_REOPEN_CASE:
 		return a.reopenCase(payload.(*command.ReopenCase))
 	case command.Type_RETAKE_CASE:
@@ -198,11 +203,11 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_UNLOCK_SUBJECT:
 		return a.unlockSubject(payload.(*command.UnlockSubject))
 	case command.Type_RESERVE_LOGIN:
-		return a.reserveLogin(payload.(*command.ReserveLogin))
+		return hsmlogin.ReserveLogin(&a.Context, payload.(*command.ReserveLogin))
 	case command.Type_SETTLE_LOGIN:
-		return a.settleLogin(payload.(*command.SettleLogin))
+		return hsmlogin.SettleLogin(&a.Context, payload.(*command.SettleLogin))
 	case command.Type_RESET_LOGINS:
-		return a.resetLogins(payload.(*command.ResetLogins))
+		return hsmlogin.ResetLogins(&a.Context, payload.(*command.ResetLogins))
 	case command.Type_SET_TENANT_KEY:
 		return a.setTenantKey(payload.(*command.SetTenantKey))
 	case command.Type_NOTE_PROTECTED:
@@ -214,13 +219,13 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_FENCE:
 		return a.storeFence(payload.(*command.Fence))
 	case command.Type_SET_TIER:
-		return a.setTier(payload.(*command.SetTier))
+		return tiered.SetTier(&a.Context, payload.(*command.SetTier))
 	case command.Type_MOVE_PICTURES:
 		return a.applyTierBatch(payload.(*command.TierBatch))
 	case command.Type_SETTLE_TIER:
 		return a.applyTierBatch(payload.(*command.TierBatch))
 	case command.Type_REPORT_TIER:
-		return a.reportTier(payload.(*command.TierReport))
+		return tiered.ReportTier(&a.Context, payload.(*command.TierReport))
 	case command.Type_SUSPEND_TENANT:
 		return a.suspendTenant(payload.(*command.SuspendTenant))
 	case command.Type_REQUEST_TENANT_ACTION:
@@ -256,9 +261,9 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_ANNOUNCE_DUE:
 		return a.announceDue(payload.(*command.AnnounceDue))
 	case command.Type_SET_API_AUTHORITY:
-		return a.setAPIAuthority(payload.(*command.SetAPIAuthority))
+		return roster.SetAPIAuthority(&a.Context, payload.(*command.SetAPIAuthority))
 	case command.Type_SET_SEAL_POLICY:
-		return a.setSealPolicy(payload.(*command.SealPolicy))
+		return roster.SetSealPolicy(&a.Context, payload.(*command.SealPolicy))
 	case command.Type_UNDO_RETENTION:
 		return a.undoRetention(payload.(*command.UndoRetention))
 	case command.Type_FILE_SESSIONS:

@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 )
 
@@ -114,7 +115,7 @@ func (r *oldRelease) applyExamples(t *testing.T) {
 	r.apply(t, "every command and action", w.log)
 
 	w, _ = grown(t)
-	for until := state.MaxLeavesPerSeal; until <= segment.Leaves; until += state.MaxLeavesPerSeal {
+	for until := eventlog.MaxLeavesPerSeal; until <= segment.Leaves; until += eventlog.MaxLeavesPerSeal {
 		w.ok(w.seal("ten_a", until))
 	}
 	r.apply(t, "a segment", w.log)

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"errors"
-
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 )
@@ -19,9 +17,6 @@ var (
 	// ErrClosed means that the state has been closed.
 	ErrClosed = db.ErrClosed
 )
-
-// errNoEntryIndex means that a row's key lacks the entry index that it must contain.
-var errNoEntryIndex = errors.New("the row's key has no entry index")
 
 // Refusal is the code for a command that the business rules forbid. A refusal is an audited response, not a
 // failure. The rooms below this package declare those that only they give.
@@ -61,21 +56,9 @@ const (
 	StaleAttempt        Refusal = "stale_attempt"
 	SearchAgain         Refusal = "search_again" // a face was enrolled after the duplicate search
 	KeyReused           Refusal = "idempotency_key_reused"
-	Cosigned            Refusal = "cosigned_enough" // the checkpoint has the maximum number of witnesses
-	NoMember            Refusal = "no_member"
-	NoInvitation        Refusal = "no_invitation" // used, expired or unknown
-	TooManyMembers      Refusal = "too_many_members"
-	LastMember          Refusal = "last_member"
-	RingChanged         Refusal = "ring_changed"      // another key-ring became active in the meantime
-	AuthorityChanged    Refusal = "authority_changed" // the CA rotation is at a different step
-	LoginsBlocked       Refusal = "logins_blocked"    // another HSM login could lock the token
-	BackupNeeded        Refusal = "backup_needed"     // the storage tier would hold the only copies of pictures
 	NoConnector         Refusal = "no_connector"
 	ConnectorInUse      Refusal = "connector_in_use"
 	TooManyConnectors   Refusal = "too_many_connectors"
-	NoWebhook           Refusal = "no_webhook"
-	TooManyWebhooks     Refusal = "too_many_webhooks"
-	NoNotice            Refusal = "no_notice" // no such abandoned webhook event
 	NoCase              Refusal = "no_case"
 	NoCaseFree          Refusal = "no_case_free" // no case that the actor may claim
 	CaseClosed          Refusal = "case_closed"  // the case's state does not allow the command

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -96,7 +97,7 @@ func (a *applier) expireApplicantFace(s *command.Session, e *command.Event) erro
 		return err
 	}
 	e.Action, e.Reason, e.Facts = string(audit.RetentionDelete), "applicant", map[string]string{"templates": "1"}
-	_, err := a.appendEvent(s.Tenant, e)
+	_, err := eventlog.Append(&a.Context, s.Tenant, e)
 	return err
 }
 

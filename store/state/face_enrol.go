@@ -134,7 +134,7 @@ func (a *applier) pruneRemovals() (err error) {
 		var old [][]byte
 		a.Scan(table.Removals, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 			if _, ok := table.ParseKeyNumber(k, len(tenant)+1+8); !ok {
-				err = db.CorruptRowError(table.Removals, k, errNoEntryIndex)
+				err = db.CorruptRowError(table.Removals, k, db.ErrNoEntryIndex)
 				return false
 			}
 			var e *command.Enrolment
@@ -170,7 +170,7 @@ func lastIndex(r db.Reader, t table.Table, tenant string) (uint64, error) {
 	}
 	at := k[len(tenant)+1:]
 	if len(at) < 8 {
-		return 0, db.CorruptRowError(t, k, errNoEntryIndex)
+		return 0, db.CorruptRowError(t, k, db.ErrNoEntryIndex)
 	}
 	return binary.BigEndian.Uint64(at), nil
 }

@@ -42,7 +42,7 @@ func (v *View) listEnrolments(of table.Table, tenant string, after uint64, limit
 	var err error
 	v.scanAfterIndex(of, tenant, after, func(k, row []byte, index uint64) bool {
 		if _, ok := table.ParseKeyNumber(k, len(tenant)+1); !ok {
-			err = db.CorruptRowError(of, k, errNoEntryIndex)
+			err = db.CorruptRowError(of, k, db.ErrNoEntryIndex)
 			return false
 		}
 		e := new(command.Enrolment)
@@ -67,7 +67,7 @@ func (v *View) Removals(tenant string, after uint64, limit int) ([]Removal, erro
 		}
 		enrolment, ok := table.ParseKeyNumber(k, len(tenant)+1+8)
 		if !ok {
-			err = db.CorruptRowError(table.Removals, k, errNoEntryIndex)
+			err = db.CorruptRowError(table.Removals, k, db.ErrNoEntryIndex)
 			return false
 		}
 		var e *command.Enrolment

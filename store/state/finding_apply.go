@@ -157,7 +157,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 		return nil
 	}
 	had, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
-	isTest, err2 := a.isTestLog(s.Tenant)
+	isTest, err2 := a.IsTestLog(s.Tenant)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*comma
 
 // holdApproved returns approved sessions to review. They follow leader or, if that is nil, the newest of them.
 func (a *applier) holdApproved(approved []*command.Session, leader *command.Case, p *command.FollowUp) error {
-	isTest, err := a.isTestLog(a.Tenant)
+	isTest, err := a.IsTestLog(a.Tenant)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 // These are the generator's administrative moves: policies, webhooks, users, keys and members.
@@ -216,7 +217,7 @@ func (g *generator) tenantMove() {
 	default:
 		id := g.name("cli")
 		g.step(g.asStaff(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)})))
-		g.step(g.setBranch(oneOf(g, id, "cli_admin"), oneOf(g, "", "Harbour", state.BranchStaff)))
+		g.step(g.setBranch(oneOf(g, id, "cli_admin"), oneOf(g, "", "Harbour", tally.BranchStaff)))
 		for range g.r.IntN(4) {
 			g.step(g.asStaff(g.command(command.Type_ROTATE_CLIENT_KEY, "ten_a",
 				&command.RotateClientKey{Client: id, Key: oneOf(g, hash(g.name("key")), hash(g.name("key")), nil), OverlapNs: oneOf[int64](g, 0, day)})))

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // exported is what an export holds of ten_a.
@@ -40,17 +41,17 @@ func (w *world) export() *exported {
 		must(w.t, err)
 		names := []string{}
 		for _, l := range imported {
-			names = append(names, state.ImportedLogName(l.Origin))
+			names = append(names, eventlog.ImportedLogName(l.Origin))
 		}
 		names = append(names, "ten_a")
 		for epoch := uint64(2); epoch <= v.Epoch(); epoch++ {
-			names = append(names, state.EpochLogName("ten_a", epoch))
+			names = append(names, eventlog.EpochLogName("ten_a", epoch))
 		}
 		x.logNames = slices.DeleteFunc(names, func(name string) bool { return v.Rows("heads")[name] == "" })
 	})
 	for _, name := range x.logNames {
 		if name == "ten_a" {
-			name = state.EpochLogName(name, 1)
+			name = eventlog.EpochLogName(name, 1)
 		}
 		h, err := w.s.Log(name).Head()
 		must(w.t, err)

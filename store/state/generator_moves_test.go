@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // found sets up the cluster, ten_a with its staff, and a neighbour.
@@ -499,7 +500,7 @@ func (g *generator) sealSegment() {
 		}
 		g.ok(c)
 	}
-	for until := state.MaxLeavesPerSeal; until <= segment.Leaves; until += state.MaxLeavesPerSeal {
+	for until := eventlog.MaxLeavesPerSeal; until <= segment.Leaves; until += eventlog.MaxLeavesPerSeal {
 		g.ok(g.seal("ten_a", until))
 		g.accepted[command.Type_SEAL_SEGMENT]++
 	}

@@ -3,6 +3,7 @@ package state_test
 import (
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/hsmlogin"
 )
 
 func (g *generator) hsmLoginMove() {
@@ -15,7 +16,7 @@ func (g *generator) hsmLoginMove() {
 		g.step(g.command(command.Type_RESET_LOGINS, "", &command.ResetLogins{}))
 	}
 	g.view(func(v *state.View) {
-		if t, err := v.HSMLogins(token); err != nil || len(t.Pending) > state.MaxFailedLogins {
+		if t, err := v.HSMLogins(token); err != nil || len(t.Pending) > hsmlogin.MaxFailedLogins {
 			g.t.Fatalf("logins %v: %v", t, err)
 		}
 	})

@@ -8,8 +8,10 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/state/table"
 )
 
@@ -86,7 +88,7 @@ type pendingErasure struct {
 
 func decodeErasure(k, v []byte) (pendingErasure, error) {
 	if len(k) < 8 || len(v) != 12 {
-		return pendingErasure{}, db.CorruptRowError(table.Erasures, k, errNoEntryIndex)
+		return pendingErasure{}, db.CorruptRowError(table.Erasures, k, db.ErrNoEntryIndex)
 	}
 	at := table.SplitKey(k[8:], 2)
 	return pendingErasure{binary.BigEndian.Uint64(k), at[0], at[1], binary.BigEndian.Uint32(v), int64(binary.BigEndian.Uint64(v[4:]))}, nil
@@ -229,7 +231,7 @@ func (a *applier) recordWipe(p *command.NoteWiped) (err error) {
 		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Members, table.Key(p.Node)) != nil {
-		if _, err := a.loadMember(p.Node); err != nil {
+		if _, err := roster.LoadMember(&a.Context, p.Node); err != nil {
 			return err
 		}
 	}
@@ -321,7 +323,7 @@ func (a *applier) finishErasure(k []byte, n uint64) error {
 	if e.subject == "" {
 		return a.finishTenantDeletion(e.tenant)
 	}
-	_, err = a.appendEvent(e.tenant, &command.Event{Id: a.DeriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
+	_, err = eventlog.Append(&a.Context, e.tenant, &command.Event{Id: a.DeriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
 		ObjectType: "subject", ObjectId: e.subject, Subject: e.subject, Result: string(audit.OK)})
 	return err
 }
@@ -345,7 +347,7 @@ func (a *applier) finaliseShardRotations() (final uint64, err error) {
 	if err != nil || len(all) == 0 {
 		return final, err
 	}
-	present, err := a.currentMembers()
+	present, err := roster.CurrentMembers(&a.Context)
 	if err != nil {
 		return final, err
 	}

@@ -38,7 +38,7 @@ func (a *applier) holdSameFace(match *command.Case, found []string) error {
 	for _, id := range found {
 		s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 		c, err2 := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, id))
-		live, err3 := a.isLiveSubject(s.GetSubject())
+		live, err3 := a.IsLiveSubject(s.GetSubject())
 		switch err = errors.Join(err1, err2, err3); {
 		case err != nil:
 		case s == nil || !live || !VerifiesPerson(s) || slices.Contains(own, s.Subject):

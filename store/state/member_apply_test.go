@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 )
 
 // These helpers build the cluster's own commands.
@@ -145,10 +146,10 @@ func TestWhatTheClusterKnowsOfItself(t *testing.T) {
 	}{
 		{w.join("", member("nod_a")), "nod_a", a},
 		{w.authority("cert", "key"), "", a + authority},
-		{w.ring(1, "one", ""), state.RingID, a + authority + ring(1, "one")},
+		{w.ring(1, "one", ""), roster.RingID, a + authority + ring(1, "one")},
 		{w.invite("inv_b", time.Hour, ""), "inv_b", a + "invited inv_b \n" + authority + ring(1, "one")},
 		{w.join("inv_b", member("nod_b")), "nod_b", a + b + authority + ring(1, "one")},
-		{w.ring(5, "two", "one"), state.RingID, a + b + authority + ring(5, "two")},
+		{w.ring(5, "two", "one"), roster.RingID, a + b + authority + ring(5, "two")},
 		{w.change(&command.ChangeMember{Node: "nod_b", Name: proto.String("branch")}), "nod_b",
 			a + "nod_b nod_b:8443 1.0 2 named branch\n" + authority + ring(5, "two")},
 		{w.change(&command.ChangeMember{Node: "nod_b", Address: proto.String("[::1]:1"), Release: proto.String("2.0"),
@@ -223,14 +224,14 @@ func TestAnInvitationIsUsedOnceAndEnds(t *testing.T) {
 	bad.Commands = 1
 	refused(w.join("inv_c", bad), state.VersionUnsupported) // and the invitation is still there
 	w.ok(w.join("inv_c", member("nod_c")))
-	refused(w.join("inv_c", member("nod_d")), state.NoInvitation)
+	refused(w.join("inv_c", member("nod_d")), roster.NoInvitation)
 
 	// Expiry is judged only by the time of the command that uses the invitation.
 	invited := w.invite("inv_d", time.Minute, "")
 	w.ok(invited)
 	late := w.join("inv_d", member("nod_d"))
 	late.ProposedAtNs = invited.ProposedAtNs + int64(time.Minute)
-	refused(late, state.NoInvitation)
+	refused(late, roster.NoInvitation)
 	w.ok(w.tick(late.ProposedAtNs + int64(time.Hour)))
 	early := w.join("inv_d", member("nod_d"))
 	early.ProposedAtNs = invited.ProposedAtNs + int64(time.Minute) - 1
@@ -242,7 +243,7 @@ func TestAnInvitationIsUsedOnceAndEnds(t *testing.T) {
 	}
 	last := w.invite("inv_6", time.Minute, "")
 	w.ok(last)
-	refused(w.invite("inv_7", time.Hour, ""), state.TooManyMembers)
+	refused(w.invite("inv_7", time.Hour, ""), roster.TooManyMembers)
 	c := w.invite("inv_7", time.Hour, "")
 	c.ProposedAtNs = last.ProposedAtNs + int64(time.Minute)
 	w.ok(c)
@@ -250,7 +251,7 @@ func TestAnInvitationIsUsedOnceAndEnds(t *testing.T) {
 	assert.NotContains(t, got, "inv_6")
 	assert.Contains(t, got, "inv_5")
 	assert.Contains(t, got, "inv_7")
-	refused(w.join("inv_6", member("nod_e")), state.NoInvitation)
+	refused(w.join("inv_6", member("nod_e")), roster.NoInvitation)
 	w.clean()
 }
 
@@ -264,7 +265,7 @@ func TestPlacesOfACluster(t *testing.T) {
 		w.ok(w.join("inv_"+id, member("nod_"+id)))
 	}
 	for _, c := range []*command.Command{w.join("inv_h", member("nod_h")), w.invite("inv_x", time.Hour, "")} {
-		if a := w.do(c); a.Refusal != string(state.TooManyMembers) {
+		if a := w.do(c); a.Refusal != string(roster.TooManyMembers) {
 			t.Errorf("%v with seven members: %v", c.Type, a)
 		}
 	}
@@ -274,12 +275,12 @@ func TestPlacesOfACluster(t *testing.T) {
 	w.ok(w.join("inv_1", member("nod_1")))
 	w.clean()
 	for _, c := range []*command.Command{w.join("inv_2", member("nod_2")), w.invite("inv_y", time.Hour, "nod_g")} {
-		if a := w.do(c); a.Refusal != string(state.TooManyMembers) {
+		if a := w.do(c); a.Refusal != string(roster.TooManyMembers) {
 			t.Errorf("%v for a place that is taken: %v", c.Type, a)
 		}
 	}
 	w.ok(w.removeMember("nod_g"))
-	if a := w.do(w.join("inv_2", member("nod_2"))); a.Refusal != string(state.TooManyMembers) {
+	if a := w.do(w.join("inv_2", member("nod_2"))); a.Refusal != string(roster.TooManyMembers) {
 		t.Errorf("a place that was left to another: %v", a)
 	}
 	w.ok(w.removeMember("nod_c"))
@@ -295,11 +296,11 @@ func TestARemovedMemberIsGoneForGood(t *testing.T) {
 	again.Address, again.Key = "elsewhere:1", hash("another")
 	for c, want := range map[*command.Command]state.Refusal{
 		w.join("inv_1", again): state.Exists,
-		w.change(&command.ChangeMember{Node: "nod_b", Draining: proto.Bool(true)}): state.NoMember,
-		w.removeMember("nod_b"):               state.NoMember,
-		w.invite("inv_2", time.Hour, "nod_b"): state.NoMember,
-		w.removeMember("nod_a"):               state.LastMember,
-		w.change(&command.ChangeMember{Node: "nod_b", Address: proto.String("nowhere")}): state.NoMember,
+		w.change(&command.ChangeMember{Node: "nod_b", Draining: proto.Bool(true)}): roster.NoMember,
+		w.removeMember("nod_b"):               roster.NoMember,
+		w.invite("inv_2", time.Hour, "nod_b"): roster.NoMember,
+		w.removeMember("nod_a"):               roster.LastMember,
+		w.change(&command.ChangeMember{Node: "nod_b", Address: proto.String("nowhere")}): roster.NoMember,
 	} {
 		if a := w.do(c); a.Refusal != string(want) {
 			t.Errorf("%v: %v, want %s", c.Type, a, want)
@@ -321,14 +322,14 @@ func TestTheKeyRingIsComparedAndSet(t *testing.T) {
 		want state.Refusal
 		ring string
 	}{
-		{w.ring(1, "a", "x"), state.RingChanged, ""}, // there is none
+		{w.ring(1, "a", "x"), roster.RingChanged, ""}, // there is none
 		{w.ring(3, "a", ""), "", "a"},
-		{w.ring(4, "b", ""), state.RingChanged, "a"},
-		{w.ring(4, "b", "x"), state.RingChanged, "a"},
-		{w.ring(3, "b", "a"), state.RingChanged, "a"}, // no newer
-		{w.ring(2, "b", "a"), state.RingChanged, "a"},
+		{w.ring(4, "b", ""), roster.RingChanged, "a"},
+		{w.ring(4, "b", "x"), roster.RingChanged, "a"},
+		{w.ring(3, "b", "a"), roster.RingChanged, "a"}, // no newer
+		{w.ring(2, "b", "a"), roster.RingChanged, "a"},
 		{w.ring(4, "b", "a"), "", "b"},
-		{w.ring(5, "c", "a"), state.RingChanged, "b"}, // the other of two that came from a
+		{w.ring(5, "c", "a"), roster.RingChanged, "b"}, // the other of two that came from a
 		{w.ring(5, "c", "b"), "", "c"},
 	} {
 		if a := w.do(step.c); a.Refusal != string(step.want) {

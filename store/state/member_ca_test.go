@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 )
 
 // step is a step of CA rotation.
@@ -75,13 +76,13 @@ func TestTheAuthorityIsRotatedStepByStep(t *testing.T) {
 			now, other = other, now
 		}
 		for i, s := range steps {
-			refusedWith(t, w, w.rotate(other, s), state.AuthorityChanged, audit.System)
-			refusedWith(t, w, w.rotate("", s), state.AuthorityChanged, audit.System)
+			refusedWith(t, w, w.rotate(other, s), roster.AuthorityChanged, audit.System)
+			refusedWith(t, w, w.rotate("", s), roster.AuthorityChanged, audit.System)
 			if i != want.allowed {
-				refusedWith(t, w, w.rotate(now, s), state.AuthorityChanged, audit.System)
+				refusedWith(t, w, w.rotate(now, s), roster.AuthorityChanged, audit.System)
 			}
 		}
-		if a := w.ok(w.rotate(now, steps[want.allowed])); a.Id != state.AuthorityID || a.Log != audit.System {
+		if a := w.ok(w.rotate(now, steps[want.allowed])); a.Id != roster.AuthorityID || a.Log != audit.System {
 			t.Errorf("after %d steps, %s: %v", after, names[want.allowed], a)
 		}
 		if got := w.trusted(); got != want.then {
@@ -98,7 +99,7 @@ func TestTheAuthorityIsRotatedStepByStep(t *testing.T) {
 
 func TestWhatIsNoStepOfARotation(t *testing.T) {
 	w := foundedAt(t, 3)
-	refusedWith(t, w, w.rotate("cert", step{next: "next"}), state.AuthorityChanged, audit.System) // there is none
+	refusedWith(t, w, w.rotate("cert", step{next: "next"}), roster.AuthorityChanged, audit.System) // there is none
 	w.ok(w.authority("cert", "key of cert"))
 	long := make([]byte, 8<<10+1)
 	before := hash("cert")

@@ -5,10 +5,14 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 )
 
 // QuorumLost is the reason recorded for an epoch that a quorum recovery starts.
 const QuorumLost = "quorum_lost"
+
+// SinceLocations is the version from which members and votes have a location.
+const SinceLocations = 5
 
 // isRestore reports whether an epoch with this reason began on a new disk. The nodes keep their disks in a recovery,
 // and if they continue after a rollback.
@@ -79,7 +83,7 @@ func (s *State) loadRestoreEvents(newest uint64) (all []*audit.Leaf, err error) 
 }
 
 func (s *State) loadFirstEvent(epoch uint64) (*audit.Leaf, error) {
-	b, err := s.Log(EpochLogName(audit.System, epoch)).Leaf(0)
+	b, err := s.Log(eventlog.EpochLogName(audit.System, epoch)).Leaf(0)
 	if err != nil {
 		return nil, fmt.Errorf("read the first event of epoch %d: %w", epoch, err)
 	}
@@ -89,3 +93,10 @@ func (s *State) loadFirstEvent(epoch uint64) (*audit.Leaf, error) {
 	}
 	return first, nil
 }
+
+// sinceClusterTrust is the version from which the API's CA, the seal policy and emergency credentials exist.
+const sinceClusterTrust = 6
+
+// SupportsClusterTrust reports whether the active version allows the API's CA, the cluster's shares, the seal policy and
+// emergency credentials.
+func (v *View) SupportsClusterTrust() bool { return v.Version() >= sinceClusterTrust }

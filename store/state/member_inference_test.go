@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 )
 
 // inviteInference returns an invitation for an inference node. replaces may be "".
@@ -26,17 +27,17 @@ func TestInferenceMembers(t *testing.T) {
 		w.ok(w.join(invitation, m))
 	}
 	join("", "nod_0", true)
-	for i := range state.MaxInferenceNodes {
+	for i := range roster.MaxInferenceNodes {
 		w.ok(w.inviteInference("inv", ""))
 		join("inv", fmt.Sprint("nod_i", i), false)
 	}
-	w.refusedWith(w.inviteInference("inv", ""), state.TooManyMembers)
-	w.refusedWith(w.removeMember("nod_0"), state.LastMember)
-	for i := 1; i < state.MaxMembers; i++ {
+	w.refusedWith(w.inviteInference("inv", ""), roster.TooManyMembers)
+	w.refusedWith(w.removeMember("nod_0"), roster.LastMember)
+	for i := 1; i < roster.MaxMembers; i++ {
 		w.ok(w.invite("inv", time.Hour, ""))
 		join("inv", fmt.Sprint("nod_", i), true)
 	}
-	w.refusedWith(w.invite("inv", time.Hour, ""), state.TooManyMembers)
+	w.refusedWith(w.invite("inv", time.Hour, ""), roster.TooManyMembers)
 	w.refusedWith(w.inviteInference("inv", "nod_0"), state.Malformed)
 	w.refusedWith(w.invite("inv", time.Hour, "nod_i0"), state.Malformed)
 	w.ok(w.inviteInference("inv", "nod_i0"))

@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 )
 
 // memberRefusals are ways to be refused, where there are the members nod_a and
@@ -35,7 +36,7 @@ var memberRefusals = []struct {
 	{"a key-ring whose sum is none", state.Malformed, func(w *world) *command.Command {
 		return w.command(command.Type_SET_RING, "", &command.SetRing{Ring: &command.Ring{Serial: 1, Sum: hash("a")[:31]}})
 	}},
-	{"a key-ring in place of none", state.RingChanged, func(w *world) *command.Command { return w.ring(1, "a", "x") }},
+	{"a key-ring in place of none", roster.RingChanged, func(w *world) *command.Command { return w.ring(1, "a", "x") }},
 	{"no invitation", state.Malformed, func(w *world) *command.Command { return w.command(command.Type_INVITE, "", nil) }},
 	{"an invitation without an id", state.Malformed, func(w *world) *command.Command { return w.invite("", time.Hour, "") }},
 	{"an invitation whose id ends a key", state.Malformed, func(w *world) *command.Command { return w.invite("inv\x00x", time.Hour, "") }},
@@ -48,26 +49,26 @@ var memberRefusals = []struct {
 		w.ok(w.invite("inv", time.Hour, ""))
 		return w.invite("inv", time.Hour, "")
 	}},
-	{"an invitation to replace nobody", state.NoMember, func(w *world) *command.Command { return w.invite("inv", time.Hour, "nod_x") }},
-	{"an invitation to replace who was removed", state.NoMember, func(w *world) *command.Command {
+	{"an invitation to replace nobody", roster.NoMember, func(w *world) *command.Command { return w.invite("inv", time.Hour, "nod_x") }},
+	{"an invitation to replace who was removed", roster.NoMember, func(w *world) *command.Command {
 		w.ok(w.removeMember("nod_b"))
 		return w.invite("inv", time.Hour, "nod_b")
 	}},
-	{"an eighth open invitation", state.TooManyMembers, func(w *world) *command.Command {
+	{"an eighth open invitation", roster.TooManyMembers, func(w *world) *command.Command {
 		for i := range 7 {
 			w.ok(w.invite(fmt.Sprint("inv_", i), time.Hour, ""))
 		}
 		return w.invite("inv", time.Hour, "")
 	}},
-	{"an invitation where no place is free", state.TooManyMembers, func(w *world) *command.Command {
-		for i := range state.MaxMembers - 2 {
+	{"an invitation where no place is free", roster.TooManyMembers, func(w *world) *command.Command {
+		for i := range roster.MaxMembers - 2 {
 			w.joined(false, member(fmt.Sprint("nod_", i)))
 		}
 		return w.invite("inv", time.Hour, "")
 	}},
-	{"an eighth member", state.TooManyMembers, func(w *world) *command.Command {
+	{"an eighth member", roster.TooManyMembers, func(w *world) *command.Command {
 		w.ok(w.invite("inv", time.Hour, ""))
-		for i := range state.MaxMembers - 2 {
+		for i := range roster.MaxMembers - 2 {
 			w.joined(false, member(fmt.Sprint("nod_", i)))
 		}
 		return w.join("inv", member("nod_x"))
@@ -110,11 +111,11 @@ var memberRefusals = []struct {
 	{"a member that does not know the commands in use", state.VersionUnsupported, func(w *world) *command.Command {
 		return w.invited(func(m *command.Member) { m.Commands = 1 })
 	}},
-	{"a second first member", state.NoInvitation, func(w *world) *command.Command { return w.join("", member("nod_x")) }},
-	{"to join by an invitation that never was", state.NoInvitation, func(w *world) *command.Command { return w.join("inv", member("nod_x")) }},
-	{"to join by one that was used", state.NoInvitation, func(w *world) *command.Command { return w.join("inv_nod_b", member("nod_x")) }},
-	{"to change nobody", state.NoMember, func(w *world) *command.Command { return w.change(&command.ChangeMember{Node: "nod_x"}) }},
-	{"to change no member", state.NoMember, func(w *world) *command.Command { return w.command(command.Type_CHANGE_MEMBER, "", nil) }},
+	{"a second first member", roster.NoInvitation, func(w *world) *command.Command { return w.join("", member("nod_x")) }},
+	{"to join by an invitation that never was", roster.NoInvitation, func(w *world) *command.Command { return w.join("inv", member("nod_x")) }},
+	{"to join by one that was used", roster.NoInvitation, func(w *world) *command.Command { return w.join("inv_nod_b", member("nod_x")) }},
+	{"to change nobody", roster.NoMember, func(w *world) *command.Command { return w.change(&command.ChangeMember{Node: "nod_x"}) }},
+	{"to change no member", roster.NoMember, func(w *world) *command.Command { return w.command(command.Type_CHANGE_MEMBER, "", nil) }},
 	{"to move to no port", state.Malformed, func(w *world) *command.Command {
 		return w.change(&command.ChangeMember{Node: "nod_b", Address: proto.String("host")})
 	}},
@@ -131,8 +132,8 @@ var memberRefusals = []struct {
 	{"to forget the commands in use", state.VersionUnsupported, func(w *world) *command.Command {
 		return w.change(&command.ChangeMember{Node: "nod_b", Commands: proto.Uint32(1)})
 	}},
-	{"to remove nobody", state.NoMember, func(w *world) *command.Command { return w.removeMember("nod_x") }},
-	{"to remove the last", state.LastMember, func(w *world) *command.Command {
+	{"to remove nobody", roster.NoMember, func(w *world) *command.Command { return w.removeMember("nod_x") }},
+	{"to remove the last", roster.LastMember, func(w *world) *command.Command {
 		w.ok(w.removeMember("nod_a"))
 		return w.removeMember("nod_b")
 	}},
@@ -176,7 +177,7 @@ func TestEveryRefusalOfTheMembersLeavesOnlyItsLeaf(t *testing.T) {
 			refusedWith(t, w, c, r.code, log)
 		})
 	}
-	for _, code := range []state.Refusal{state.NoMember, state.NoInvitation, state.TooManyMembers, state.LastMember, state.RingChanged} {
+	for _, code := range []state.Refusal{roster.NoMember, roster.NoInvitation, roster.TooManyMembers, roster.LastMember, roster.RingChanged} {
 		if !seen[code] {
 			t.Errorf("nothing is refused with %s", code)
 		}

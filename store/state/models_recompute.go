@@ -64,7 +64,7 @@ func waitingFaces(r db.Scanner, m *command.Migration, tenant string, after, unti
 	r.Scan(of, prefix, table.Key(tenant, table.Uint64Key(after+1)), func(k, _ []byte) bool {
 		n, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok {
-			err = db.CorruptRowError(of, k, errNoEntryIndex)
+			err = db.CorruptRowError(of, k, db.ErrNoEntryIndex)
 		}
 		if !ok || n > until {
 			return false

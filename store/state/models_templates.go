@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -219,7 +220,7 @@ func (a *applier) deleteRetiredTemplates(m *command.Migration, tenant string, id
 	if deleted == 0 {
 		return nil
 	}
-	_, err := a.appendEvent(tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "gallery", ObjectId: tenant,
+	_, err := eventlog.Append(&a.Context, tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "gallery", ObjectId: tenant,
 		Result: string(audit.OK), Reason: "model_retired", Models: []string{m.Retired}, Facts: map[string]string{"templates": strconv.Itoa(deleted)}})
 	return err
 }
@@ -238,7 +239,7 @@ func (a *applier) removeRetiredFace(m *command.Migration, tenant, id string, e *
 		err = a.unenrolFace(tenant, id)
 	}
 	if err == nil {
-		_, err = a.appendEvent(tenant, event)
+		_, err = eventlog.Append(&a.Context, tenant, event)
 	}
 	return err
 }

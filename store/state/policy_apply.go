@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
 )
 
@@ -61,8 +62,8 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		if p.Undo || p.Policy.Tenant != a.Tenant || len(p.Policy.Sealed) == 0 || len(p.Policy.Sealed) > MaxPolicy || len(p.Policy.Sum) != sha256.Size {
 			return rule.Refuse(Malformed)
 		}
-		if all := p.Policy.GetWebhooks().GetAll(); len(all) > MaxWebhooks ||
-			slices.ContainsFunc(all, func(w *command.Webhook) bool { return !a.isValidWebhook(w) }) {
+		if all := p.Policy.GetWebhooks().GetAll(); len(all) > outbox.MaxWebhooks ||
+			slices.ContainsFunc(all, func(w *command.Webhook) bool { return !outbox.IsValidWebhook(&a.Context, w) }) {
 			return rule.Refuse(Malformed)
 		}
 		if h := p.Policy.CoolingOffHours; h != 0 && (h < MinCoolingOffHours || h > MaxCoolingOffHours) || !areValidConnectors(p.Policy.Connectors) {
@@ -233,7 +234,7 @@ func (a *applier) applySettings(kind string, n uint64, alone *command.Actor) err
 	if err := a.applyListExclusions(p.GetWithout(), alone); err != nil {
 		return err
 	}
-	return a.reconcileWebhooks(p.GetWebhooks())
+	return outbox.Reconcile(&a.Context, p.GetWebhooks())
 }
 
 // activatePolicy makes the proposed version the active one and updates the undo history.

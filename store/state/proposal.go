@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -149,7 +150,7 @@ func (a *applier) dropIfLapsed(p Pending, log string) error {
 		return err
 	}
 
-	_, err = a.appendEvent(log, &command.Event{
+	_, err = eventlog.Append(&a.Context, log, &command.Event{
 		Id:         a.DeriveEventID(0),
 		Action:     string(audit.ConfigLapse),
 		ObjectType: p.auditType,

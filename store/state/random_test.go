@@ -14,6 +14,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/testtier"
 )
 
@@ -281,9 +282,9 @@ func TestApplyIsAFunctionOfTheLog(t *testing.T) {
 			t.Errorf("the story has no %v", typ)
 		}
 	}
-	want := []state.Refusal{state.SearchAgain, state.NoBlocked, state.VersionUnsupported, state.NoMember, state.NoInvitation}
+	want := []state.Refusal{state.SearchAgain, state.NoBlocked, state.VersionUnsupported, roster.NoMember, roster.NoInvitation}
 	if !testing.Short() {
-		want = append(want, state.RingChanged, state.LastMember, state.TooManyMembers)
+		want = append(want, roster.RingChanged, roster.LastMember, roster.TooManyMembers)
 	}
 	for _, code := range want {
 		if st.refusals[string(code)] == 0 {

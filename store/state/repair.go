@@ -5,6 +5,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
@@ -67,7 +68,7 @@ func (a *applier) repairEnrolment(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	_, err = a.appendEvent(s.Tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.GalleryRebuild), ObjectType: "session", ObjectId: s.Id,
+	_, err = eventlog.Append(&a.Context, s.Tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.GalleryRebuild), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), Reason: "enrolment_repaired", Facts: map[string]string{"list": list}})
 	return err
 }
@@ -99,7 +100,7 @@ func (a *applier) repairApproval(s *command.Session) error {
 		if err != nil {
 			return err
 		}
-		_, err = a.appendEvent(s.Tenant, e)
+		_, err = eventlog.Append(&a.Context, s.Tenant, e)
 		return err
 	}
 	return nil

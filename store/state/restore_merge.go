@@ -12,7 +12,9 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tiered"
 )
 
 // rolledBackMetaKeys lists the meta rows that a restore rolls back along with the tables they describe.
@@ -422,7 +424,7 @@ func (m *restoreMerger) mergeWebhooks() error {
 		a := m.newApplier(then.Tenant)
 		if now != nil {
 			a.Put(table.Webhooks, k, m.newestRows.Get(table.Webhooks, k))
-		} else if err := a.removeWebhook(&command.RemoveWebhook{Webhook: then.Id}); err != nil {
+		} else if err := outbox.RemoveWebhook(&a.Context, &command.RemoveWebhook{Webhook: then.Id}); err != nil {
 			return err
 		}
 		return m.flushWrites(&a.Tx)
@@ -449,5 +451,20 @@ func (m *restoreMerger) mergeProviders() error {
 			a.Del(table.Providers, k)
 		}
 		return m.flushWrites(&a.Tx)
+	})
+}
+
+// mergeTier takes the newest marks and deletions, because they describe what the targets hold now. Pictures
+// that the restored state does not have are queued for deletion.
+func (m *restoreMerger) mergeTier() error {
+	if err := errors.Join(m.replaceTable(table.Tiered), m.replaceTable(table.TierDeletions)); err != nil {
+		return err
+	}
+	return m.eachRestoredRow(table.Tiered, func(k, _ []byte) error {
+		if m.rows.Get(table.Blobs, k) != nil {
+			return nil
+		}
+		a := m.newApplier("")
+		return errors.Join(tiered.Unmark(&a.Context, string(k)), m.flushWrites(&a.Tx))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -132,7 +133,7 @@ func (a *applier) activateShorterPeriods(tenant, event string) error {
 	if err := a.Store(table.Retentions, table.Key(tenant), r); err != nil {
 		return err
 	}
-	_, err = a.appendEvent(tenant, e)
+	_, err = eventlog.Append(&a.Context, tenant, e)
 	return err
 }
 

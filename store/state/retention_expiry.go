@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -168,7 +169,7 @@ func (a *applier) eraseExpiredPerson(u *command.Subject, g DeletionDates) error 
 	if err := a.erasePerson(u, e); err != nil {
 		return err
 	}
-	_, err := a.appendEvent(u.Tenant, e)
+	_, err := eventlog.Append(&a.Context, u.Tenant, e)
 	return err
 }
 
@@ -229,7 +230,7 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 	if recordings > 0 {
 		e.Facts["recordings"] = strconv.Itoa(recordings)
 	}
-	if _, err := a.appendEvent(u.Tenant, e); err != nil {
+	if _, err := eventlog.Append(&a.Context, u.Tenant, e); err != nil {
 		return err
 	}
 	a.Answer.Sessions = append(a.Answer.Sessions, id)

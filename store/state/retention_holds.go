@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -143,7 +144,7 @@ func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) e
 	if object == personID(u) {
 		kind = "subject"
 	}
-	_, err := a.appendEvent(u.Tenant, &command.Event{Id: event, Action: string(audit.RetentionHoldClear), ObjectType: kind, ObjectId: object, Subject: u.Id,
+	_, err := eventlog.Append(&a.Context, u.Tenant, &command.Event{Id: event, Action: string(audit.RetentionHoldClear), ObjectType: kind, ObjectId: object, Subject: u.Id,
 		Result: string(audit.OK), Reason: reason})
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
 )
 
@@ -71,7 +72,7 @@ func (a *applier) reapply(p *command.Reapply) error {
 	case p.Provider != nil:
 		return a.storeProvider(p.Provider)
 	case p.RemoveWebhook != "":
-		return a.removeWebhook(&command.RemoveWebhook{Webhook: p.RemoveWebhook})
+		return outbox.RemoveWebhook(&a.Context, &command.RemoveWebhook{Webhook: p.RemoveWebhook})
 	case p.Periods != nil:
 		_, err := a.keepLongerPeriods(p.Periods)
 		return err

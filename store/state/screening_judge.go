@@ -102,7 +102,7 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if err != nil {
 		return err
 	}
-	if live, err := a.isLiveSubject(c.Subject); err != nil {
+	if live, err := a.IsLiveSubject(c.Subject); err != nil {
 		return err
 	} else if !live {
 		return rule.Refuse(SubjectErased)

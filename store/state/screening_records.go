@@ -44,7 +44,7 @@ func (a *applier) appendRecord(r *command.ScreeningRecord) error {
 	if !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
-	if live, err := a.isLiveSubject(r.Subject); err != nil || !live { // an incremental erasure has yet to reach the session
+	if live, err := a.IsLiveSubject(r.Subject); err != nil || !live { // an incremental erasure has yet to reach the session
 		return err
 	}
 	if r.Index = a.serial(a.Tenant); r.AtNs == 0 {

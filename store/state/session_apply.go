@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // States of a session. The API shows a submitted session that a worker has started as processing, but the
@@ -229,7 +230,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if err := a.countStoredBytes(a.Tenant, s.Id, e.Stored); err != nil {
 		return err
 	}
-	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
+	tally.Count(&a.Context, s, tally.Of(tally.CountAddedBytes, "", uint64(max(0, e.Stored))))
 	asked := e
 	if isOfDocument(e) && a.asksForOtherDocument(s, reason) {
 		asked = refuseDocument(s, e, reason)
@@ -435,7 +436,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	if err != nil {
 		return err
 	}
-	a.count(s, Tally{CountComputeMS, "", p.ComputeMs})
+	tally.Count(&a.Context, s, tally.Of(tally.CountComputeMS, "", p.ComputeMs))
 	again := p.Retakes
 	if len(again) == 0 {
 		again = map[string]string{p.Slot: p.Reason}
@@ -481,4 +482,15 @@ func (a *applier) failSession(p *command.Fail) error {
 	}
 	s.Failure = p.Reason
 	return a.finishSession(s, Failed)
+}
+
+// reassignJob moves a job to another node. It increments the attempt number, so that the previous node cannot
+// complete the job.
+func (a *applier) reassignJob(p *command.Reassign) error {
+	s, err := a.loadRunningJob(p.Session, p.Attempt)
+	if err != nil {
+		return err
+	}
+	s.Attempt, s.Node = s.Attempt+1, p.Node
+	return a.saveSession(s)
 }

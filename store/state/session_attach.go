@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // Attachments are evidence in slots that no upload can name, so that retention, erasure, backups, the storage tier and
@@ -100,7 +101,7 @@ func (a *applier) appendEvidence(s *command.Session, e *command.Evidence) error 
 	s.Evidence = append(s.Evidence, e)
 	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
 	a.Answer.Named = append(a.Answer.Named, e.Blob)
-	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
+	tally.Count(&a.Context, s, tally.Of(tally.CountAddedBytes, "", uint64(max(0, e.Stored))))
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)
 }
 

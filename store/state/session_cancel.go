@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // Cancelled is how an expired session is shown if it was cancelled. It is never stored as a state, so that all
@@ -48,7 +49,7 @@ func (a *applier) cancelSession(p *command.CancelSession) error {
 	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
 	s.State, s.FinishedNs, s.CancelledNs = Expired, a.ProposedAtNs, a.ProposedAtNs
 	a.Put(table.Deadlines, purgeDeadlineKey(s), nil)
-	a.count(s, Tally{CountExpired, "", 1}, Tally{CountCancelled, "", 1})
+	tally.Count(&a.Context, s, tally.Of(tally.CountExpired, "", 1), tally.Of(tally.CountCancelled, "", 1))
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return a.saveAndNotify(s)
 }

@@ -6,6 +6,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // sincePresence is the version from which a session can have a challenge or be attended.
@@ -101,7 +102,7 @@ func (a *applier) keepChallengeFrame(s *command.Session, frame *command.Evidence
 	s.Evidence = append(slices.DeleteFunc(s.Evidence, isDisplaced), frame)
 	a.Put(table.Blobs, table.Key(frame.Blob), table.Key(a.Tenant, s.Id))
 	a.Answer.Named = append(a.Answer.Named, frame.Blob)
-	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, frame.Stored))})
+	tally.Count(&a.Context, s, tally.Of(tally.CountAddedBytes, "", uint64(max(0, frame.Stored))))
 	return a.countStoredBytes(a.Tenant, s.Id, frame.Stored)
 }
 

@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // sinceWallets is the version from which a wallet's presentation can replace the pictures of a document.
@@ -136,7 +137,7 @@ func (a *applier) endWalletRequest(s *command.Session, p *command.ChangeWallet) 
 	})
 	a.Put(table.Blobs, table.Key(e.Blob), table.Key(a.Tenant, s.Id))
 	a.Answer.Named = append(a.Answer.Named, e.Blob)
-	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
+	tally.Count(&a.Context, s, tally.Of(tally.CountAddedBytes, "", uint64(max(0, e.Stored))))
 	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)
 }
 

@@ -14,15 +14,7 @@ import (
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
-)
-
-// sinceStatistics is the version from which verifications are counted, and clients have a branch.
-const sinceStatistics = 5
-
-// Branches of the sessions whose creator has no label. No label begins with a parenthesis.
-const (
-	BranchNone  = "(none)"  // an API client without a branch
-	BranchStaff = "(staff)" // a user of the console without one
+	"gatehouse/store/state/tally"
 )
 
 // sinceCredentialLimits is the version from which a credential can be limited to its branch or to newer API versions.
@@ -57,7 +49,7 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 
 // activateVersion sets the active command version, and notes the time if that starts the statistics.
 func (a *applier) activateVersion(version uint64) {
-	if version >= sinceStatistics && !a.IsVersionActive(sinceStatistics) && a.hasSessions() {
+	if version >= tally.SinceStatistics && !a.IsVersionActive(tally.SinceStatistics) && a.hasSessions() {
 		a.Put(table.Meta, table.MetaStatisticsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
 	if version >= sinceCustomerRecords && !a.IsVersionActive(sinceCustomerRecords) && a.hasSessions() {
@@ -71,32 +63,15 @@ func (a *applier) hasSessions() (found bool) {
 	return found
 }
 
-// count adds tallies to the statistics of a session's tenant and branch, at the command's time. The rows name
-// no session and no subject, and so erasure leaves them alone.
-func (a *applier) count(s *command.Session, tallies ...Tally) {
-	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.IsVersionActive(sinceStatistics) {
-		return
-	}
-	add := func(k []byte) {
-		a.Put(table.Statistics, k, StatisticsRow(a.Get(table.Statistics, k)).appendSum(nil, tallies))
-	}
-	for _, branch := range []string{AllBranches, cmp.Or(s.Branch, BranchNone)} {
-		add(statisticsKey(s.Tenant, branch, quarterHour, a.ProposedAtNs))
-		add(statisticsKey(s.Tenant, branch, wholeDay, a.ProposedAtNs))
-	}
-	k, stamp, row := recentMinute(a, s.Tenant, a.ProposedAtNs)
-	a.Put(table.Statistics, k, row.appendSum(stamp, tallies))
-}
-
 // SeedStatistics counts tallies at the time ns as a command would, but outside the log. It is only for a
 // test's own state, which needs more sessions than it could create through commands.
-func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally) error {
+func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...tally.Tally) error {
 	return s.Update(func(w db.Writer) error {
 		if err := w.Begin(); err != nil {
 			return err
 		}
 		a := newApplier(db.Tx{Tables: w.Tables()}, &command.Command{ProposedAtNs: ns}, Entry{})
-		a.count(&command.Session{Tenant: tenant, Branch: branch}, tallies...)
+		tally.Count(&a.Context, &command.Session{Tenant: tenant, Branch: branch}, tallies...)
 		if err := w.Flush(&a.Tx); err != nil {
 			return w.Fail(err)
 		}
@@ -109,7 +84,7 @@ func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally
 
 // countStart counts a new session and fixes its branch, so that a later change of the label rewrites no history.
 func (a *applier) countStart(s *command.Session) error {
-	if !a.IsVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(tally.SinceStatistics) {
 		return nil
 	}
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(s.Tenant, a.Actor.GetId()))
@@ -121,78 +96,78 @@ func (a *applier) countStart(s *command.Session) error {
 		if err != nil {
 			return err
 		}
-		s.Branch = cmp.Or(u.GetBranch(), BranchStaff)
+		s.Branch = cmp.Or(u.GetBranch(), tally.BranchStaff)
 	}
-	a.count(s, Tally{CountStarted, "", 1})
+	tally.Count(&a.Context, s, tally.Of(tally.CountStarted, "", 1))
 	return nil
 }
 
 // countRetakes counts the reason for each picture that is requested again, and the session the first time.
 func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]string) {
-	if !a.IsVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(tally.SinceStatistics) {
 		return
 	}
 	if !s.Retaken {
 		s.Retaken = true
-		a.count(s, Tally{CountRetaken, "", 1})
+		tally.Count(&a.Context, s, tally.Of(tally.CountRetaken, "", 1))
 	}
 	for _, slot := range slices.Sorted(maps.Keys(reasonsBySlot)) {
 		reason, _, _ := strings.Cut(reasonsBySlot[slot], ":") // without the slot
-		a.count(s, Tally{CountRetakeReason, reason, 1})
+		tally.Count(&a.Context, s, tally.Of(tally.CountRetakeReason, reason, 1))
 	}
 }
 
 // countResult counts a decision of the rules. Only a session's first one is a verification.
 func (a *applier) countResult(s *command.Session, p *command.Complete) {
-	if !a.IsVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(tally.SinceStatistics) {
 		return
 	}
-	tallies := []Tally{{CountComputeMS, "", p.Observed.GetComputeMs()}}
+	tallies := []tally.Tally{tally.Of(tally.CountComputeMS, "", p.Observed.GetComputeMs())}
 	if s.Outcome != "" {
-		a.count(s, tallies...)
+		tally.Count(&a.Context, s, tallies...)
 		return
 	}
-	codes := func(c Counter, all []string) {
+	codes := func(c tally.Counter, all []string) {
 		for _, code := range all {
-			tallies = append(tallies, Tally{c, code, 1})
+			tallies = append(tallies, tally.Of(c, code, 1))
 		}
 	}
-	outcome := CountApproved
+	outcome := tally.CountApproved
 	switch p.Outcome {
 	case InReview:
-		outcome, s.InReviewNs = CountReview, a.ProposedAtNs
-		codes(CountReviewReason, p.Reasons)
+		outcome, s.InReviewNs = tally.CountReview, a.ProposedAtNs
+		codes(tally.CountReviewReason, p.Reasons)
 	case Rejected:
-		outcome = CountRejected
-		codes(CountRejectionReason, p.Reasons)
+		outcome = tally.CountRejected
+		codes(tally.CountRejectionReason, p.Reasons)
 	}
-	tallies = append(tallies, Tally{outcome, "", 1}, DurationTally(CountTimeToResult, a.ProposedAtNs-s.SubmittedNs))
+	tallies = append(tallies, tally.Of(outcome, "", 1), tally.DurationTally(tally.CountTimeToResult, a.ProposedAtNs-s.SubmittedNs))
 	if signals := p.Observed.GetFraudSignals(); len(signals) > 0 {
-		tallies = append(tallies, Tally{CountSuspected, "", 1})
-		codes(CountFraudSignal, signals)
+		tallies = append(tallies, tally.Of(tally.CountSuspected, "", 1))
+		codes(tally.CountFraudSignal, signals)
 	}
 	if p.Observed.GetAttack() {
-		tallies = append(tallies, Tally{CountAttacks, "", 1})
+		tallies = append(tallies, tally.Of(tally.CountAttacks, "", 1))
 	}
 	if VerifiesPerson(s) { // the scores of other kinds are distributed differently, and would show as drift
 		for score, bin := range p.Observed.GetScoreBins() { // count sorts them
-			tallies = append(tallies, ScoreTally(p.Pack, score, bin))
+			tallies = append(tallies, tally.ScoreTally(p.Pack, score, bin))
 		}
 	}
-	a.count(s, append(tallies, kindTallies(s.Kind, p.Outcome)...)...)
+	tally.Count(&a.Context, s, append(tallies, kindTallies(s.Kind, p.Outcome)...)...)
 }
 
 // kindTallies counts the first decision on a session that does not verify a person.
-func kindTallies(kind, outcome string) []Tally {
+func kindTallies(kind, outcome string) []tally.Tally {
 	var approved uint64
 	if outcome == Approved {
 		approved = 1
 	}
 	switch kind {
 	case KindReauthentication:
-		return []Tally{{CountReauthentications, "", 1}, {CountReauthenticationsApproved, "", approved}}
+		return []tally.Tally{tally.Of(tally.CountReauthentications, "", 1), tally.Of(tally.CountReauthenticationsApproved, "", approved)}
 	case KindDocument:
-		return []Tally{{CountDocumentChecks, "", 1}, {CountDocumentChecksApproved, "", approved}}
+		return []tally.Tally{tally.Of(tally.CountDocumentChecks, "", 1), tally.Of(tally.CountDocumentChecksApproved, "", approved)}
 	}
 	return nil
 }
@@ -201,11 +176,11 @@ func kindTallies(kind, outcome string) []Tally {
 // the appliance; otherwise the pictures were unusable.
 func (a *applier) countFailure(s *command.Session) {
 	reason, _, _ := strings.Cut(s.Failure, ":") // without the slot
-	tallies := []Tally{{CountFailed, "", 1}, {CountFailureReason, reason, 1}}
+	tallies := []tally.Tally{tally.Of(tally.CountFailed, "", 1), tally.Of(tally.CountFailureReason, reason, 1)}
 	if a.Type != command.Type_RETURN {
-		tallies = append(tallies, Tally{CountErrors, "", 1})
+		tallies = append(tallies, tally.Of(tally.CountErrors, "", 1))
 	}
-	a.count(s, tallies...)
+	tally.Count(&a.Context, s, tallies...)
 }
 
 // countDecision counts the end of a case. Only the first decision on a verification has a time and a
@@ -218,28 +193,28 @@ func (a *applier) countDecision(s *command.Session, c *command.Case, outcome str
 				label = DecidedInTime
 			}
 		}
-		a.count(s, Tally{CountOtherDecisions, label, 1})
+		tally.Count(&a.Context, s, tally.Of(tally.CountOtherDecisions, label, 1))
 		return
 	}
-	tallies := []Tally{DurationTally(CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}
+	tallies := []tally.Tally{tally.DurationTally(tally.CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}
 	if !c.Late && a.MonotonicTime() < c.DueNs {
-		tallies = append(tallies, Tally{CountDeadlinesMet, "", 1})
+		tallies = append(tallies, tally.Of(tally.CountDeadlinesMet, "", 1))
 	}
 	if outcome != Rejected {
-		tallies = append(tallies, Tally{CountReviewApproved, "", 1})
+		tallies = append(tallies, tally.Of(tally.CountReviewApproved, "", 1))
 	} else {
-		tallies = append(tallies, Tally{CountReviewRejected, "", 1})
+		tallies = append(tallies, tally.Of(tally.CountReviewRejected, "", 1))
 		if votes := Votes(c); len(votes) > 0 { // a case that follows another may have none
-			tallies = append(tallies, Tally{CountReviewerReason, votes[len(votes)-1].Reason, 1})
+			tallies = append(tallies, tally.Of(tally.CountReviewerReason, votes[len(votes)-1].Reason, 1))
 		}
 	}
 	s.InReviewNs = 0
-	a.count(s, tallies...)
+	tally.Count(&a.Context, s, tallies...)
 }
 
 // countClaim counts the time for which a claim that now ends was held. A renewal ends the claim before it.
 func (a *applier) countClaim(c *command.Case) {
-	if !a.IsVersionActive(sinceStatistics) {
+	if !a.IsVersionActive(tally.SinceStatistics) {
 		return
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
@@ -247,5 +222,8 @@ func (a *applier) countClaim(c *command.Case) {
 		return
 	}
 	held := ClaimLease - time.Duration(max(0, c.LeaseNs-a.MonotonicTime()))
-	a.count(s, Tally{CountReviewMS, "", uint64(max(0, held.Milliseconds()))})
+	tally.Count(&a.Context, s, tally.Of(tally.CountReviewMS, "", uint64(max(0, held.Milliseconds()))))
 }
+
+// SupportsStatistics reports whether all members count verifications and know branches.
+func (v *View) SupportsStatistics() bool { return v.Version() >= tally.SinceStatistics }

@@ -1,13 +1,13 @@
 package state
 
 import (
-	"bytes"
 	"time"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // sinceStatisticsRetention is the version from which a tenant can limit how long its statistics are kept.
@@ -51,7 +51,7 @@ func (a *applier) pruneStatistics() error {
 		}
 		return true
 	})
-	var old [][]byte
+	room := maxDeletedRows
 	for _, tenant := range all {
 		days, since, err := statisticsPeriod(a, tenant)
 		if err != nil {
@@ -61,21 +61,7 @@ func (a *applier) pruneStatistics() error {
 			continue
 		}
 		until := (a.ProposedAtNs/nsPerDay - int64(days)) * nsPerDay // whole days, so that their rows and those of quarter hours agree
-		for _, branch := range append(countedBranches(a, tenant), AllBranches) {
-			for _, length := range []time.Duration{quarterHour, wholeDay} {
-				end := statisticsKey(tenant, branch, length, until)
-				a.Scan(table.Statistics, nil, statisticsKey(tenant, branch, length, 0), func(k, _ []byte) bool {
-					due := len(old) < maxDeletedRows && bytes.Compare(k, end) < 0
-					if due {
-						old = append(old, bytes.Clone(k))
-					}
-					return due
-				})
-			}
-		}
-	}
-	for _, k := range old {
-		a.Del(table.Statistics, k)
+		room -= tally.DeleteBefore(&a.Context, tenant, until, room)
 	}
 	return nil
 }

@@ -12,14 +12,15 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 	"gatehouse/store/testtier"
 )
 
 // counted returns the sums of ten_a's counters, without their labels.
-func (w *world) counted(branch string, from, to int64) map[state.Counter]uint64 {
-	sums := map[state.Counter]uint64{}
+func (w *world) counted(branch string, from, to int64) map[tally.Counter]uint64 {
+	sums := map[tally.Counter]uint64{}
 	w.view(func(v *state.View) {
-		v.Statistics("ten_a", branch, time.Unix(0, from), time.Unix(0, to), func(row state.StatisticsRow) {
+		v.Statistics("ten_a", branch, time.Unix(0, from), time.Unix(0, to), func(row tally.Row) {
 			for c, _, n, rest := row.Next(); c != 0; c, _, n, rest = rest.Next() {
 				sums[c] += n
 			}
@@ -35,7 +36,7 @@ func (w *world) setBranch(client, branch string) *command.Command {
 // milestone is something that happens to a session at most once.
 type milestone struct {
 	session string
-	counter state.Counter
+	counter tally.Counter
 }
 
 // recount replays a history and notes when each session first shows each milestone. It reads only what the
@@ -56,30 +57,30 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 			for _, row := range v.Rows("sessions") {
 				s := &command.Session{}
 				must(t, proto.Unmarshal([]byte(row), s))
-				has := func(counter state.Counter) bool { return reached[milestone{s.Id, counter}] != 0 }
-				note := func(counter state.Counter, when bool) {
+				has := func(counter tally.Counter) bool { return reached[milestone{s.Id, counter}] != 0 }
+				note := func(counter tally.Counter, when bool) {
 					if when && !has(counter) && !state.IsMonitoring(s) {
 						reached[milestone{s.Id, counter}] = min(c.ProposedAtNs, v.Time()) // a reset of the time redates a straggler
 					}
 				}
-				if !has(state.CountStarted) {
+				if !has(tally.CountStarted) {
 					creator, _ := v.Client("ten_a", c.Actor.GetId())
-					branches[s.Id] = cmp.Or(creator.GetBranch(), state.BranchNone)
+					branches[s.Id] = cmp.Or(creator.GetBranch(), tally.BranchNone)
 				}
-				note(state.CountStarted, true)
-				note(state.CountFailed, s.State == state.Failed)
-				note(state.CountExpired, s.FinishedNs != 0 && s.Outcome == "" && !has(state.CountFailed)) // one TICK may also erase it
-				note(state.CountRetaken, s.State == state.Collecting && s.Failure != "")
+				note(tally.CountStarted, true)
+				note(tally.CountFailed, s.State == state.Failed)
+				note(tally.CountExpired, s.FinishedNs != 0 && s.Outcome == "" && !has(tally.CountFailed)) // one TICK may also erase it
+				note(tally.CountRetaken, s.State == state.Collecting && s.Failure != "")
 				for _, e := range s.Evidence {
-					note(state.CountRetaken, e.OnArrival)
+					note(tally.CountRetaken, e.OnArrival)
 				}
-				first := !has(state.CountApproved) && !has(state.CountReview) && !has(state.CountRejected)
-				note(state.CountApproved, first && s.Outcome == state.Approved)
-				note(state.CountReview, first && s.Outcome == state.InReview)
-				note(state.CountRejected, first && s.Outcome == state.Rejected)
-				waits := has(state.CountReview) && !has(state.CountReviewApproved) && !has(state.CountReviewRejected)
-				note(state.CountReviewApproved, waits && s.Outcome == state.Approved)
-				note(state.CountReviewRejected, waits && s.Outcome == state.Rejected)
+				first := !has(tally.CountApproved) && !has(tally.CountReview) && !has(tally.CountRejected)
+				note(tally.CountApproved, first && s.Outcome == state.Approved)
+				note(tally.CountReview, first && s.Outcome == state.InReview)
+				note(tally.CountRejected, first && s.Outcome == state.Rejected)
+				waits := has(tally.CountReview) && !has(tally.CountReviewApproved) && !has(tally.CountReviewRejected)
+				note(tally.CountReviewApproved, waits && s.Outcome == state.Approved)
+				note(tally.CountReviewRejected, waits && s.Outcome == state.Rejected)
 			}
 		})
 	}
@@ -91,10 +92,10 @@ func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches 
 func TestStatisticsEqualARecount(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
-	milestones := []state.Counter{state.CountStarted, state.CountExpired, state.CountFailed, state.CountRetaken, state.CountApproved,
-		state.CountReview, state.CountRejected, state.CountReviewApproved, state.CountReviewRejected}
-	seen := map[state.Counter]uint64{}
-	isUnseen := func(c state.Counter) bool { return seen[c] == 0 }
+	milestones := []tally.Counter{tally.CountStarted, tally.CountExpired, tally.CountFailed, tally.CountRetaken, tally.CountApproved,
+		tally.CountReview, tally.CountRejected, tally.CountReviewApproved, tally.CountReviewRejected}
+	seen := map[tally.Counter]uint64{}
+	isUnseen := func(c tally.Counter) bool { return seen[c] == 0 }
 	for seed := uint64(0); seed < 12 || seed < 60 && slices.ContainsFunc(milestones, isUnseen); seed++ { // a new move changes every history
 		g := newGenerator(t, seed)
 		g.lenient, g.noRestore = true, true // TestGenerator runs Check
@@ -117,13 +118,13 @@ func TestStatisticsEqualARecount(t *testing.T) {
 		edges = sortedSet(edges)
 		for n := range 40 {
 			from, to := oneOf(g, edges...), oneOf(g, edges...)
-			branch := oneOf(g, state.AllBranches, state.BranchNone, "branch 0", "branch 1", "branch 2")
+			branch := oneOf(g, tally.AllBranches, tally.BranchNone, "branch 0", "branch 1", "branch 2")
 			if from, to = min(from, to), max(from, to); n == 0 {
-				from, to, branch = 0, edges[len(edges)-1], state.AllBranches
+				from, to, branch = 0, edges[len(edges)-1], tally.AllBranches
 			}
-			want, got := map[state.Counter]uint64{}, g.counted(branch, from, to)
+			want, got := map[tally.Counter]uint64{}, g.counted(branch, from, to)
 			for m, at := range reached {
-				if from <= at && at < to && (branch == state.AllBranches || branch == branches[m.session]) {
+				if from <= at && at < to && (branch == tally.AllBranches || branch == branches[m.session]) {
 					want[m.counter]++
 				}
 			}
@@ -132,8 +133,8 @@ func TestStatisticsEqualARecount(t *testing.T) {
 					t.Fatalf("seed %d, branch %q, %d to %d: counter %d is %d, and the recount %d", seed, branch, from, to, c, got[c], want[c])
 				}
 			}
-			if got[state.CountTimeToDecide] != want[state.CountReviewApproved]+want[state.CountReviewRejected] {
-				t.Fatalf("seed %d: %d times to decide, but the recount has %v", seed, got[state.CountTimeToDecide], want)
+			if got[tally.CountTimeToDecide] != want[tally.CountReviewApproved]+want[tally.CountReviewRejected] {
+				t.Fatalf("seed %d: %d times to decide, but the recount has %v", seed, got[tally.CountTimeToDecide], want)
 			}
 		}
 	}
@@ -162,10 +163,10 @@ func TestStatisticsOfACase(t *testing.T) {
 	w.ok(w.claim("ses_late", "cli_admin")) // and abandoned
 	w.now += 2 * day
 	w.ok(w.settle("ses_late", state.Rejected))
-	got := w.counted(state.AllBranches, 0, w.now+day)
-	want := map[state.Counter]uint64{state.CountStarted: 2, state.CountAddedBytes: 20_000, state.CountReview: 2, state.CountReviewReason: 2,
-		state.CountTimeToResult: 2, state.CountTimeToDecide: 2, state.CountReviewApproved: 1, state.CountReviewRejected: 1, state.CountReviewerReason: 1,
-		state.CountDeadlinesMet: 1, state.CountReviewMS: uint64((2*time.Minute + state.ClaimLease + time.Millisecond).Milliseconds())}
+	got := w.counted(tally.AllBranches, 0, w.now+day)
+	want := map[tally.Counter]uint64{tally.CountStarted: 2, tally.CountAddedBytes: 20_000, tally.CountReview: 2, tally.CountReviewReason: 2,
+		tally.CountTimeToResult: 2, tally.CountTimeToDecide: 2, tally.CountReviewApproved: 1, tally.CountReviewRejected: 1, tally.CountReviewerReason: 1,
+		tally.CountDeadlinesMet: 1, tally.CountReviewMS: uint64((2*time.Minute + state.ClaimLease + time.Millisecond).Milliseconds())}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -175,7 +176,7 @@ func TestStatisticsBeginWithTheUpgrade(t *testing.T) {
 	w := foundedAt(t, 4)
 	w.collected("ses_1")
 	w.ok(w.submit("ses_1"))
-	if got := w.counted(state.AllBranches, 0, w.now+day); len(got) > 0 {
+	if got := w.counted(tally.AllBranches, 0, w.now+day); len(got) > 0 {
 		t.Errorf("version 4 counted %v", got)
 	}
 	w.ok(w.finalise(command.Version))
@@ -186,7 +187,7 @@ func TestStatisticsBeginWithTheUpgrade(t *testing.T) {
 			t.Errorf("counted since %d, want %d", v.StatisticsSince(), since)
 		}
 	})
-	if got := w.counted(state.BranchNone, 0, w.now+day); got[state.CountApproved] != 1 || got[state.CountStarted] != 0 {
+	if got := w.counted(tally.BranchNone, 0, w.now+day); got[tally.CountApproved] != 1 || got[tally.CountStarted] != 0 {
 		t.Errorf("counted %v", got)
 	}
 }
@@ -197,17 +198,17 @@ func TestStatisticsEndWithTheirRetentionPeriod(t *testing.T) {
 	start := w.now
 	for _, age := range []int64{400, 50, 10} {
 		for _, tenant := range []string{"ten_a", "ten_b"} {
-			must(t, w.s.SeedStatistics(tenant, "Harbour", start-age*day, state.Tally{Counter: state.CountStarted, N: 1}))
+			must(t, w.s.SeedStatistics(tenant, "Harbour", start-age*day, tally.Tally{Counter: tally.CountStarted, N: 1}))
 		}
 	}
 	w.ok(w.changePolicy(state.Settings,
 		&command.ChangePolicy{Policy: &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash("settings"), StatisticsDays: 40}}))
 	want := func(when string, n uint64) {
 		t.Helper()
-		for _, branch := range []string{state.AllBranches, "Harbour"} {
-			byDays, byQuarters := w.counted(branch, 0, w.now)[state.CountStarted], uint64(0)
+		for _, branch := range []string{tally.AllBranches, "Harbour"} {
+			byDays, byQuarters := w.counted(branch, 0, w.now)[tally.CountStarted], uint64(0)
 			for _, age := range []int64{400, 50, 10} {
-				byQuarters += w.counted(branch, start-age*day, start-age*day+int64(time.Hour))[state.CountStarted]
+				byQuarters += w.counted(branch, start-age*day, start-age*day+int64(time.Hour))[tally.CountStarted]
 			}
 			if byDays != n || byQuarters != n {
 				t.Errorf("%s, branch %q: %d by days and %d by quarter hours, want %d", when, branch, byDays, byQuarters, n)
@@ -227,7 +228,7 @@ func TestStatisticsEndWithTheirRetentionPeriod(t *testing.T) {
 	}
 	w.view(func(v *state.View) {
 		rows := 0
-		v.Statistics("ten_b", "Harbour", time.Unix(0, 0), time.Unix(0, start), func(state.StatisticsRow) { rows++ })
+		v.Statistics("ten_b", "Harbour", time.Unix(0, 0), time.Unix(0, start), func(tally.Row) { rows++ })
 		if rows != 3 {
 			t.Errorf("another tenant has %d rows left", rows)
 		}

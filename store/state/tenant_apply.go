@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/state/table"
 )
 
@@ -200,7 +201,7 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	if uint64(p.Version) < db.MetaUint64(a, table.MetaVersion) {
 		return rule.Refuse(VersionUnsupported)
 	}
-	present, err := a.currentMembers()
+	present, err := roster.CurrentMembers(&a.Context)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -39,7 +40,7 @@ func (a *applier) logInBothLogs(tenant string, e *command.Event) error {
 	e.ObjectType, e.ObjectId = "tenant", tenant
 	for _, log := range []string{tenant, audit.System} {
 		e.Id = a.DeriveEventID(0)
-		if _, err := a.appendEvent(log, e); err != nil {
+		if _, err := eventlog.Append(&a.Context, log, e); err != nil {
 			return err
 		}
 	}

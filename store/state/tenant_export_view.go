@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
@@ -46,7 +47,7 @@ func (v *View) ExportRows(tenant string, do func(ExportedRow) error) (err error)
 
 // ExportedLog is one of a tenant's audit logs.
 type ExportedLog struct {
-	LogHead
+	eventlog.LogHead
 	Name string // for State.Log
 	Row  string // as in the keys of rows
 }
@@ -57,9 +58,9 @@ func (v *View) ExportedLogs(tenant string) (all []ExportedLog, err error) {
 	if err != nil {
 		return nil, err
 	}
-	names := importedLogNames(t)
+	names := eventlog.ImportedLogNames(t)
 	for epoch := uint64(1); epoch < v.Epoch(); epoch++ {
-		names = append(names, EpochLogName(tenant, epoch))
+		names = append(names, eventlog.EpochLogName(tenant, epoch))
 	}
 	for _, name := range append(names, tenant) {
 		head, err := v.Head(name)
@@ -67,7 +68,7 @@ func (v *View) ExportedLogs(tenant string) (all []ExportedLog, err error) {
 			return nil, err
 		}
 		if head.Size > 0 {
-			all = append(all, ExportedLog{head, name, resolveLogRow(v, name)})
+			all = append(all, ExportedLog{head, name, eventlog.ResolveLogRow(v, name)})
 		}
 	}
 	return all, nil

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -278,7 +279,7 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	}
 	from := t.Imported
 	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests)+len(t.Exports) > 0 ||
-		t.HsmKey != nil || from == nil || len(from.Logs) > MaxImportedLogs || slices.ContainsFunc(from.Logs, hasKeyOfOtherLog) ||
+		t.HsmKey != nil || from == nil || len(from.Logs) > MaxImportedLogs || slices.ContainsFunc(from.Logs, eventlog.HasKeyOfOtherLog) ||
 		!bytes.Equal(is.Digest, p.Digest) {
 		return rule.Refuse(Malformed)
 	}
@@ -301,7 +302,7 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
-	if err := a.continueImportedLogs(t); err != nil {
+	if err := eventlog.ContinueImportedLogs(&a.Context, t, maxPerTick); err != nil {
 		return err
 	}
 	// The people who were erased in the source get a record of what this cluster holds of them, for their certificates.

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -75,7 +76,7 @@ func (a *applier) purgeAbandonedImports() error {
 		return err
 	}
 	if is.Table == "" {
-		if _, err := a.appendEvent(audit.System, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TenantImportAbandon),
+		if _, err := eventlog.Append(&a.Context, audit.System, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TenantImportAbandon),
 			ObjectType: "tenant", ObjectId: is.Tenant, Result: string(audit.OK), Reason: "no_progress"}); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
@@ -105,7 +106,7 @@ func checkImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64,
 	if err != nil {
 		return 0, err
 	}
-	if (t.Ownership() == table.OwnedByLog && !isImportedLog(table.FirstPart(k))) || (t == table.Openings && !isImportedLog(table.SplitKey(k, 4)[2])) {
+	if (t.Ownership() == table.OwnedByLog && !eventlog.IsImportedLog(table.FirstPart(k))) || (t == table.Openings && !eventlog.IsImportedLog(table.SplitKey(k, 4)[2])) {
 		return 0, errors.New("it names an audit log of this cluster")
 	}
 	if m != nil {

@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,6 +13,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
@@ -55,7 +55,9 @@ func NewStaging(path string, c StagingConfig) (*Staging, error) {
 	if len(c.Logs) > MaxImportedLogs {
 		return nil, notImportable("it has more than %d audit logs", MaxImportedLogs)
 	}
-	if slices.ContainsFunc(c.Logs, func(l *command.ImportedLog) bool { return importedLogCluster(ImportedLogName(l.Origin)) == c.Cluster }) {
+	if slices.ContainsFunc(c.Logs, func(l *command.ImportedLog) bool {
+		return eventlog.ImportedLogCluster(eventlog.ImportedLogName(l.Origin)) == c.Cluster
+	}) {
 		return nil, notImportable("the tenant has been in this cluster before")
 	}
 	s, err := Open(path, true)
@@ -149,7 +151,7 @@ func (s *Staging) setTenant(k, v []byte) error {
 				l.Checkpoint, l.Keys = earlier.Checkpoint, slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier.Keys, l.Keys))))
 			}
 		}
-		if hasKeyOfOtherLog(l) {
+		if eventlog.HasKeyOfOtherLog(l) {
 			return notImportable("audit log %s lists a public key that is not its own", l.Origin)
 		}
 	}
@@ -165,10 +167,10 @@ func (s *Staging) setTenant(k, v []byte) error {
 	return nil
 }
 
-// logName returns this cluster's name for a log of the source, or "" if the export does not have it.
+// LogOf returns this cluster's name for a log of the source, or "" if the export does not have it.
 func (s *Staging) logName(inSource string) string {
 	if i := slices.Index(s.LogNames, inSource); i >= 0 {
-		return ImportedLogName(s.Logs[i].Origin)
+		return eventlog.ImportedLogName(s.Logs[i].Origin)
 	}
 	return ""
 }
@@ -256,29 +258,12 @@ func (s *Staging) DropBlob(name string) error {
 // AddLeaf appends an event to the n-th of the tenant's logs. Error: ErrNotImportable.
 func (s *Staging) AddLeaf(n int, leaf []byte) error {
 	s.addToDigest(leaf)
-	log := ImportedLogName(s.Logs[n].Origin)
+	log := eventlog.ImportedLogName(s.Logs[n].Origin)
 	decoded, err := audit.DecodeLeaf(leaf)
 	if err != nil {
 		return notImportable("an event of audit log %s cannot be read: %v", s.Logs[n].Origin, err)
 	}
-	return s.write(func(a *applier) error {
-		head, err := db.LoadOptional[command.Head](a, table.Heads, table.Key(log))
-		if err != nil {
-			return err
-		}
-		seq := head.GetSize()
-		added, first, err := audit.Append(int64(seq), leaf, newRowHashes(a, log))
-		if err != nil {
-			return err
-		}
-		a.Put(table.Leaves, table.Key(log, table.Uint64Key(seq)), bytes.Clone(leaf))
-		for i, h := range added {
-			a.Put(table.Hashes, table.Key(log, table.Uint64Key(uint64(first)+uint64(i))), h[:])
-		}
-		head = cmp.Or(head, &command.Head{})
-		advanceHead(head, decoded.Action, decoded.TSMono)
-		return a.Store(table.Heads, table.Key(log), head)
-	})
+	return s.write(func(a *applier) error { return eventlog.AppendImported(&a.Tx, log, leaf, decoded) })
 }
 
 // Check checks that the rows are a consistent tenant. It ends the input. Error: ErrNotImportable.

@@ -23,6 +23,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 )
 
@@ -389,8 +390,8 @@ func TestImportedLogIsSealed(t *testing.T) {
 	}
 	x := from.export()
 	w.importTenant(x)
-	log := state.ImportedLogName(x.logs[0].Origin)
-	for until := state.MaxLeavesPerSeal; until <= segment.Leaves; until += state.MaxLeavesPerSeal {
+	log := eventlog.ImportedLogName(x.logs[0].Origin)
+	for until := eventlog.MaxLeavesPerSeal; until <= segment.Leaves; until += eventlog.MaxLeavesPerSeal {
 		w.ok(w.seal(log, until))
 	}
 	w.reopen()

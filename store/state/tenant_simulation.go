@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -41,18 +42,6 @@ const deadlineLoadTest = "day"
 
 // SupportsTestTenants reports whether all members support test tenants.
 func (v *View) SupportsTestTenants() bool { return v.Version() >= sinceTestTenants }
-
-// isTestLog reports whether an audit log belongs to a test tenant.
-func (a *applier) isTestLog(log string) (bool, error) {
-	if log == audit.System {
-		return false, nil
-	}
-	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(log))
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	return t.GetTest() != "", err
-}
 
 // Specimens that go to review, where a simulated reviewer decides them a few seconds later.
 const (
@@ -183,7 +172,7 @@ func (a *applier) expireLoadTestSession(tenant, id string, e *command.Event) err
 
 // logAndDeleteSubject logs e, then deletes the subject unless it still has a session or a linked subject.
 func (a *applier) logAndDeleteSubject(tenant, id string, e *command.Event) error {
-	if _, err := a.appendEvent(tenant, e); err != nil {
+	if _, err := eventlog.Append(&a.Context, tenant, e); err != nil {
 		return err
 	}
 	return a.deleteUnusedSubject(tenant, id)

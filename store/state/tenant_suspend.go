@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -111,6 +112,6 @@ func (a *applier) logTenantEvent(tenant string, action audit.Action) error {
 	e.Action, e.ObjectType, e.ObjectId = string(action), "tenant", tenant
 	own := proto.CloneOf(e)
 	own.Id = a.DeriveEventID(0)
-	_, err := a.appendEvent(tenant, own)
+	_, err := eventlog.Append(&a.Context, tenant, own)
 	return err
 }

@@ -2,12 +2,10 @@ package state
 
 import (
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
 
-	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
@@ -15,9 +13,8 @@ import (
 // These limits bound the work of one entry, during which the state is locked. The rest is left to the next
 // entry. With one TICK a minute, 68 idempotency keys a second can be pruned.
 const (
-	maxPerTick      = 256
-	maxDeletedRows  = 4096
-	maxBacklogBatch = 1024 // webhook events moved per entry; takes four milliseconds
+	maxPerTick     = 256
+	maxDeletedRows = 4096
 )
 
 // tickStage is one kind of work that a TICK does.
@@ -121,49 +118,20 @@ func (a *applier) anchorLogs() error {
 	present := db.MetaUint64(a, table.MetaEpoch)
 	rows := make([]string, len(logs))
 	for i, tenant := range logs {
-		rows[i] = logRowName(tenant, present)
+		rows[i] = eventlog.LogRowName(tenant, present)
 	}
 	for epoch := uint64(1); epoch < present && a.IsVersionActive(sinceClosedAnchors); epoch++ {
 		for _, tenant := range logs {
-			rows = append(rows, logRowName(tenant, epoch))
+			rows = append(rows, eventlog.LogRowName(tenant, epoch))
 		}
 	}
 	for i, log := range rows {
-		err := a.runTask(task{table.Heads, table.Key(log)}, func() error { return a.anchorLog(logs[i%len(logs)], log, i >= len(logs), uint64(i)) })
+		err := a.runTask(task{table.Heads, table.Key(log)}, func() error {
+			return eventlog.Anchor(&a.Context, logs[i%len(logs)], log, i >= len(logs), maxPerTick+uint64(i))
+		})
 		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// anchorLog anchors one log of a tenant, the n-th of this entry, if it has grown.
-func (a *applier) anchorLog(tenant, log string, closed bool, n uint64) error {
-	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
-	if errors.Is(err, ErrNotFound) || err == nil && head.Size == head.Anchored {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	root, err := audit.Root(int64(head.Size), newRowHashes(a, log))
-	if err != nil {
-		return fmt.Errorf("%w: cannot compute the root of audit log %s: %v", ErrUnusable, log, err)
-	}
-	name, err := logOrigin(a, log)
-	if err != nil {
-		return err
-	}
-	seq, err := a.appendEvent(audit.System, &command.Event{
-		Id: a.DeriveEventID(maxPerTick + n), Action: string(audit.AuditAnchor), ObjectType: "log", ObjectId: tenant, Result: string(audit.OK),
-		Facts: map[string]string{"origin": name, "size": strconv.FormatUint(head.Size, 10), "root": root.String()},
-	})
-	if err != nil {
-		return err
-	}
-	head.Anchored = head.Size
-	if closed {
-		head.AnchorEpoch, head.AnchorSeq = db.MetaUint64(a, table.MetaEpoch), seq
-	}
-	return a.Store(table.Heads, table.Key(log), head)
 }

@@ -9,9 +9,12 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
 )
 
 // EvidenceAfterExpiry is how long an abandoned session's evidence is kept. It is a product requirement.
@@ -19,11 +22,10 @@ const EvidenceAfterExpiry = 24 * time.Hour
 
 // Kinds of deadline.
 const (
-	deadlineExpire       = "expire"
-	deadlinePurge        = "purge"
-	deadlineFace         = "face"   // an applicant's face expires
-	deadlineCase         = "case"   // a case becomes overdue
-	deadlineBacklogBatch = "notice" // a webhook has more events to move than fit in one entry
+	deadlineExpire = "expire"
+	deadlinePurge  = "purge"
+	deadlineFace   = "face" // an applicant's face expires
+	deadlineCase   = "case" // a case becomes overdue
 )
 
 // purgeDeadlineKey returns the key of the deadline for deleting an expired session's evidence.
@@ -58,7 +60,7 @@ func (a *applier) runDeadlines() error {
 		}
 		parts := table.SplitKey(row[8:], 3)
 		err := a.runTask(task{table.Deadlines, row}, func() error { return a.runDeadline(row, parts[0], parts[1], parts[2], uint64(i)) })
-		if err != nil || parts[0] == deadlineBacklogBatch { // moving webhook events uses up the entry's budget
+		if err != nil || parts[0] == outbox.DeadlineBacklogBatch { // moving webhook events uses up the entry's budget
 			return err
 		}
 	}
@@ -72,8 +74,8 @@ func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) err
 		return nil
 	}
 	switch kind { // these kinds may take several entries, and keep their row until they are done
-	case deadlineBacklogBatch:
-		more, err := a.runBacklogBatch(tenant, id)
+	case outbox.DeadlineBacklogBatch:
+		more, err := outbox.RunBacklogBatch(&a.Context, tenant, id)
 		if err == nil && !more {
 			a.Del(table.Deadlines, row)
 		}
@@ -157,7 +159,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 			e.Facts = map[string]string{"document": "not_examined"}
 		}
 		s.State, s.FinishedNs = Expired, a.ProposedAtNs
-		a.count(s, Tally{CountExpired, "", 1})
+		tally.Count(&a.Context, s, tally.Of(tally.CountExpired, "", 1))
 		a.Put(table.Deadlines, purgeDeadlineKey(s), nil)
 		e.Action, e.Reason = string(audit.SessionExpire), "not_submitted_in_time"
 		if err := a.notifyWebhooks(s); err != nil {
@@ -197,6 +199,6 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 	if err := a.saveSession(s); err != nil {
 		return err
 	}
-	_, err := a.appendEvent(s.Tenant, e)
+	_, err := eventlog.Append(&a.Context, s.Tenant, e)
 	return err
 }

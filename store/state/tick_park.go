@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -144,10 +145,10 @@ func (a *applier) recordFailedTask(t Task) error {
 		t.Tenant = audit.System
 	}
 	e.Facts["task"], e.Facts["object"] = t.Kind, t.ID
-	_, err := a.appendEvent(t.Tenant, e)
+	_, err := eventlog.Append(&a.Context, t.Tenant, e)
 	if err == rule.Refuse(LeafRefused) { // the row's key is not text
 		e.Facts = map[string]string{"command": a.Type.String()}
-		_, err = a.appendEvent(t.Tenant, e)
+		_, err = eventlog.Append(&a.Context, t.Tenant, e)
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 func (w *world) setTier(id, address string, after int64) *command.Command {
@@ -33,7 +34,7 @@ func (w *world) tier() (t *command.Tier) {
 }
 
 func (w *world) tierDeletions(target uint32) (names []string) {
-	w.view(func(v *state.View) { names = v.TierDeletions(target, "", state.MaxTierBatch) })
+	w.view(func(v *state.View) { names = v.TierDeletions(target, "", tiered.MaxTierBatch) })
 	return names
 }
 
@@ -143,11 +144,11 @@ func TestTierKeepsTheLastBackup(t *testing.T) {
 	}
 	w.now += 2 * day
 	w.ok(w.tierBatch(command.Type_MOVE_PICTURES, 1, names...))
-	w.refusedWith(disable(false), state.BackupNeeded)
+	w.refusedWith(disable(false), tiered.BackupNeeded)
 	w.ok(w.command(command.Type_SET_BACKUP, "", &command.SetBackup{Second: true,
 		Backup: &command.Backup{Target: "/u/data", Keys: "/u/keys", Key: []byte("sealed"), Receiver: []byte("public"), EnabledNs: start}}))
 	w.ok(disable(false))
-	w.refusedWith(disable(true), state.BackupNeeded)
+	w.refusedWith(disable(true), tiered.BackupNeeded)
 	restore := disable(true)
 	restore.Actor = &command.Actor{Type: "operator", Id: "offline"}
 	w.ok(restore)

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -281,7 +282,7 @@ func (a *applier) expireLogin(tenant, rest string, n uint64) error {
 		return a.Store(table.Logins, k, l)
 	}
 	a.Del(table.Logins, k)
-	_, err = a.appendEvent(tenant, &command.Event{Id: a.DeriveEventID(n), Action: string(audit.AuthSignout), ObjectType: "user",
+	_, err = eventlog.Append(&a.Context, tenant, &command.Event{Id: a.DeriveEventID(n), Action: string(audit.AuthSignout), ObjectType: "user",
 		ObjectId: table.SplitKey([]byte(rest), 2)[0],
 		Result:   string(audit.OK), Reason: "time_over"})
 	return err

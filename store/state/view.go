@@ -2,25 +2,46 @@ package state
 
 import (
 	"crypto/subtle"
-	"fmt"
 	"slices"
 
-	"golang.org/x/mod/sumdb/tlog"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/hsmlogin"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
+	"gatehouse/store/state/outbox"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/state/table"
+	"gatehouse/store/state/tally"
+	"gatehouse/store/state/tiered"
 )
 
 // View reads the state. Its methods return ErrNotFound for a missing row.
 type View struct {
 	*db.Tables
+	eventlog.LogView
+	hsmlogin.LoginView
+	roster.MemberView
+	tally.StatisticsView
+	tiered.TierView
+	outbox.WebhookView
 	index uint64
 }
 
-func newView(r *db.Tables, index uint64) *View { return &View{r, index} }
+func newView(r *db.Tables, index uint64) *View {
+	return &View{
+		Tables:         r,
+		LogView:        eventlog.LogView{Tables: r},
+		LoginView:      hsmlogin.LoginView{Tables: r},
+		MemberView:     roster.MemberView{Tables: r},
+		StatisticsView: tally.StatisticsView{Tables: r},
+		TierView:       tiered.TierView{Tables: r},
+		WebhookView:    outbox.WebhookView{Tables: r},
+		index:          index,
+	}
+}
 
 // Index returns the index of the last entry that the view includes.
 func (v *View) Index() uint64 { return v.index }
@@ -49,7 +70,7 @@ func (v *View) IsSetupCode(hash [32]byte) bool {
 func (v *View) Version() uint64 { return db.MetaUint64(v, table.MetaVersion) }
 
 // Origin returns the permanent name of an audit log.
-func (v *View) Origin(log string) (string, error) { return logOrigin(v, log) }
+func (v *View) Origin(log string) (string, error) { return eventlog.LogOrigin(v, log) }
 
 // Tenant returns a tenant. A deleted one is not found.
 func (v *View) Tenant(id string) (*command.Tenant, error) {
@@ -200,20 +221,3 @@ func (v *View) sessionsInTable(t table.Table) ([]*command.Session, error) {
 
 // HasBlob reports whether evidence, a list or a model pack refers to a blob.
 func (v *View) HasBlob(blob string) bool { return v.Get(table.Blobs, table.Key(blob)) != nil }
-
-// rowHashes reads the hashes of one log that are stored in the state.
-type rowHashes struct {
-	r   db.Reader
-	log string
-}
-
-func newRowHashes(r db.Reader, log string) rowHashes { return rowHashes{r, log} }
-
-// Hash returns the hash at a stored index (see tlog.StoredHashIndex).
-func (h rowHashes) Hash(index int64) (tlog.Hash, error) {
-	b := h.r.Get(table.Hashes, table.Key(h.log, table.Uint64Key(uint64(index))))
-	if len(b) != tlog.HashSize {
-		return tlog.Hash{}, fmt.Errorf("%w: hash %d of log %s is missing", ErrUnusable, index, h.log)
-	}
-	return tlog.Hash(b), nil
-}

@@ -15,6 +15,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/testtier"
 )
 
@@ -115,13 +116,13 @@ func TestGivenUpAndSentAgain(t *testing.T) {
 	leaf := string(w.leaf("ten_a", before))
 	assert.Contains(t, leaf, "webhook.fail")
 	assert.Contains(t, leaf, `"notifications":"2"`)
-	var rows []state.QueuedWebhookEvent
+	var rows []outbox.QueuedWebhookEvent
 	w.view(func(v *state.View) { rows, _ = v.AbandonedEvents("ten_a", "whk_1", 10) })
 	if len(rows) != 2 || rows[0].Failure != "timeout" || rows[0].GivenUpNs == 0 || len(w.waiting("whk_1")) != 0 {
 		t.Fatalf("given up: %v", rows)
 	}
 	a := w.do(w.resend("whk_1", rows[1].Id, "msg_unknown"))
-	assert.Equal(t, string(state.NoNotice), a.Refusal, "Refusal")
+	assert.Equal(t, string(outbox.NoNotice), a.Refusal, "Refusal")
 	w.ok(w.resend("whk_1", rows[1].Id))
 	w.ok(w.resend("whk_1"))
 	assert.Equal(t, []string{"3 session.failed ses_2 failed", "4 session.failed ses_1 failed"}, w.waiting("whk_1"), "waiting")
@@ -137,7 +138,7 @@ func TestOutboxIsBounded(t *testing.T) {
 	w := foundedAt(t, 4)
 	w.ok(w.addWebhook("whk_1"))
 	// Each session expires and is erased: two events.
-	const sessions, more = state.MaxWebhookEvents/2 + 15, 30
+	const sessions, more = outbox.MaxWebhookEvents/2 + 15, 30
 	var log []state.Entry
 	for i := range sessions {
 		log = append(log, w.entry(w.create(fmt.Sprint("ses_", i), "sub_one", "")))
@@ -150,7 +151,7 @@ func TestOutboxIsBounded(t *testing.T) {
 	_, err := w.s.Apply(log)
 	must(t, err)
 	b := w.backlog("whk_1")
-	assert.EqualValues(t, state.MaxWebhookEvents, b.Waiting, "Waiting")
+	assert.EqualValues(t, outbox.MaxWebhookEvents, b.Waiting, "Waiting")
 	assert.Zero(t, b.GivenUp, "GivenUp")
 	assert.EqualValues(t, more, b.Dropped, "Dropped")
 	if first := w.waiting("whk_1")[0]; !strings.HasPrefix(first, "30 ") { // 5, 6 and 7 were dropped first, as they had been abandoned
@@ -158,7 +159,7 @@ func TestOutboxIsBounded(t *testing.T) {
 	}
 	w.clean()
 	w.ok(w.command(command.Type_REMOVE_WEBHOOK, "ten_a", &command.RemoveWebhook{Webhook: "whk_1"}))
-	if n := len(w.waiting("whk_1")); n != state.MaxWebhookEvents-entry {
+	if n := len(w.waiting("whk_1")); n != outbox.MaxWebhookEvents-entry {
 		t.Errorf("%d are left by one entry", n)
 	}
 	w.view(func(v *state.View) {
@@ -168,7 +169,7 @@ func TestOutboxIsBounded(t *testing.T) {
 	})
 	w.clean()
 	w.ok(w.settleNotices("whk_1", "", 9000, 9001)) // received meanwhile
-	if n := w.pass(); n != state.MaxWebhookEvents/entry {
+	if n := w.pass(); n != outbox.MaxWebhookEvents/entry {
 		t.Errorf("%d more entries", n)
 	}
 	if n := len(w.waiting("whk_1")); n != 0 {
@@ -293,11 +294,11 @@ func TestRefusedWebhooks(t *testing.T) {
 	refused(w.addWebhook("whk_0"), state.Exists)
 	refused(w.command(command.Type_ADD_WEBHOOK, "ten_a", &command.AddWebhook{}), state.Malformed)
 	refused(change(&command.ChangeWebhook{Webhook: "whk_0"}), state.Malformed)
-	refused(change(&command.ChangeWebhook{Webhook: "whk_9", Drop: true}), state.NoWebhook)
-	refused(w.resend("whk_9"), state.NoWebhook)
+	refused(change(&command.ChangeWebhook{Webhook: "whk_9", Drop: true}), outbox.NoWebhook)
+	refused(w.resend("whk_9"), outbox.NoWebhook)
 	foreign := change(&command.ChangeWebhook{Webhook: "whk_0", Drop: true})
 	foreign.Tenant = "ten_b"
-	refused(foreign, state.NoWebhook)
+	refused(foreign, outbox.NoWebhook)
 	w.ok(change(&command.ChangeWebhook{Webhook: "whk_0", Drop: true})) // nothing happens
 	w.ok(change(&command.ChangeWebhook{Webhook: "whk_0", Secret: []byte("second")}))
 	refused(change(&command.ChangeWebhook{Webhook: "whk_0", Secret: []byte("third")}), state.TwoSecrets)
@@ -308,10 +309,10 @@ func TestRefusedWebhooks(t *testing.T) {
 		require.Len(t, row.Secrets, 1, "row.Secrets")
 		assert.Equal(t, "second", string(row.Secrets[0].Sealed), "row.Secrets[0].Sealed")
 	})
-	for i := 1; i < state.MaxWebhooks; i++ {
+	for i := 1; i < outbox.MaxWebhooks; i++ {
 		w.ok(w.addWebhook(fmt.Sprint("whk_", i)))
 	}
-	refused(w.addWebhook("whk_more"), state.TooManyWebhooks)
+	refused(w.addWebhook("whk_more"), outbox.TooManyWebhooks)
 	w.clean()
 }
 
@@ -424,7 +425,7 @@ func TestSettingsDecideWebhooks(t *testing.T) {
 	w.ok(undo())
 	told("undone", "a[]whk_1", "d[]whk_2")
 	many := &command.Webhooks{}
-	for i := range state.MaxWebhooks + 1 {
+	for i := range outbox.MaxWebhooks + 1 {
 		many.All = append(many.All, hook(fmt.Sprint("whk_m", i), fmt.Sprint(i)))
 	}
 	for _, bad := range []*command.Webhooks{many, {All: []*command.Webhook{{Id: "whk_5", Url: "e"}}}} {

@@ -5,6 +5,11 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/hsmlogin"
+	"gatehouse/store/state/outbox"
+	"gatehouse/store/state/roster"
+	"gatehouse/store/state/tiered"
 )
 
 // Refusal converts a refusal by the state to a problem. It returns nil for an empty refusal.
@@ -14,9 +19,9 @@ func Refusal(r state.Refusal) error {
 		return nil
 	case state.NoSession:
 		return problem.New(problem.NotFound, "the session does not exist")
-	case state.LoginsBlocked:
+	case hsmlogin.LoginsBlocked:
 		return problem.New(problem.ClusterState, "another login could lock the HSM token").WithAdvice("see 'gatehouse seal status'")
-	case state.BackupNeeded:
+	case tiered.BackupNeeded:
 		return problem.New(problem.ClusterState, "the last backup cannot be disabled: it has the only other copy of the pictures in the storage tier").
 			WithAdvice("run 'gatehouse tier disable', and wait until 'gatehouse tier status' shows that they are back")
 	case state.NoSubject:
@@ -77,11 +82,11 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.KeyReused, "this Idempotency-Key was already used for a different request").WithField("Idempotency-Key")
 	case state.Exists:
 		return problem.New(problem.Exists, "the object already exists")
-	case state.Cosigned:
+	case eventlog.Cosigned:
 		return problem.New(problem.Exists, "the checkpoint has reached the maximum number of cosignatures")
-	case state.NoMember:
+	case roster.NoMember:
 		return problem.New(problem.NotFound, "the cluster has no such member")
-	case state.NoInvitation:
+	case roster.NoInvitation:
 		return problem.New(problem.ClusterState,
 			"the invitation was already used, has expired, or belongs to another cluster: create a new one with 'gatehouse cluster invite'")
 	case state.NoConnector:
@@ -91,13 +96,13 @@ func Refusal(r state.Refusal) error {
 			WithAdvice("add another secret first, or remove the connector from the settings")
 	case state.TooManyConnectors:
 		return problem.New(problem.Exists, "at most %d connectors can have a secret: drop the secret of an unused one first", state.MaxConnectorNames)
-	case state.NoWebhook:
+	case outbox.NoWebhook:
 		return problem.New(problem.NotFound, "the webhook does not exist")
-	case state.TooManyWebhooks:
-		return problem.New(problem.Exists, "a tenant can have at most %d webhooks: remove one first", state.MaxWebhooks)
+	case outbox.TooManyWebhooks:
+		return problem.New(problem.Exists, "a tenant can have at most %d webhooks: remove one first", outbox.MaxWebhooks)
 	case state.TwoSecrets:
 		return problem.New(problem.Busy, "two secrets are already in use").WithAdvice("drop the earlier one first")
-	case state.NoNotice:
+	case outbox.NoNotice:
 		return problem.New(problem.NotFound, "the webhook has no undelivered event with this id")
 	case state.NoCase:
 		return problem.New(problem.NotFound, "the case does not exist")
@@ -259,18 +264,18 @@ func Refusal(r state.Refusal) error {
 	case state.FacesNeedPack:
 		return problem.New(problem.ClusterState, "the confirmed number of faces that would stop being searchable is not the current one").
 			WithAdvice("look at 'gatehouse models status', and confirm the number that it shows")
-	case state.TooManyMembers:
+	case roster.TooManyMembers:
 		return problem.New(problem.ClusterState, "a cluster can have at most %d members and open invitations, and %d inference nodes besides",
-			state.MaxMembers, state.MaxInferenceNodes)
-	case state.LastMember:
+			roster.MaxMembers, roster.MaxInferenceNodes)
+	case roster.LastMember:
 		return problem.New(problem.LastOne, "cannot remove the last member of the cluster that can vote")
 	case state.KeyEnded:
 		return problem.New(problem.Busy, "the keys for new subjects were rotated in the meantime").WithCause(RefusalError{r})
 	case state.OtherRenewal:
 		return problem.New(problem.Busy, "another key rotation is in progress").WithCause(RefusalError{r})
-	case state.RingChanged:
+	case roster.RingChanged:
 		return problem.New(problem.Busy, "somebody else changed the key-ring in the meantime")
-	case state.AuthorityChanged:
+	case roster.AuthorityChanged:
 		return problem.New(problem.Busy, "the rotation of the cluster's CA has advanced to another step in the meantime")
 	case state.VersionUnsupported:
 		return problem.New(problem.ClusterState,

@@ -16,6 +16,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 	announceBatch = 100
 	// announceBacklog is the number of waiting events at which announcements pause, so that they never displace a decision
 	// from a webhook's outbox.
-	announceBacklog = state.MaxWebhookEvents / 10
+	announceBacklog = outbox.MaxWebhookEvents / 10
 )
 
 // Announcer returns the job that tells webhooks of the reviews that are due and the documents that expire. It reads

@@ -13,6 +13,7 @@ import (
 	"gatehouse/engine/pack"
 	"gatehouse/engine/wallet"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
 // Description is a setting as the manual lists it.
@@ -111,7 +112,7 @@ func allowedValues(models *pack.Calibration) map[string]string {
 
 		"capture/other_consent_versions": "each of 1 to 64 letters, digits, dots, hyphens or underscores",
 
-		"webhooks": fmt.Sprintf("at most %d, each with `url`, `events` (some of %s) and `kinds` (some of %s)", state.MaxWebhooks,
+		"webhooks": fmt.Sprintf("at most %d, each with `url`, `events` (some of %s) and `kinds` (some of %s)", outbox.MaxWebhooks,
 			listValues(state.WebhookEventTypes()), listValues(state.WebhookKinds())),
 		"api/minimum_version": between(1, access.NewestVersion) + orZero,
 		"connectors":          connector.DescribeValues(),

@@ -15,15 +15,15 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/ruleset"
-
 	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
 // format is the format version of the settings document.
@@ -333,8 +333,8 @@ func (s *Settings) checkWebhooks(d *strictyaml.Document, address func(string) er
 	if s.Webhooks == nil {
 		return
 	}
-	if n := len(*s.Webhooks); n > state.MaxWebhooks {
-		d.AddMistake("webhooks", "too many webhooks: %d, at most %d are allowed", n, state.MaxWebhooks)
+	if n := len(*s.Webhooks); n > outbox.MaxWebhooks {
+		d.AddMistake("webhooks", "too many webhooks: %d, at most %d are allowed", n, outbox.MaxWebhooks)
 	}
 	known := map[string]bool{}
 	for i, w := range *s.Webhooks {

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 // scanBatch is how many rows a scan decodes at a time.
@@ -75,7 +76,7 @@ func (c *Case) DecidingVote() *command.Step {
 }
 
 // branchOf returns the branch of a session. Those of earlier releases have none.
-func branchOf(row *command.Session) string { return cmp.Or(row.Branch, state.BranchNone) }
+func branchOf(row *command.Session) string { return cmp.Or(row.Branch, tally.BranchNone) }
 
 // AwaitsSecond reports whether one of two people has voted on an open case.
 func (c *Case) AwaitsSecond() bool {

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 	"gatehouse/store/testtier"
 )
 
@@ -50,7 +51,7 @@ func TestPagesOfALongWorklist(t *testing.T) {
 	}
 	for _, order := range []string{"", review.ByDeadline, review.ByAge} {
 		_, all := list(review.Filter{Order: order, Limit: cases}, cases)
-		for _, branch := range []string{state.BranchNone, "south"} {
+		for _, branch := range []string{tally.BranchNone, "south"} {
 			want := slices.DeleteFunc(slices.Clone(all), func(id string) bool { return isSouth[id] != (branch == "south") })
 			second := review.Filter{Order: order, Branch: branch, Offset: limit, Limit: limit}
 			if _, page := list(second, len(want)); !slices.Equal(page, want[limit:2*limit]) {

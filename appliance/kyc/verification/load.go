@@ -132,7 +132,7 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session, all [
 	return in, nil
 }
 
-// maxFetchAttempts lets each of seven nodes (state.MaxMembers) try to read the evidence. It is well below
+// maxFetchAttempts lets each of seven nodes (roster.MaxMembers) try to read the evidence. It is well below
 // suspectAttempt.
 const maxFetchAttempts = 7
 

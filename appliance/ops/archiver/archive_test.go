@@ -30,6 +30,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -269,7 +270,7 @@ func (c *threeNodes) sealSegment() {
 	for range segment.Leaves / command.MaxEvents {
 		c.do(command.Type_RECORD, nil, full...)
 	}
-	for until := uint64(state.MaxLeavesPerSeal); until <= segment.Leaves; until += state.MaxLeavesPerSeal {
+	for until := uint64(eventlog.MaxLeavesPerSeal); until <= segment.Leaves; until += eventlog.MaxLeavesPerSeal {
 		c.do(command.Type_SEAL_SEGMENT, &command.SealSegment{Log: audit.System, Until: until})
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // lostReadTimeout is how long one read of the lost history may hang.
@@ -73,7 +74,7 @@ func (a *Archiver) Continue(ctx context.Context, c access.Caller, acceptLoss boo
 			return err
 		}
 		for _, head := range end.Beyond {
-			log := state.EpochLogName(head.Log, epoch)
+			log := eventlog.EpochLogName(head.Log, epoch)
 			head.Shared = new(sharedSize(a.State.Log(log), lost.Log(log), head.Size))
 		}
 	}
@@ -86,7 +87,7 @@ func (a *Archiver) Continue(ctx context.Context, c access.Caller, acceptLoss boo
 }
 
 // sharedSize returns how many of the first size events two logs have in common. An event that cannot be read differs.
-func sharedSize(own, lost *state.Log, size uint64) uint64 {
+func sharedSize(own, lost *eventlog.Log, size uint64) uint64 {
 	return uint64(sort.Search(int(size), func(i int) bool {
 		a, err1 := own.Leaf(int64(i))
 		b, err2 := lost.Leaf(int64(i))

@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 var (
@@ -160,7 +161,7 @@ func extendsAuditLogs(s, earlier *state.State) (bool, error) {
 func lostHeads(s, other *state.State, epoch uint64) (heads []*command.Signed, err error) {
 	logs, err := state.Read(other, (*state.View).Logs)
 	for _, name := range logs {
-		own, theirs := s.Log(state.EpochLogName(name, epoch)), other.Log(state.EpochLogName(name, epoch))
+		own, theirs := s.Log(eventlog.EpochLogName(name, epoch)), other.Log(eventlog.EpochLogName(name, epoch))
 		then, err1 := theirs.Head()
 		now, err2 := own.Head()
 		if err := errors.Join(err1, err2); err != nil {

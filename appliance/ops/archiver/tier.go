@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 // ErrNoBackup means that no backup is enabled.
@@ -115,7 +116,7 @@ func (a *Archiver) checkTierKeepsBackup(onlySecond bool) error {
 		if n == 0 {
 			return err
 		}
-		return proposal.Refusal(state.BackupNeeded)
+		return proposal.Refusal(tiered.BackupNeeded)
 	})
 }
 

@@ -25,6 +25,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // Range selects the part of a log to export for an auditor.
@@ -144,7 +145,7 @@ func (s *Service) buildExport(ctx context.Context, c access.Caller, name string,
 
 // recordChallenge writes the auditor's nonce to the log if it is not there yet, and anchors the log's head.
 // It returns the head and the sequence number of the nonce's event, or -1 if there is no nonce.
-func (s *Service) recordChallenge(ctx context.Context, c access.Caller, name string, r Range) (state.LogHead, int64, error) {
+func (s *Service) recordChallenge(ctx context.Context, c access.Caller, name string, r Range) (eventlog.LogHead, int64, error) {
 	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
@@ -186,7 +187,7 @@ func (s *Service) recordChallenge(ctx context.Context, c access.Caller, name str
 }
 
 // findNonce returns the sequence number of the newest event with this nonce, or -1.
-func (s *Service) findNonce(ctx context.Context, name string, h state.LogHead, nonce string) (int64, error) {
+func (s *Service) findNonce(ctx context.Context, name string, h eventlog.LogHead, nonce string) (int64, error) {
 	all, err := s.finder.findAll(ctx, name, h, index.NewTerm(index.Action, string(audit.AuditChallenge)))
 	if err != nil {
 		return 0, err
@@ -213,7 +214,7 @@ func (s *Service) readLeaf(name string, seq int64) (*audit.Leaf, error) {
 
 // resolveRange returns the log's size at the start and at the end of r. An open-ended range ends at the
 // latest anchor.
-func (s *Service) resolveRange(ctx context.Context, name string, h state.LogHead, r Range) (from, to int64, err error) {
+func (s *Service) resolveRange(ctx context.Context, name string, h eventlog.LogHead, r Range) (from, to int64, err error) {
 	switch {
 	case r.To != nil:
 		to = *r.To
@@ -263,7 +264,7 @@ func adviseBeyondEnd(name, origin string) string {
 }
 
 // sizeAt returns the number of events before a time. It uses ts_mono, which decreases only at a reset of the time.
-func (s *Service) sizeAt(ctx context.Context, name string, h state.LogHead, at time.Time) (int64, error) {
+func (s *Service) sizeAt(ctx context.Context, name string, h eventlog.LogHead, at time.Time) (int64, error) {
 	from, failed := s.State.Log(name).FirstAfterReset(audit.Time(at.UnixNano()))
 	size := sort.Search(int(h.Size-from), func(i int) bool {
 		if failed = errors.Join(failed, ctx.Err()); failed != nil {

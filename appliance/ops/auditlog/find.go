@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/audit/index"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 const (
@@ -170,7 +171,7 @@ func (f *eventFinder) tailIndexFor(origin string) *tailIndex {
 }
 
 // indexRecentSegments indexes and returns the segments of a log from segment first up to its head.
-func (f *eventFinder) indexRecentSegments(ctx context.Context, log string, h state.LogHead, first int64) ([]*indexedSegment, error) {
+func (f *eventFinder) indexRecentSegments(ctx context.Context, log string, h eventlog.LogHead, first int64) ([]*indexedSegment, error) {
 	t := f.tailIndexFor(h.Origin)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -202,7 +203,7 @@ func (f *eventFinder) indexRecentSegments(ctx context.Context, log string, h sta
 var errStop = errors.New("stop")
 
 // walkSegments calls do for each segment of a log up to head h, newest first.
-func (f *eventFinder) walkSegments(ctx context.Context, log string, h state.LogHead, do func(*indexedSegment) error) error {
+func (f *eventFinder) walkSegments(ctx context.Context, log string, h eventlog.LogHead, do func(*indexedSegment) error) error {
 	full := h.SegmentCount()
 	recent, err := f.indexRecentSegments(ctx, log, h, full)
 	if err != nil {
@@ -229,7 +230,7 @@ func (f *eventFinder) walkSegments(ctx context.Context, log string, h state.LogH
 }
 
 // findAll returns all events up to head h that match the terms, in ascending order.
-func (f *eventFinder) findAll(ctx context.Context, log string, h state.LogHead, terms ...index.Term) ([]int64, error) {
+func (f *eventFinder) findAll(ctx context.Context, log string, h eventlog.LogHead, terms ...index.Term) ([]int64, error) {
 	var parts [][]int64
 	err := f.walkSegments(ctx, log, h, func(p *indexedSegment) error {
 		found, err := p.find(ctx, terms, p.from, p.to)

@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // An imported tenant's earlier logs are closed logs whose origin names another cluster. This cluster anchored their ends
@@ -30,10 +31,10 @@ func (s *Service) importedLogs(log string) ([]*command.ImportedLog, error) {
 func (s *Service) earlierLogs(log string, epoch uint64) (names []string, err error) {
 	imported, err := s.importedLogs(log)
 	for _, one := range imported {
-		names = append(names, state.ImportedLogName(one.Origin))
+		names = append(names, eventlog.ImportedLogName(one.Origin))
 	}
 	for before := uint64(1); before < epoch; before++ {
-		names = append(names, state.EpochLogName(log, before))
+		names = append(names, eventlog.EpochLogName(log, before))
 	}
 	return names, err
 }
@@ -57,7 +58,7 @@ func (s *Service) SelectEpoch(log, cluster string, epoch *int64) (string, error)
 	name, known := "", []string{}
 	for _, one := range all {
 		if c, _, e, _ := audit.ParseOrigin(one.Origin); c == cluster && (epoch == nil || *epoch == e) {
-			name = state.ImportedLogName(one.Origin)
+			name = eventlog.ImportedLogName(one.Origin)
 		}
 		known = append(known, one.Origin)
 	}
@@ -96,7 +97,7 @@ func (s *Service) pinImportedLogs(ctx context.Context, tenant string, p *policyL
 		return err
 	}
 	for _, one := range all[max(0, len(all)-maxPinnedImports):] {
-		name := state.ImportedLogName(one.Origin)
+		name := eventlog.ImportedLogName(one.Origin)
 		h, err := s.State.Log(name).Head()
 		if err != nil {
 			return err
@@ -106,7 +107,7 @@ func (s *Service) pinImportedLogs(ctx context.Context, tenant string, p *policyL
 			return damagedError(err, h.Origin)
 		}
 		maps.DeleteFunc(ended, func(key string, size int64) bool { // the events are foreign input
-			return !state.IsKeyOfLog(key, h.Origin) || size < 0 || size > h.Size
+			return !eventlog.IsKeyOfLog(key, h.Origin) || size < 0 || size > h.Size
 		})
 		for _, key := range one.Keys {
 			if _, retired := ended[key]; !retired {

@@ -16,6 +16,7 @@ import (
 	"gatehouse/store/audit/sample"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // SampleSource has what is stored of sessions.
@@ -25,7 +26,7 @@ type SampleSource interface {
 }
 
 // drawSample draws an auditor's sample from a log up to the size to. It returns the size from which the bundle must begin.
-func (s *Service) drawSample(ctx context.Context, c access.Caller, name string, h state.LogHead, r Range, to int64) (*bundle.Sample, int64, error) {
+func (s *Service) drawSample(ctx context.Context, c access.Caller, name string, h eventlog.LogHead, r Range, to int64) (*bundle.Sample, int64, error) {
 	log, want := s.State.Log(name), r.Sample
 	if want.Log != h.Origin || want.Events > to {
 		return nil, 0, problem.New(problem.BadValue, "the request names %d events of %s, but this is %s with %d", want.Events, want.Log, h.Origin, to).

@@ -9,7 +9,7 @@ import (
 	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // sealEvery is how often the logs are checked for full segments. At a hundred events a second, a segment is
@@ -78,7 +78,7 @@ func (s *Service) Seal(ctx context.Context) error {
 
 // sealSegment durably writes the segment's file and index on this node. The leader then drops the leaves from the
 // state.
-func (s *Service) sealSegment(ctx context.Context, name string, h state.LogHead, n int64) error {
+func (s *Service) sealSegment(ctx context.Context, name string, h eventlog.LogHead, n int64) error {
 	if err := s.State.Log(name).WriteSegment(ctx, n); err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (s *Service) sealSegment(ctx context.Context, name string, h state.LogHead,
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		until = min(until+state.MaxLeavesPerSeal, (n+1)<<segment.Height)
+		until = min(until+eventlog.MaxLeavesPerSeal, (n+1)<<segment.Height)
 		if _, err := s.Propose(ctx, access.Caller{}, command.Type_SEAL_SEGMENT, &command.SealSegment{Log: name, Until: uint64(until)}, nil); err != nil {
 			return err
 		}

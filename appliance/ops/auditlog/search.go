@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/audit/index"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // Query selects events. An event must match every field that is set.
@@ -83,7 +84,7 @@ func (s *Service) Search(ctx context.Context, c access.Caller, name string, q Qu
 }
 
 // fillPage runs the query and adds the matching events to out.
-func (s *Service) fillPage(ctx context.Context, log *state.Log, name string, h state.LogHead, q *Query, out *SearchResult) error {
+func (s *Service) fillPage(ctx context.Context, log *eventlog.Log, name string, h eventlog.LogHead, q *Query, out *SearchResult) error {
 	terms := q.terms()
 	below := h.Size
 	if q.Below > 0 {
@@ -144,7 +145,7 @@ func (s *Service) fillPage(ctx context.Context, log *state.Log, name string, h s
 
 // readVerifiedEvent reads an event and verifies its inclusion in the tree. It returns false if the event is a
 // false positive of the index.
-func (s *Service) readVerifiedEvent(log *state.Log, size int64, root tlog.Hash, seq int64, q *Query) ([]byte, bool, error) {
+func (s *Service) readVerifiedEvent(log *eventlog.Log, size int64, root tlog.Hash, seq int64, q *Query) ([]byte, bool, error) {
 	b, err := log.Leaf(seq)
 	if err != nil {
 		return nil, false, err
@@ -199,7 +200,7 @@ func (q *Query) terms() []index.Term {
 
 // bounds narrows a segment to the query's time range and to sequence numbers less than below. If past is
 // true, all older segments are before the time range.
-func (q *Query) bounds(log *state.Log, p *indexedSegment, below int64) (from, to int64, past bool, err error) {
+func (q *Query) bounds(log *eventlog.Log, p *indexedSegment, below int64) (from, to int64, past bool, err error) {
 	sizeAt := func(t time.Time) (int64, error) {
 		at := audit.Time(t.UnixNano())
 		reset, err := log.FirstAfterReset(at)
@@ -223,7 +224,7 @@ func (q *Query) bounds(log *state.Log, p *indexedSegment, below int64) (from, to
 }
 
 // sizeAt returns the size of the log just before a time, clamped to the segment. reset is the log's FirstAfterReset.
-func (p *indexedSegment) sizeAt(log *state.Log, at audit.Time, reset int64) (int64, error) {
+func (p *indexedSegment) sizeAt(log *eventlog.Log, at audit.Time, reset int64) (int64, error) {
 	if from, to := p.index.Bounds(at, math.MaxInt64); from == to || reset >= p.to { // all events are earlier
 		return p.to, nil
 	}

@@ -26,6 +26,7 @@ import (
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // Config holds the dependencies of a Service.
@@ -144,7 +145,7 @@ func (s *Service) LogNameInEpoch(log string, epoch int64) (string, error) {
 	case epoch < 1, epoch > int64(present):
 		return "", problem.New(problem.BadValue, "the epoch is out of range (1 to %d)", present).WithField("epoch")
 	}
-	return state.EpochLogName(log, uint64(epoch)), nil
+	return eventlog.EpochLogName(log, uint64(epoch)), nil
 }
 
 // isClosed reports whether a log name, as returned by LogNameInEpoch, belongs to a closed epoch.

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // maxPinnedKeys is how many of a log's most recently retired keys a policy lists. A policy has at most 256
@@ -86,18 +87,18 @@ func (s *Service) pinClosedEpochs(ctx context.Context, tenant string, p *policyL
 	}
 	for e := max(epoch, maxPinnedEpochs+1) - maxPinnedEpochs; e < epoch; e++ {
 		for _, name := range []string{tenant, audit.System} {
-			h, err := s.State.Log(state.EpochLogName(name, e)).Head()
+			h, err := s.State.Log(eventlog.EpochLogName(name, e)).Head()
 			if err != nil {
 				return err
 			}
 			if h.Size == 0 {
 				continue
 			}
-			ended, err := s.retiredKeys(ctx, state.EpochLogName(name, e), h)
+			ended, err := s.retiredKeys(ctx, eventlog.EpochLogName(name, e), h)
 			if err != nil {
 				return damagedError(err, h.Origin)
 			}
-			follows, err := s.readLeaf(state.EpochLogName(name, e+1), 0)
+			follows, err := s.readLeaf(eventlog.EpochLogName(name, e+1), 0)
 			if err != nil {
 				return damagedError(err, h.Origin)
 			}
@@ -119,7 +120,7 @@ func (s *Service) pinClosedEpochs(ctx context.Context, tenant string, p *policyL
 }
 
 // retiredKeys maps each retired key of a log to the log size recorded at its retirement.
-func (s *Service) retiredKeys(ctx context.Context, name string, h state.LogHead) (map[string]int64, error) {
+func (s *Service) retiredKeys(ctx context.Context, name string, h eventlog.LogHead) (map[string]int64, error) {
 	log := s.State.Log(name)
 	root, err := audit.Root(h.Size, log)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // Cosignature describes a witness's signature that is stored with the log.
@@ -81,7 +81,7 @@ func (s *Service) matchCheckpoint(c access.Caller, cp *audit.Checkpoint) (string
 		return "", err
 	}
 	if next, _ := audit.NextEpoch(cp.Origin); next == h.Origin {
-		ended, err := s.State.Log(state.EpochLogName(name, uint64(epoch))).Head()
+		ended, err := s.State.Log(eventlog.EpochLogName(name, uint64(epoch))).Head()
 		if err != nil {
 			return "", err
 		}

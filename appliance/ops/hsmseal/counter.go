@@ -15,6 +15,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/state"
+	"gatehouse/store/state/hsmlogin"
 )
 
 // loginPoll is how often a node checks whether the logins of other nodes have ended.
@@ -37,8 +38,8 @@ func (c Counter) Reserve(ctx context.Context, l hsm.Login) error {
 		if err != nil {
 			return err
 		}
-		if state.AdmitLogin(t, p) {
-			if reserved, err := c.tryReserve(ctx, l, p, state.IsPINUnproven(t)); reserved || err != nil {
+		if hsmlogin.AdmitLogin(t, p) {
+			if reserved, err := c.tryReserve(ctx, l, p, hsmlogin.IsPINUnproven(t)); reserved || err != nil {
 				return err
 			}
 		} else if err := blocked(t, l.PINWritten); err != nil {
@@ -61,7 +62,7 @@ func (c Counter) tryReserve(ctx context.Context, l hsm.Login, p *command.Reserve
 	}
 	a, err := c.Propose(ctx, access.Caller{}, command.Type_RESERVE_LOGIN, p, nil, c.event(l.Token, "begun", audit.OK))
 	switch {
-	case state.Refusal(a.GetRefusal()) == state.LoginsBlocked:
+	case state.Refusal(a.GetRefusal()) == hsmlogin.LoginsBlocked:
 		return false, nil
 	case err != nil:
 		return false, uncounted(err)
@@ -121,7 +122,7 @@ func (c Counter) logins(token string) (t *command.TokenLogins, err error) {
 // blocked returns why a node with this PIN file cannot log in until an administrator acts, or nil.
 func blocked(t *command.TokenLogins, pinWritten time.Time) error {
 	switch {
-	case t.Rejected >= state.MaxFailedLogins:
+	case t.Rejected >= hsmlogin.MaxFailedLogins:
 		return fmt.Errorf("%w: token %q has rejected %d PINs: write the right PIN to every node's PIN file, then run 'gatehouse seal reset-pin'",
 			hsm.ErrPINBlocked, t.Token, t.Rejected)
 	case pinWritten.UnixNano() <= t.PinAfterNs:

@@ -19,6 +19,7 @@ import (
 	"gatehouse/store/keys"
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/state"
+	"gatehouse/store/state/hsmlogin"
 )
 
 // The intervals are multiples of the client's first backoff, one second by default.
@@ -181,7 +182,7 @@ func (m *Manager) Status() Status {
 	s := Status{Token: m.Settings.Token}
 	s.Problem, _ = m.problem.Load().(string)
 	if t, err := m.logins(s.Token); err == nil {
-		s.FailedLogins = state.FailedLogins(t)
+		s.FailedLogins = hsmlogin.FailedLogins(t)
 	}
 	return s
 }

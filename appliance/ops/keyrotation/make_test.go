@@ -32,6 +32,7 @@ import (
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/testwait"
 )
 
@@ -200,7 +201,7 @@ func (n *node) open(t testing.TB, how cluster.StartMode) {
 	n.raft, err = cluster.Open(t.Context(), cluster.Config{Dir: filepath.Join(n.dir, "raft"), Cluster: n.group.cluster,
 		ID: n.id, State: n.state, Log: log, Port: n.port, Slack: 4,
 		Applied: func(all []*command.Answer) {
-			if c := follows.Load(); c != nil && slices.ContainsFunc(all, func(a *command.Answer) bool { return a != nil && a.Id == state.RingID }) {
+			if c := follows.Load(); c != nil && slices.ContainsFunc(all, func(a *command.Answer) bool { return a != nil && a.Id == roster.RingID }) {
 				c.Wake()
 			}
 		}}, how)

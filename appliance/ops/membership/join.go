@@ -26,6 +26,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 )
 
 const (
@@ -179,7 +180,7 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 	}
 	invitation, err := s.checkInvitation(a)
 	if err != nil { // checked before locking, so that uninvited callers block no one
-		if errors.Is(err, proposal.Refusal(state.NoInvitation)) {
+		if errors.Is(err, proposal.Refusal(roster.NoInvitation)) {
 			s.recordDenial(ctx)
 		}
 		return nil, err
@@ -311,11 +312,11 @@ func (s *Service) checkInvitation(a *JoinRequest) (*command.Invitation, error) {
 	sum := sha256.Sum256(a.Secret)
 	switch {
 	case errors.Is(err, state.ErrNotFound):
-		return nil, proposal.Refusal(state.NoInvitation)
+		return nil, proposal.Refusal(roster.NoInvitation)
 	case err != nil:
 		return nil, err
 	case subtle.ConstantTimeCompare(i.Secret, sum[:]) != 1, i.ExpiresNs <= s.Now().UnixNano():
-		return nil, proposal.Refusal(state.NoInvitation)
+		return nil, proposal.Refusal(roster.NoInvitation)
 	}
 	return i, nil
 }

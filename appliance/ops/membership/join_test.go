@@ -18,7 +18,7 @@ import (
 	"gatehouse/cluster/pki"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
-	"gatehouse/store/state"
+	"gatehouse/store/state/roster"
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
 )
@@ -130,12 +130,12 @@ func TestSevenMembers(t *testing.T) {
 	h := founded(t)
 	a := h.nodes[0]
 	var tokens []*membership.Token
-	for range state.MaxMembers { // one more than the limit
+	for range roster.MaxMembers { // one more than the limit
 		tokens = append(tokens, a.invited(t, ""))
 	}
 	for i, token := range tokens {
 		_, err := membership.Join(t.Context(), token, h.applicant(t, "").JoinRequest)
-		if i < state.MaxMembers-1 {
+		if i < roster.MaxMembers-1 {
 			must(t, err)
 			continue
 		}

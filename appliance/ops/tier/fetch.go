@@ -14,6 +14,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 // hungPause is how long the backup is asked first after a target has hung, so that it delays one read and not all.
@@ -34,7 +35,7 @@ func (s *Service) Fetch(ctx context.Context, name string) ([]byte, error) {
 	if mark == nil || err != nil {
 		return nil, err
 	}
-	row := state.TierTarget(t, mark.Target)
+	row := tiered.TierTarget(t, mark.Target)
 	if row == nil {
 		return nil, fmt.Errorf("%w: picture %s is in an unknown target of the storage tier", state.ErrUnusable, name)
 	}

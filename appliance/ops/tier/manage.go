@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 const (
@@ -162,7 +163,7 @@ func (s *Service) prepare(ctx context.Context, t *command.Tier, l backup.Locatio
 		return "", nil, errors.New("this cluster is a copy, and must not take over the storage tier of the cluster that it was copied from")
 	case isNew && s.holdsPicturesAt(t, l.Address):
 		return "", nil, errors.New("it is empty although it should hold pictures, so mount it")
-	case known < 0 && len(t.Targets) == state.MaxTierTargets:
+	case known < 0 && len(t.Targets) == tiered.MaxTierTargets:
 		return "", nil, fmt.Errorf("%d earlier targets are still being emptied", len(t.Targets))
 	}
 	if err := in.CheckDeletable(ctx); err != nil { // first, or each node would leave a probe that cannot be deleted

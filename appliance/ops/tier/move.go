@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 // passSteps is the number of steps between two searches for pictures that have become old: an hour.
@@ -24,7 +25,7 @@ func (r *round) moveJob(to *target) job {
 	return job{
 		rest: passSteps * r.Every,
 		page: func(after string) ([]string, string, error) {
-			names, next, err := r.State.OldLocalBlobs(after, state.MaxTierBatch, endedBy)
+			names, next, err := r.State.OldLocalBlobs(after, tiered.MaxTierBatch, endedBy)
 			if err != nil {
 				return nil, "", err
 			}
@@ -109,7 +110,7 @@ func (r *round) deleteJob(from *target) job {
 	return job{
 		page: func(after string) (names []string, next string, err error) {
 			names, err = state.Read(r.State, func(v *state.View) ([]string, error) {
-				return v.TierDeletions(from.Number, after, state.MaxTierBatch), nil
+				return v.TierDeletions(from.Number, after, tiered.MaxTierBatch), nil
 			})
 			return names, nextCursor(names), err
 		},
@@ -130,7 +131,7 @@ func (r *round) deleteJob(from *target) job {
 // markedPage returns a job's page for the pictures in some targets.
 func (r *round) markedPage(wanted func(target uint32) bool) func(string) ([]string, string, error) {
 	return func(after string) ([]string, string, error) {
-		names, err := r.State.TieredBlobNames(after, state.MaxTierBatch)
+		names, err := r.State.TieredBlobNames(after, tiered.MaxTierBatch)
 		if err != nil {
 			return nil, "", err
 		}

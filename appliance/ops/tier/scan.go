@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 const (
@@ -60,7 +60,7 @@ func (s *Service) advance(ctx context.Context, c *scan, j job) (more, ended bool
 		c.done = 0
 	}
 	var names []string
-	for pages := 0; pages < maxPages && len(names) < state.MaxTierBatch/2 && !ended; pages++ {
+	for pages := 0; pages < maxPages && len(names) < tiered.MaxTierBatch/2 && !ended; pages++ {
 		err := s.inTurn(ctx, func() error {
 			some, next, err := j.page(c.after)
 			if err == nil {
@@ -120,7 +120,7 @@ func runBatch(ctx context.Context, j job, names []string) (left []string, proble
 	}
 	problem = workers.Wait()
 	if j.commit != nil {
-		for some := range slices.Chunk(done, state.MaxTierBatch) {
+		for some := range slices.Chunk(done, tiered.MaxTierBatch) {
 			if err := j.commit(ctx, some); err != nil {
 				failed, problem = append(failed, some...), cmp.Or(problem, err)
 			}
@@ -129,9 +129,9 @@ func runBatch(ctx context.Context, j job, names []string) (left []string, proble
 	return append(left, failed...), problem
 }
 
-// nextCursor returns the cursor after a page of at most state.MaxTierBatch names.
+// nextCursor returns the cursor after a page of at most tiered.MaxTierBatch names.
 func nextCursor(page []string) string {
-	if len(page) < state.MaxTierBatch {
+	if len(page) < tiered.MaxTierBatch {
 		return ""
 	}
 	return page[len(page)-1]

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 // intakeDays is the period over which the daily intake is averaged. It has each weekday once.
@@ -122,9 +123,9 @@ func (s *Service) DailyIntake() (bytes float64, err error) {
 			if began := time.Unix(0, max(t.CreatedNs, v.StatisticsSince(), from.UnixNano())); began.Before(since) {
 				since = began
 			}
-			v.Statistics(t.Id, state.AllBranches, from, now.Add(time.Hour), func(row state.StatisticsRow) {
+			v.Statistics(t.Id, tally.AllBranches, from, now.Add(time.Hour), func(row tally.Row) {
 				for c, _, n, rest := row.Next(); c != 0; c, _, n, rest = rest.Next() {
-					if c == state.CountAddedBytes {
+					if c == tally.CountAddedBytes {
 						bytes += float64(n)
 					}
 				}

@@ -17,6 +17,7 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 )
 
 // rewordSteps is the number of steps after which a lasting problem is reported again if its text has changed.
@@ -72,7 +73,7 @@ func (s *Service) startWork(ctx context.Context, t *command.Tier, report *comman
 		w.scrub.resume(report, scrubSteps*s.Every)
 	}
 	s.work = w
-	if row := state.TierTarget(t, t.Current); row != nil && !row.Detached {
+	if row := tiered.TierTarget(t, t.Current); row != nil && !row.Detached {
 		_ = s.target(row).do(ctx, 0, func(_ context.Context, in *backup.Tier) error { return in.Clean() }) // the claim reports a failing target
 	}
 }
@@ -134,7 +135,7 @@ func (r *round) run(ctx context.Context) error {
 	}
 	if r.report.Problem = ""; r.problem != nil {
 		text := strings.ReplaceAll(r.problem.Error(), "\n", "; ")
-		r.report.Problem = strings.ToValidUTF8(text[:min(len(text), state.MaxTierProblem)], "")
+		r.report.Problem = strings.ToValidUTF8(text[:min(len(text), tiered.MaxTierProblem)], "")
 	}
 	return cmp.Or(ctx.Err(), err)
 }

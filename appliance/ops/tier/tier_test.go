@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/backup/s3test"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tiered"
 	"gatehouse/store/testtier"
 )
 
@@ -355,7 +356,7 @@ func TestScrubOutlivesItsLeader(t *testing.T) {
 func TestLongScrubIsAJob(t *testing.T) {
 	testtier.Full(t)
 	w, _, _ := tieredWorld(t)
-	for range state.MaxTierBatch / 2 {
+	for range tiered.MaxTierBatch / 2 {
 		w.verify(state.Approved)
 	}
 	w.pass(31 * day)
@@ -366,7 +367,7 @@ func TestLongScrubIsAJob(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, jobs, 1, "jobs after the scrub's first batch")
 	require.Equal(t, "tier_scrub", jobs[0].Kind, "Kind")
-	require.EqualValues(t, state.MaxTierBatch+2, jobs[0].Total, "Total")
+	require.EqualValues(t, tiered.MaxTierBatch+2, jobs[0].Total, "Total")
 	report, err := state.Read(w.Store.State, (*state.View).TierReport)
 	require.NoError(t, err)
 	require.NotEmpty(t, report.ScrubAfter, "the place for a new leader")

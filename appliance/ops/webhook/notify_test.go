@@ -19,6 +19,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 	"gatehouse/store/testwait"
 )
 
@@ -257,7 +258,7 @@ func TestAlarmBeforeEventsAreDropped(t *testing.T) {
 		must(t, err)
 		return s.Filling
 	}
-	for i := 0; w.backlog(h).Waiting < state.MaxWebhookEvents/2; i++ {
+	for i := 0; w.backlog(h).Waiting < outbox.MaxWebhookEvents/2; i++ {
 		require.Empty(t, filling(), "the alarm after %d sessions", i)
 		w.session(fmt.Sprint("ses_", i))
 		if i%100 == 0 {

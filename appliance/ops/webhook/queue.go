@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
 const (
@@ -119,7 +120,7 @@ func later(a, b time.Time) time.Time {
 // loadOutbox queues the events that are new in the outbox.
 func (l *endpointQueue) loadOutbox() error {
 	for {
-		rows, err := state.Read(l.State, func(v *state.View) ([]state.QueuedWebhookEvent, error) {
+		rows, err := state.Read(l.State, func(v *state.View) ([]outbox.QueuedWebhookEvent, error) {
 			return v.Outbox(l.tenant, l.webhook, l.next, outboxPageSize)
 		})
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
 // Status summarises the webhooks of one tenant or of all tenants.
@@ -20,7 +21,7 @@ type Status struct {
 }
 
 // fillingAt leaves as much time to repair a receiver as its queue has taken to get there.
-const fillingAt = state.MaxWebhookEvents / 2
+const fillingAt = outbox.MaxWebhookEvents / 2
 
 // Status returns the status of a tenant's webhooks, or of all tenants' if tenant is empty. It is the same on
 // every node.
@@ -43,7 +44,7 @@ func (n *Notifier) Status(tenant string) (s Status, err error) {
 			s.Dropped += b.Dropped
 			if kept := b.Waiting + b.GivenUp; kept >= fillingAt && kept > most {
 				most = kept
-				s.Filling = fmt.Sprintf("%s of %s keeps %d of at most %d events", w.Id, w.Tenant, kept, state.MaxWebhookEvents)
+				s.Filling = fmt.Sprintf("%s of %s keeps %d of at most %d events", w.Id, w.Tenant, kept, outbox.MaxWebhookEvents)
 			}
 			if len(oldest) > 0 {
 				s.Oldest = max(s.Oldest, now.Sub(time.Unix(0, oldest[0].SinceNs)))

@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/outbox"
 )
 
 // Subscription says what a webhook is told.
@@ -173,7 +174,7 @@ func (n *Notifier) loadWebhook(tenant, webhook string) (row *command.Webhook, ow
 		})
 	}
 	if errors.Is(err, id.ErrMalformed) || errors.Is(err, state.ErrNotFound) {
-		err = proposal.Refusal(state.NoWebhook)
+		err = proposal.Refusal(outbox.NoWebhook)
 	}
 	return row, owner, shown, err
 }

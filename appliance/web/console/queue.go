@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 	"gatehouse/ui"
 )
 
@@ -197,7 +198,7 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 			Compliance: c.Desk == state.QueueCompliance, Reasons: v.reasonBadges(c.Reasons), Source: v.actorName(c.CreatedBy),
 			Due: time.Unix(0, c.DueNs).Sub(v.Now()), Late: c.Late, Owner: v.actorName(c.Owner()), Claimed: c.Claimed()}
 		row.Left = toPercent(float64(row.Due) / float64(max(1, c.DueNs-c.OpenedNs)))
-		if c.Branch != state.BranchNone { // otherwise the sender's name says more
+		if c.Branch != tally.BranchNone { // otherwise the sender's name says more
 			row.Source = statistics.BranchLabel(c.Branch)
 		}
 		if vote := c.DecidingVote(); vote != nil {

@@ -19,6 +19,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 	"gatehouse/ui"
 )
 
@@ -44,7 +45,7 @@ func (v *requestContext) sessionPage() (*ui.Session, error) {
 	}
 	p.AlertsOf, p.Detached = s.AlertsOf, s.DetachedNs != 0
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
-	if s.Branch != state.BranchStaff {
+	if s.Branch != tally.BranchStaff {
 		p.Branch = s.Branch
 	}
 	p.Erased, p.HasLink = s.State == state.Erased, s.Ticket != nil

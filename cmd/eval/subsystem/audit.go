@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/disk"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 const (
@@ -311,7 +312,7 @@ func newLog(ctx context.Context, dir string, size int64) (_ *tenantLog, err erro
 	return l, nil
 }
 
-func (l *tenantLog) view() *state.Log { return l.State.Log(l.Admin.Tenant) }
+func (l *tenantLog) view() *eventlog.Log { return l.State.Log(l.Admin.Tenant) }
 
 // fill adds verifications. Afterwards the log has the real clock, and each command waits for the disk, as on a node.
 func (l *tenantLog) fill(ctx context.Context, size int64) error {

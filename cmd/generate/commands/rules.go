@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -24,7 +26,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
-)
+%s)
 
 // dispatch calls the rule of the command's type. command.Decode has given the payload that type's message.
 func (a *applier) dispatch(payload proto.Message) error {
@@ -38,7 +40,7 @@ const tableHead = "| number | type | version | rule in | note |\n|---|---|---|--
 
 // writeRules writes the dispatch of the state machine in dir, and the table of commands in its FORMAT.md.
 func writeRules(dir string, types protoreflect.EnumDescriptor) error {
-	fileOf, err := findMethods(dir)
+	rules, err := findRules(dir)
 	if err != nil {
 		return err
 	}
@@ -48,53 +50,69 @@ func writeRules(dir string, types protoreflect.EnumDescriptor) error {
 	}
 	slices.SortFunc(all, func(a, b protoreflect.EnumValueDescriptor) int { return cmp.Compare(a.Number(), b.Number()) })
 	var cases, rows strings.Builder
+	var imports []string
 	for _, t := range all {
 		option := map[protoreflect.Name]string{}
 		for field, value := range t.Options().ProtoReflect().Range {
 			option[field.Name()] = value.String()
 		}
-		file := fileOf[option["rule"]]
-		if file == "" {
-			return fmt.Errorf("%s has the rule %q: write that method of applier in %s", t.Name(), option["rule"], dir)
+		r, found := rules[strings.ToLower(option["rule"])]
+		if !found {
+			return fmt.Errorf("%s has the rule %q: write that method of applier in %s, or that function in one of its rooms", t.Name(), option["rule"], dir)
+		}
+		call := "a." + r.name + "("
+		if room := path.Dir(r.file); room != "." {
+			call = room + "." + r.name + "(&a.Context, "
+			imports = append(imports, fmt.Sprintf("\t%q\n", path.Join("gatehouse", dir, room)))
 		}
 		note := strings.TrimSpace(t.ParentFile().SourceLocations().ByDescriptor(t).TrailingComments)
-		fmt.Fprintf(&cases, "\tcase command.Type_%s:\n\t\treturn a.%s(payload.(*command.%s))\n", t.Name(), option["rule"], option["payload"])
-		fmt.Fprintf(&rows, "| %d | `%s` | %s | `%s` | %s |\n", t.Number(), t.Name(), option["since"], file, note)
+		fmt.Fprintf(&cases, "\tcase command.Type_%s:\n\t\treturn %spayload.(*command.%s))\n", t.Name(), call, option["payload"])
+		fmt.Fprintf(&rows, "| %d | `%s` | %s | `%s` | %s |\n", t.Number(), t.Name(), option["since"], r.file, note)
 	}
-	return errors.Join(os.WriteFile(filepath.Join(dir, "dispatch.gen.go"), fmt.Appendf(nil, dispatchSource, &cases), 0o644),
+	slices.Sort(imports)
+	source := fmt.Appendf(nil, dispatchSource, strings.Join(slices.Compact(imports), ""), &cases)
+	return errors.Join(os.WriteFile(filepath.Join(dir, "dispatch.gen.go"), source, 0o644),
 		replaceTable(filepath.Join(dir, "FORMAT.md"), rows.String()))
 }
 
-// findMethods returns the file of each method of applier.
-func findMethods(dir string) (map[string]string, error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
-	if err != nil {
+// rule is a method of applier, or an exported function of a room that takes a command's context.
+type rule struct{ name, file string }
+
+// findRules returns what may implement a command, by its name in lower case.
+func findRules(dir string) (map[string]rule, error) {
+	state := os.DirFS(dir)
+	own, err1 := fs.Glob(state, "*.go")
+	rooms, err2 := fs.Glob(state, "*/*.go")
+	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	method, fileOf := regexp.MustCompile(`(?m)^func \(a \*applier\) (\w+)\(`), map[string]string{}
-	for _, path := range paths {
-		source, err := os.ReadFile(path)
+
+	declaration := regexp.MustCompile(`(?m)^func (?:\(a \*applier\) (\w+)\(|([A-Z]\w*)\(a \*rule\.Context)`)
+	rules := map[string]rule{}
+	for _, file := range slices.Concat(rooms, own) { // a method of the same name wins, and may call the room
+		source, err := fs.ReadFile(state, file)
 		if err != nil {
 			return nil, err
 		}
-		for _, m := range method.FindAllSubmatch(source, -1) {
-			fileOf[string(m[1])] = filepath.Base(path)
+		for _, m := range declaration.FindAllStringSubmatch(string(source), -1) {
+			name := cmp.Or(m[1], m[2])
+			rules[strings.ToLower(name)] = rule{name, file}
 		}
 	}
-	return fileOf, nil
+	return rules, nil
 }
 
-func replaceTable(path, rows string) error {
-	page, err := os.ReadFile(path)
+func replaceTable(file, rows string) error {
+	page, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
 	before, after, found := bytes.Cut(page, []byte(tableHead))
 	if !found {
-		return fmt.Errorf("%s has no table that begins with %q", path, tableHead)
+		return fmt.Errorf("%s has no table that begins with %q", file, tableHead)
 	}
 	for bytes.HasPrefix(after, []byte("|")) {
 		_, after, _ = bytes.Cut(after, []byte("\n"))
 	}
-	return os.WriteFile(path, slices.Concat(before, []byte(tableHead+rows), after), 0o644)
+	return os.WriteFile(file, slices.Concat(before, []byte(tableHead+rows), after), 0o644)
 }

@@ -15,6 +15,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/state/eventlog"
 )
 
 // The rectified document is a view of the evidence: it is audited as the picture is, and gone when that is erased.
@@ -45,7 +46,7 @@ func TestRectified(t *testing.T) {
 	must(err)
 	cluster.Do(command.Type_COMPLETE, kyctest.Bank, &command.Complete{Session: session, Attempt: 1, Outcome: state.Approved,
 		Result: &command.Result{Session: session, Summary: []byte("sealed"), Detail: detail}})
-	events := func() (head state.LogHead) {
+	events := func() (head eventlog.LogHead) {
 		must(cluster.Store.State.View(func(v *state.View) (err error) { head, err = v.Head(kyctest.Bank); return err }))
 		return head
 	}

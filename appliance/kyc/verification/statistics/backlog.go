@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 // backlogBatch is how many cases one view reads. It takes a few milliseconds, for which the node's writes wait.
@@ -43,7 +44,7 @@ func (s *Service) addBacklog(ctx context.Context, r *Report, tenant string) erro
 		add := func(opened, due int64, branchOf func() string) {
 			branch, overdue := "", due <= now
 			if overdue || r.Query.Branch != "" {
-				branch = cmp.Or(branchOf(), state.BranchNone)
+				branch = cmp.Or(branchOf(), tally.BranchNone)
 			}
 			if r.Query.Branch != "" && r.Query.Branch != branch {
 				return

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 // Service reads the statistics. It is safe for concurrent use.
@@ -26,9 +26,9 @@ func New(store *records.Store) *Service { return &Service{store, NewCosts(store)
 // BranchLabel returns what a page calls a branch.
 func BranchLabel(name string) string {
 	switch name {
-	case state.BranchNone:
+	case tally.BranchNone:
 		return "No branch"
-	case state.BranchStaff:
+	case tally.BranchStaff:
 		return "Started by staff"
 	}
 	return name
@@ -89,14 +89,14 @@ func (s *Service) Report(ctx context.Context, c access.Caller, q Query) (*Report
 }
 
 // Window returns a tenant's totals as this node knows them, for alarms. It covers every minute that the window
-// touches if it begins within state.RecentSpan; otherwise both ends are rounded down to a quarter hour.
+// touches if it begins within tally.RecentSpan; otherwise both ends are rounded down to a quarter hour.
 func (s *Service) Window(tenant string, from, to time.Time) (Totals, error) {
 	var all sum
 	err := s.store.State.View(func(v *state.View) error {
-		if s.store.Now().Sub(from) < state.RecentSpan-time.Minute && to.Sub(from) <= state.RecentSpan {
+		if s.store.Now().Sub(from) < tally.RecentSpan-time.Minute && to.Sub(from) <= tally.RecentSpan {
 			v.RecentStatistics(tenant, from, to, all.add)
 		} else {
-			v.Statistics(tenant, state.AllBranches, from, to, all.add)
+			v.Statistics(tenant, tally.AllBranches, from, to, all.add)
 		}
 		return nil
 	})
@@ -152,7 +152,7 @@ func (s *Service) read(ctx context.Context, into *sum, tenant, branch string, fr
 }
 
 func (s *Service) period(ctx context.Context, c access.Caller, branch string, from, to time.Time) (Period, error) {
-	all := sum{codes: map[state.Counter]map[string]*uint64{}}
+	all := sum{codes: map[tally.Counter]map[string]*uint64{}}
 	if err := s.read(ctx, &all, c.Tenant, branch, from, to); err != nil {
 		return Period{}, err
 	}

@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 func report(t *testing.T, c *kyctest.Cluster, role access.Role, q statistics.Query) *statistics.Report {
@@ -118,7 +119,7 @@ func TestBranchesAndTenantsStayApart(t *testing.T) {
 	if !reflect.DeepEqual(r.Current, before.Current) {
 		t.Errorf("after an erasure: %+v, before: %+v", r.Current, before.Current)
 	}
-	if !slices.Equal(r.BranchNames, []string{state.BranchNone, "Harbour", "Harbour East"}) || len(r.Branches) != 2 || r.Branches[0].Name != "Harbour" {
+	if !slices.Equal(r.BranchNames, []string{tally.BranchNone, "Harbour", "Harbour East"}) || len(r.Branches) != 2 || r.Branches[0].Name != "Harbour" {
 		t.Errorf("names %q, branches %+v", r.BranchNames, r.Branches)
 	}
 	if got := report(t, c, access.Compliance, statistics.Query{Branch: "Harbour"}).Current.ReviewRate(); got != (statistics.Rate{Part: 1, Whole: 2}) {
@@ -161,8 +162,8 @@ func TestDriftAndQuantiles(t *testing.T) {
 	for n := range 1000 {
 		for day, bin := range []uint32{10, 14} {
 			err := c.Store.State.SeedStatistics(kyctest.Bank, "", c.Now().AddDate(0, 0, day-1).UnixNano(),
-				state.ScoreTally("a", ruleset.Match, bin+uint32(n%5)), state.ScoreTally("a", ruleset.Liveness, uint32(n%20)),
-				state.DurationTally(state.CountTimeToDecide, int64(n+1)*int64(time.Minute)))
+				tally.ScoreTally("a", ruleset.Match, bin+uint32(n%5)), tally.ScoreTally("a", ruleset.Liveness, uint32(n%20)),
+				tally.DurationTally(tally.CountTimeToDecide, int64(n+1)*int64(time.Minute)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -183,7 +184,7 @@ func TestWindowForgetsReusedMinutes(t *testing.T) {
 	c := kyctest.New(t)
 	first := c.Now()
 	c.NewDecidedSession(state.Rejected, nil)
-	c.Advance(state.RecentSpan)
+	c.Advance(tally.RecentSpan)
 	service := statistics.New(c.Store)
 	check := func(from, to time.Time, approved, rejected uint64) {
 		t.Helper()
@@ -246,8 +247,8 @@ func TestOverdueOpenCasesMissTheirDeadline(t *testing.T) {
 	open(state.QueueReview, time.Minute)
 	c.Advance(40 * 24 * time.Hour) // both deadlines are now before the range
 	err := c.Store.State.SeedStatistics(kyctest.Bank, "", c.Now().UnixNano(),
-		state.Tally{Counter: state.CountOtherDecisions, Label: state.DecidedInTime, N: 4},
-		state.Tally{Counter: state.CountOtherDecisions, Label: state.DecidedLate, N: 1})
+		tally.Tally{Counter: tally.CountOtherDecisions, Label: state.DecidedInTime, N: 4},
+		tally.Tally{Counter: tally.CountOtherDecisions, Label: state.DecidedLate, N: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +263,7 @@ func TestOverdueOpenCasesMissTheirDeadline(t *testing.T) {
 	if r.Previous.Overdue != 2 || r.Series[0].Overdue != 2 || len(r.Branches) != 2 || r.Branches[0].Overdue != 0 || r.Branches[1].Overdue != 2 {
 		t.Errorf("previous %+v, first day %+v, branches %+v", r.Previous.Totals, r.Series[0], r.Branches)
 	}
-	if r := report(t, c, access.TenantAdmin, statistics.Query{Branch: state.BranchNone}); r.Backlog.All.Open != 1 || r.Current.Overdue != 0 {
+	if r := report(t, c, access.TenantAdmin, statistics.Query{Branch: tally.BranchNone}); r.Backlog.All.Open != 1 || r.Current.Overdue != 0 {
 		t.Errorf("without a branch: %+v, %+v", r.Backlog, r.Current.Totals)
 	}
 	for _, day := range []string{"2026-11-19", "2030-01-01"} {

@@ -9,20 +9,21 @@ import (
 	"time"
 
 	"gatehouse/store/state"
+	"gatehouse/store/state/tally"
 )
 
 // sum adds up rows of the state. It skips the breakdowns unless codes is set.
 type sum struct {
-	plain                      [state.CountTimeToDecide]uint64
+	plain                      [tally.CountTimeToDecide]uint64
 	otherInTime, otherLate     uint64
 	timeToDecide, timeToResult durations
-	codes                      map[state.Counter]map[string]*uint64
+	codes                      map[tally.Counter]map[string]*uint64
 }
 
-func (s *sum) add(row state.StatisticsRow) {
+func (s *sum) add(row tally.Row) {
 	for c, label, n, rest := row.Next(); c != 0; c, label, n, rest = rest.Next() {
 		switch {
-		case c < state.CountTimeToDecide:
+		case c < tally.CountTimeToDecide:
 			s.plain[c] += n
 			switch string(label) { // only CountOtherDecisions has one
 			case state.DecidedInTime:
@@ -30,10 +31,10 @@ func (s *sum) add(row state.StatisticsRow) {
 			case state.DecidedLate:
 				s.otherLate += n
 			}
-		case c == state.CountTimeToDecide:
-			s.timeToDecide.add(state.DurationBin(label), n)
-		case c == state.CountTimeToResult:
-			s.timeToResult.add(state.DurationBin(label), n)
+		case c == tally.CountTimeToDecide:
+			s.timeToDecide.add(tally.DurationBin(label), n)
+		case c == tally.CountTimeToResult:
+			s.timeToResult.add(tally.DurationBin(label), n)
 		case s.codes == nil:
 			return
 		default:
@@ -43,7 +44,7 @@ func (s *sum) add(row state.StatisticsRow) {
 }
 
 // addCode counts through a pointer, because only a lookup avoids copying the label.
-func (s *sum) addCode(c state.Counter, label []byte, n uint64) {
+func (s *sum) addCode(c tally.Counter, label []byte, n uint64) {
 	if known := s.codes[c][string(label)]; known != nil {
 		*known += n
 		return
@@ -58,28 +59,28 @@ func (s *sum) addCode(c state.Counter, label []byte, n uint64) {
 func (s *sum) totals() Totals {
 	p := &s.plain
 	return Totals{
-		Started: p[state.CountStarted], Verifications: p[state.CountApproved] + p[state.CountReview] + p[state.CountRejected],
-		Approved: p[state.CountApproved], Review: p[state.CountReview], Rejected: p[state.CountRejected],
-		Retaken: p[state.CountRetaken], Expired: p[state.CountExpired], Failed: p[state.CountFailed], Errors: p[state.CountErrors],
-		Reauthentications: p[state.CountReauthentications], ReauthenticationsApproved: p[state.CountReauthenticationsApproved],
-		DocumentChecks: p[state.CountDocumentChecks], DocumentChecksApproved: p[state.CountDocumentChecksApproved], Cancelled: p[state.CountCancelled],
-		ReviewApproved: p[state.CountReviewApproved], ReviewRejected: p[state.CountReviewRejected],
-		DeadlinesMet: p[state.CountDeadlinesMet], OtherDecisions: p[state.CountOtherDecisions], OtherInTime: s.otherInTime, OtherLate: s.otherLate,
-		Suspected: p[state.CountSuspected], Attacks: p[state.CountAttacks],
+		Started: p[tally.CountStarted], Verifications: p[tally.CountApproved] + p[tally.CountReview] + p[tally.CountRejected],
+		Approved: p[tally.CountApproved], Review: p[tally.CountReview], Rejected: p[tally.CountRejected],
+		Retaken: p[tally.CountRetaken], Expired: p[tally.CountExpired], Failed: p[tally.CountFailed], Errors: p[tally.CountErrors],
+		Reauthentications: p[tally.CountReauthentications], ReauthenticationsApproved: p[tally.CountReauthenticationsApproved],
+		DocumentChecks: p[tally.CountDocumentChecks], DocumentChecksApproved: p[tally.CountDocumentChecksApproved], Cancelled: p[tally.CountCancelled],
+		ReviewApproved: p[tally.CountReviewApproved], ReviewRejected: p[tally.CountReviewRejected],
+		DeadlinesMet: p[tally.CountDeadlinesMet], OtherDecisions: p[tally.CountOtherDecisions], OtherInTime: s.otherInTime, OtherLate: s.otherLate,
+		Suspected: p[tally.CountSuspected], Attacks: p[tally.CountAttacks],
 		TimeToDecide: s.timeToDecide.quantiles(), TimeToResult: s.timeToResult.quantiles(),
-		ComputeTime: time.Duration(p[state.CountComputeMS]) * time.Millisecond, ReviewTime: time.Duration(p[state.CountReviewMS]) * time.Millisecond,
-		AddedBytes: p[state.CountAddedBytes],
+		ComputeTime: time.Duration(p[tally.CountComputeMS]) * time.Millisecond, ReviewTime: time.Duration(p[tally.CountReviewMS]) * time.Millisecond,
+		AddedBytes: p[tally.CountAddedBytes],
 	}
 }
 
 func (s *sum) period(start, end time.Time) Period {
-	return Period{Interval: Interval{start, end, s.totals()}, ReviewReasons: s.counts(state.CountReviewReason),
-		RejectionReasons: s.counts(state.CountRejectionReason), ReviewerReasons: s.counts(state.CountReviewerReason),
-		RetakeReasons: s.counts(state.CountRetakeReason), FailureReasons: s.counts(state.CountFailureReason),
-		FraudSignals: s.counts(state.CountFraudSignal), Scores: s.histograms()}
+	return Period{Interval: Interval{start, end, s.totals()}, ReviewReasons: s.counts(tally.CountReviewReason),
+		RejectionReasons: s.counts(tally.CountRejectionReason), ReviewerReasons: s.counts(tally.CountReviewerReason),
+		RetakeReasons: s.counts(tally.CountRetakeReason), FailureReasons: s.counts(tally.CountFailureReason),
+		FraudSignals: s.counts(tally.CountFraudSignal), Scores: s.histograms()}
 }
 
-func (s *sum) counts(c state.Counter) (all []Count) {
+func (s *sum) counts(c tally.Counter) (all []Count) {
 	for code, n := range s.codes[c] {
 		all = append(all, Count{code, *n})
 	}
@@ -89,7 +90,7 @@ func (s *sum) counts(c state.Counter) (all []Count) {
 
 // histograms returns the histograms by pack and score. It skips the scores that only a newer release knows.
 func (s *sum) histograms() (all []Histogram) {
-	counted := s.codes[state.CountScore]
+	counted := s.codes[tally.CountScore]
 	for _, label := range slices.Sorted(maps.Keys(counted)) {
 		pack, rest, _ := strings.Cut(label, "\x00")
 		score, number, _ := strings.Cut(rest, "\x00")
@@ -106,7 +107,7 @@ func (s *sum) histograms() (all []Histogram) {
 	return all
 }
 
-// durations is a histogram, indexed by state.DurationBin.
+// durations is a histogram, indexed by tally.DurationBin.
 type durations []uint64
 
 func (d *durations) add(bin int, n uint64) {
@@ -123,7 +124,7 @@ func (d durations) percentile(p uint64) time.Duration {
 	rank, seen := (total(d)*p+99)/100, uint64(0)
 	for bin, n := range d {
 		if seen += n; seen >= rank {
-			return state.BinDuration(bin)
+			return tally.BinDuration(bin)
 		}
 	}
 	return 0

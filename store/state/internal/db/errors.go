@@ -13,3 +13,6 @@ var (
 	// ErrClosed means that the state has been closed.
 	ErrClosed = errors.New("the state is closed")
 )
+
+// ErrNoEntryIndex means that a row's key lacks the entry index that it must contain.
+var ErrNoEntryIndex = errors.New("the row's key has no entry index")

@@ -116,3 +116,14 @@ func (c *Checker) isLeftOver(t table.Table, k, v []byte) bool {
 func (c *Checker) IsBeingImported(t table.Table, k, v []byte) bool {
 	return len(c.Importing) > 0 && c.Importing[table.RowTenant(t, k, v)]
 }
+
+// ExpectComplete records a finding if the row of table.Meta with key k exists, and could not be loaded or is not complete.
+func (c *Checker) ExpectComplete(k []byte, loadErr error, complete bool) error {
+	switch {
+	case errors.Is(loadErr, db.ErrNotFound):
+		return nil
+	case loadErr != nil:
+		return c.AddFinding("row", table.DescribeRow(table.Meta, k), "the row cannot be read: %v", loadErr)
+	}
+	return c.Expect(complete, "row", table.DescribeRow(table.Meta, k), "the row is incomplete")
+}

@@ -3,6 +3,7 @@ package rule
 import (
 	"errors"
 
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
@@ -39,4 +40,28 @@ func IsImporting(r db.Reader, tenant string) bool { return r.Get(table.Meta, Imp
 // IsTenantDormant reports whether a tenant's rows must be left alone, because they are not or no longer complete.
 func IsTenantDormant(r db.Reader, tenant string) bool {
 	return IsImporting(r, tenant) || IsTenantDeleted(r, tenant)
+}
+
+// IsLiveSubject reports whether a subject exists in the command's tenant and is not erased.
+func (a *Context) IsLiveSubject(subject string) (bool, error) {
+	if subject == "" {
+		return false, nil
+	}
+	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, subject))
+	if errors.Is(err, db.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil && u.ErasedNs == 0, err
+}
+
+// IsTestLog reports whether an audit log belongs to a test tenant.
+func (a *Context) IsTestLog(log string) (bool, error) {
+	if log == audit.System {
+		return false, nil
+	}
+	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(log))
+	if errors.Is(err, db.ErrNotFound) {
+		return false, nil
+	}
+	return t.GetTest() != "", err
 }

@@ -1,4 +1,4 @@
-package state
+package eventlog
 
 import (
 	"crypto/sha256"
@@ -16,19 +16,22 @@ import (
 	"gatehouse/store/state/table"
 )
 
+// Cosigned refuses a command because the checkpoint has the maximum number of witnesses.
+const Cosigned rule.Refusal = "cosigned_enough"
+
 // MaxLeavesPerSeal limits the leaves that one entry deletes. With their hashes that is 12,000 rows, deleted
 // while the state is locked.
 const MaxLeavesPerSeal = 4096
 
-// sealSegment deletes a batch of leaves of the oldest full segment from the state, along with the hashes that
+// SealSegment deletes a batch of leaves of the oldest full segment from the state, along with the hashes that
 // those leaves complete below the segment's root. If this node has no segment file yet, it first writes the
 // file from the rows, so the file too is a function of the state. The last batch logs that the segment is
 // sealed.
-func (a *applier) sealSegment(p *command.SealSegment) error {
-	log := resolveLogRow(a, p.Log)
+func SealSegment(a *rule.Context, p *command.SealSegment) error {
+	log := ResolveLogRow(a, p.Log)
 	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if err != nil && a.Get(table.Heads, table.Key(log)) == nil {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	if err != nil {
 		return err
@@ -36,9 +39,9 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 	n := head.Sealed >> segment.Height
 	end := (n + 1) << segment.Height
 	if a.Tenant != "" || head.Size < end || p.Until <= head.Sealed || p.Until > min(end, head.Sealed+MaxLeavesPerSeal) {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
-	name, err := logOrigin(a, log)
+	name, err := LogOrigin(a, log)
 	if err != nil {
 		return err
 	}
@@ -47,8 +50,8 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 		return err
 	}
 	if head.Sealed == n<<segment.Height {
-		if err := a.Segments.Write(name, int64(n), root, a.leafSource(log)); err != nil {
-			return fmt.Errorf("%w: cannot write segment %d of %s: %w", ErrUnusable, n, name, err)
+		if err := a.Segments.Write(name, int64(n), root, leafSource(a, log)); err != nil {
+			return fmt.Errorf("%w: cannot write segment %d of %s: %w", db.ErrUnusable, n, name, err)
 		}
 	}
 	for seq := head.Sealed; seq < p.Until; seq++ {
@@ -62,7 +65,7 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 	if err := a.Store(table.Heads, table.Key(log), head); err != nil || p.Until < end {
 		return err
 	}
-	_, err = a.appendEvent(audit.System, &command.Event{
+	_, err = Append(a, audit.System, &command.Event{
 		Id: a.DeriveEventID(0), Action: string(audit.LogSegmentSeal), ObjectType: "log", ObjectId: p.Log, Result: string(audit.OK),
 		Facts: map[string]string{"origin": name, "segment": strconv.FormatUint(n, 10), "root": root.String()},
 	})
@@ -70,11 +73,11 @@ func (a *applier) sealSegment(p *command.SealSegment) error {
 }
 
 // leafSource returns a reader for the leaves of a log that are stored in the state.
-func (a *applier) leafSource(log string) segment.LeafSource {
+func leafSource(a *rule.Context, log string) segment.LeafSource {
 	return func(seq int64) ([]byte, error) {
 		b := a.Get(table.Leaves, table.Key(log, table.Uint64Key(uint64(seq))))
 		if b == nil {
-			return nil, fmt.Errorf("%w: leaf %d of log %s is missing", ErrUnusable, seq, log)
+			return nil, fmt.Errorf("%w: leaf %d of log %s is missing", db.ErrUnusable, seq, log)
 		}
 		return b, nil
 	}
@@ -84,18 +87,18 @@ func (a *applier) leafSource(log string) segment.LeafSource {
 // log's own.
 const maxCosignatures = 32
 
-// storeCosignature stores a witness's signature on a checkpoint of the command's log. The proposer has
+// StoreCosignature stores a witness's signature on a checkpoint of the command's log. The proposer has
 // verified it.
-func (a *applier) storeCosignature(p *command.Cosign) error {
+func StoreCosignature(a *rule.Context, p *command.Cosign) error {
 	c := p.Cosignature
-	log := resolveLogRow(a, a.logName())
+	log := ResolveLogRow(a, LogOf(a))
 	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
 	if err != nil || c.GetSize() == 0 || c.Size > head.Size || c.Witness == "" || c.Line == "" {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	k := cosignatureKey(log, c)
 	if a.Get(table.Cosignatures, k) != nil {
-		return rule.Refuse(Exists)
+		return rule.Refuse(rule.Exists)
 	}
 	n := 0
 	a.Scan(table.Cosignatures, table.Key(log, table.Uint64Key(c.Size)), nil, func(_, _ []byte) bool {

@@ -1,4 +1,4 @@
-package state
+package tiered
 
 import (
 	"encoding/binary"
@@ -10,8 +10,8 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// checkTier checks that marks and deletions belong to known targets, and add up to their usage.
-func (c *checker) checkTier() error {
+// Check checks that marks and deletions belong to known targets, and add up to their usage.
+func Check(c *rule.Checker) error {
 	t := rule.LoadOrNil[command.Tier](c, table.Meta, table.TierRow)
 	counted := map[uint32]*command.TierUsage{}
 	for _, one := range t.GetTargets() {

@@ -1,9 +1,7 @@
-package state
+package outbox
 
 import (
 	"errors"
-	"slices"
-	"time"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
@@ -11,8 +9,11 @@ import (
 	"gatehouse/store/state/table"
 )
 
+// WebhookView is the part of state.View that reads the webhooks and their events.
+type WebhookView struct{ *db.Tables }
+
 // Webhooks returns the webhooks of a tenant, or of all tenants if tenant is "".
-func (v *View) Webhooks(tenant string) ([]*command.Webhook, error) {
+func (v WebhookView) Webhooks(tenant string) ([]*command.Webhook, error) {
 	var prefix []byte
 	if tenant != "" {
 		prefix = table.TenantPrefix(tenant)
@@ -32,15 +33,16 @@ func (v *View) Webhooks(tenant string) ([]*command.Webhook, error) {
 	return all, err
 }
 
-func (v *View) Webhook(tenant, id string) (*command.Webhook, error) {
+// Webhook returns one webhook of a tenant.
+func (v WebhookView) Webhook(tenant, id string) (*command.Webhook, error) {
 	return db.Load[command.Webhook](v, table.Webhooks, table.Key(tenant, id))
 }
 
 // Backlog returns a webhook's queue counters, which are zero if it has never had an event. Events that later
 // entries will requeue already count as waiting.
-func (v *View) Backlog(tenant, webhook string) (*command.Backlog, error) {
+func (v WebhookView) Backlog(tenant, webhook string) (*command.Backlog, error) {
 	b, err := db.Load[command.Backlog](v, table.Backlogs, table.Key(tenant, webhook))
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, db.ErrNotFound) {
 		return &command.Backlog{}, nil
 	}
 	if err == nil {
@@ -56,23 +58,23 @@ type QueuedWebhookEvent struct {
 }
 
 // Outbox returns up to limit pending events of a webhook, starting at number from.
-func (v *View) Outbox(tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
+func (v WebhookView) Outbox(tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
 	return v.listWebhookEvents(table.Outbox, tenant, webhook, from, limit)
 }
 
 // AbandonedEvents returns up to limit abandoned events of a webhook, oldest first.
-func (v *View) AbandonedEvents(tenant, webhook string, limit int) ([]QueuedWebhookEvent, error) {
+func (v WebhookView) AbandonedEvents(tenant, webhook string, limit int) ([]QueuedWebhookEvent, error) {
 	return v.listWebhookEvents(table.AbandonedEvents, tenant, webhook, 0, limit)
 }
 
-func (v *View) listWebhookEvents(t table.Table, tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
+func (v WebhookView) listWebhookEvents(t table.Table, tenant, webhook string, from uint64, limit int) ([]QueuedWebhookEvent, error) {
 	prefix := append(table.Key(tenant, webhook), 0)
 	var all []QueuedWebhookEvent
 	var err error
 	v.Scan(t, prefix, append(prefix[:len(prefix):len(prefix)], table.Uint64Key(from)...), func(k, _ []byte) bool {
 		at, ok := table.ParseKeyNumber(k, len(prefix))
 		if !ok {
-			err = db.CorruptRowError(t, k, errNoEntryIndex)
+			err = db.CorruptRowError(t, k, db.ErrNoEntryIndex)
 			return false
 		}
 		var n *command.Notice
@@ -85,25 +87,6 @@ func (v *View) listWebhookEvents(t table.Table, tenant, webhook string, from uin
 }
 
 // WebhookEvent returns a webhook's pending event by its number.
-func (v *View) WebhookEvent(tenant, webhook string, at uint64) (*command.Notice, error) {
+func (v WebhookView) WebhookEvent(tenant, webhook string, at uint64) (*command.Notice, error) {
 	return db.Load[command.Notice](v, table.Outbox, table.Key(tenant, webhook, table.Uint64Key(at)))
-}
-
-// MixedWebhooks returns the tenant's webhooks that name no kinds, if it has had document checks in the 30 days before
-// time now. A receiver that does not read an event's kind takes those for verified people.
-func (v *View) MixedWebhooks(tenant string, now time.Time) ([]*command.Webhook, error) {
-	all, err := v.Webhooks(tenant)
-	all = slices.DeleteFunc(all, func(w *command.Webhook) bool { return len(w.Kinds) > 0 || !Receives(w, EventDecided, KindDocument) })
-	checks := false
-	if len(all) > 0 {
-		v.Statistics(tenant, AllBranches, now.AddDate(0, 0, -30), now.Add(time.Hour), func(row StatisticsRow) {
-			for c, _, _, rest := row.Next(); c != 0; c, _, _, rest = rest.Next() {
-				checks = checks || c == CountDocumentChecks
-			}
-		})
-	}
-	if !checks {
-		return nil, err
-	}
-	return all, err
 }

@@ -1,4 +1,4 @@
-package state
+package tally
 
 import (
 	"bytes"
@@ -28,7 +28,7 @@ func statisticsKey(tenant, branch string, length time.Duration, ns int64) []byte
 
 // recentMinute returns the key, the stamp and the counters of the minute that contains the time ns. The
 // minutes reuse their keys, so that nothing has to delete them; each row begins with the stamp of its minute.
-func recentMinute(r db.Reader, tenant string, ns int64) (k, stamp []byte, row StatisticsRow) {
+func recentMinute(r db.Reader, tenant string, ns int64) (k, stamp []byte, row Row) {
 	k, stamp = statisticsKey(tenant, AllBranches, time.Minute, ns%int64(RecentSpan)), []byte(table.Uint64Key(uint64(ns/int64(time.Minute))))
 	if rest, current := bytes.CutPrefix(r.Get(table.Statistics, k), stamp); current {
 		row = rest
@@ -36,16 +36,18 @@ func recentMinute(r db.Reader, tenant string, ns int64) (k, stamp []byte, row St
 	return k, stamp, row
 }
 
-// SupportsStatistics reports whether all members count verifications and know branches.
-func (v *View) SupportsStatistics() bool { return v.Version() >= sinceStatistics }
+// StatisticsView is the part of state.View that reads the statistics.
+type StatisticsView struct{ *db.Tables }
 
 // StatisticsSince returns the time before which verifications were not counted, in Unix nanoseconds, or 0 if
 // all were.
-func (v *View) StatisticsSince() int64 { return int64(db.MetaUint64(v, table.MetaStatisticsSince)) }
+func (v StatisticsView) StatisticsSince() int64 {
+	return int64(db.MetaUint64(v, table.MetaStatisticsSince))
+}
 
 // Statistics calls do for rows that together cover the time from from to to, both rounded down to a quarter
 // hour. do must not retain a row.
-func (v *View) Statistics(tenant, branch string, from, to time.Time, do func(StatisticsRow)) {
+func (v StatisticsView) Statistics(tenant, branch string, from, to time.Time, do func(Row)) {
 	scan := func(length time.Duration, from, to time.Time) {
 		end := statisticsKey(tenant, branch, length, to.UnixNano())
 		v.Scan(table.Statistics, nil, statisticsKey(tenant, branch, length, from.UnixNano()), func(k, row []byte) bool {
@@ -68,7 +70,7 @@ func (v *View) Statistics(tenant, branch string, from, to time.Time, do func(Sta
 
 // RecentStatistics calls do for the row of each minute that overlaps the time from from to to. Only the last
 // RecentSpan is sure to be kept.
-func (v *View) RecentStatistics(tenant string, from, to time.Time, do func(StatisticsRow)) {
+func (v StatisticsView) RecentStatistics(tenant string, from, to time.Time, do func(Row)) {
 	for t := from.Truncate(time.Minute); t.Before(to); t = t.Add(time.Minute) {
 		_, _, row := recentMinute(v, tenant, t.UnixNano())
 		do(row)
@@ -76,7 +78,7 @@ func (v *View) RecentStatistics(tenant string, from, to time.Time, do func(Stati
 }
 
 // CountedBranches returns the branches that have statistics, in byte order.
-func (v *View) CountedBranches(tenant string) []string { return countedBranches(v, tenant) }
+func (v StatisticsView) CountedBranches(tenant string) []string { return countedBranches(v, tenant) }
 
 func countedBranches(r db.Scanner, tenant string) (names []string) {
 	for after, found := AllBranches, true; found; {

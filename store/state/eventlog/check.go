@@ -1,4 +1,4 @@
-package state
+package eventlog
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -35,9 +36,48 @@ func (e *treeFrontier) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	return read, nil
 }
 
+// LogsChecker checks the audit logs. The system log holds the anchors of the others, so it must be checked first.
+type LogsChecker struct {
+	*rule.Checker
+	Segments   *segment.Store
+	DecodeLeaf func([]byte) (*audit.Leaf, error)
+	Visit      func(*audit.Leaf) // sees every leaf that can be read
+
+	anchors map[string][]anchorRecord // by the row name of the anchored log
+}
+
+// CheckSystem checks every epoch of the system log.
+func (c *LogsChecker) CheckSystem() error {
+	c.anchors = map[string][]anchorRecord{}
+	for epoch := range db.MetaUint64(c, table.MetaEpoch) {
+		of, err := c.checkLog(LogRowName(audit.System, epoch+1), nil)
+		if err != nil {
+			return err
+		}
+		for row, more := range of { // a closed log may be anchored by a later epoch
+			c.anchors[row] = append(c.anchors[row], more...)
+		}
+	}
+	return nil
+}
+
+// CheckTenant checks every epoch of a tenant's log, and the logs that it has imported.
+func (c *LogsChecker) CheckTenant(id string) error {
+	logs := ImportedLogNames(rule.LoadOrNil[command.Tenant](c, table.Tenants, id))
+	for epoch := range db.MetaUint64(c, table.MetaEpoch) {
+		logs = append(logs, LogRowName(id, epoch+1))
+	}
+	for _, row := range logs {
+		if _, err := c.checkLog(row, c.anchors[row]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // logChecker holds the state of the check of one audit log.
 type logChecker struct {
-	*checker
+	*LogsChecker
 	name, origin string
 	edge         treeFrontier
 	next         uint64 // next leaf to check
@@ -49,15 +89,15 @@ type logChecker struct {
 
 // checkLog checks the leaves, tree and anchors of one epoch of an audit log. It returns the anchors that the
 // log itself contains, keyed by the anchored log's row name.
-func (c *checker) checkLog(name string, anchors []anchorRecord) (map[string][]anchorRecord, error) {
+func (c *LogsChecker) checkLog(name string, anchors []anchorRecord) (map[string][]anchorRecord, error) {
 	head, err := db.Load[command.Head](c, table.Heads, table.Key(name))
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, db.ErrNotFound) {
 		head = &command.Head{}
 	} else if err != nil {
 		return nil, c.AddFinding("row", table.DescribeRow(table.Heads, table.Key(name)), "the log head cannot be read: %v", err)
 	}
-	l := &logChecker{checker: c, name: name, dropped: head.Sealed, anchors: map[string][]anchorRecord{}}
-	if l.origin, err = logOrigin(c, name); err != nil {
+	l := &logChecker{LogsChecker: c, name: name, dropped: head.Sealed, anchors: map[string][]anchorRecord{}}
+	if l.origin, err = LogOrigin(c, name); err != nil {
 		return nil, c.AddFinding("log", name, "cannot determine the log's origin: %v", err)
 	}
 	if err := l.checkSegments(head.Sealed); err != nil {
@@ -118,7 +158,7 @@ func (l *logChecker) checkSegments(until uint64) error {
 		n, end := int64(l.next>>segment.Height), min(until, (l.next>>segment.Height+1)<<segment.Height)
 		root, err := newRowHashes(l, l.name).Hash(tlog.StoredHashIndex(segment.Height, n))
 		if err == nil {
-			err = l.segments.Verify(l.origin, root, n)
+			err = l.Segments.Verify(l.origin, root, n)
 		}
 		if err != nil {
 			if err := l.AddFinding("log", fmt.Sprintf("%s, segment %d", l.name, n), "%v", err); err != nil {
@@ -126,7 +166,7 @@ func (l *logChecker) checkSegments(until uint64) error {
 			}
 		}
 		var stopped error
-		unread := l.segments.Scan(l.origin, root, n, int64(l.next), int64(end), func(seq int64, leaf []byte) error {
+		unread := l.Segments.Scan(l.origin, root, n, int64(l.next), int64(end), func(seq int64, leaf []byte) error {
 			if stopped = l.Ctx.Err(); stopped == nil {
 				stopped = l.checkLeaf(uint64(seq), leaf)
 			}
@@ -175,7 +215,7 @@ func (l *logChecker) checkLeaf(seq uint64, b []byte) error {
 	if err := l.checkTreeHashes(seq, tlog.RecordHash(b)); err != nil {
 		return err
 	}
-	leaf, err := l.decodeLeaf(b)
+	leaf, err := l.DecodeLeaf(b)
 	if err != nil {
 		return l.AddFinding("log", l.describeLeaf(seq), "%v", err)
 	}
@@ -195,21 +235,11 @@ func (l *logChecker) checkLeaf(seq uint64, b []byte) error {
 		}
 	}
 	l.mono = audit.NextMono(l.mono, leaf.Action, leaf.TSMono)
-	switch {
-	case leaf.Result == audit.OK && (leaf.Action == audit.SessionCreate || leaf.Action == audit.MonitoringStart):
-		l.recordSessionEvent(leaf, created)
-	case leaf.Result == audit.OK && leaf.Action == audit.DecisionMake:
-		l.recordSessionEvent(leaf, decided)
-	case leaf.Action == audit.AuditAnchor:
+	l.Visit(leaf)
+	if leaf.Action == audit.AuditAnchor {
 		return l.collectAnchor(leaf)
 	}
 	return nil
-}
-
-func (l *logChecker) recordSessionEvent(leaf *audit.Leaf, m sessionEvents) {
-	if l.logged != nil {
-		l.logged[leaf.Object.ID] |= m
-	}
 }
 
 // checkTreeHashes compares the stored hashes that a leaf completes with the recomputed ones.
@@ -223,7 +253,7 @@ func (l *logChecker) checkTreeHashes(seq uint64, leaf tlog.Hash) error {
 	first := tlog.StoredHashIndex(0, int64(seq))
 	made, err := tlog.StoredHashesForRecordHash(int64(seq), leaf, &l.edge)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrUnusable, err)
+		return fmt.Errorf("%w: %w", db.ErrUnusable, err)
 	}
 	for i, h := range made {
 		l.edge[i] = h // one per level, from the leaf upwards
@@ -259,13 +289,13 @@ func (l *logChecker) collectAnchor(leaf *audit.Leaf) error {
 	root, _ := leaf.Data["root"].(string)
 	name, _ := leaf.Data["origin"].(string)
 	n, err := strconv.ParseUint(size, 10, 63)
-	system, epoch, _ := parseLogRowName(l.name)
+	system, epoch, _ := ParseLogRowName(l.name)
 	_, _, own, _ := audit.ParseOrigin(name) // 0 if name is not an origin
-	row := logRowName(leaf.Object.ID, uint64(own))
-	if imported := ImportedLogName(name); l.isKnownLog(imported) { // its epoch is another cluster's
+	row := LogRowName(leaf.Object.ID, uint64(own))
+	if imported := ImportedLogName(name); l.IsKnownLog(imported) { // its epoch is another cluster's
 		row, own = imported, 0
 	}
-	want, originErr := logOrigin(l, row)
+	want, originErr := LogOrigin(l, row)
 	if system != audit.System || err != nil || originErr != nil || name != want || uint64(own) > epoch {
 		return l.AddFinding("anchor", l.describeLeaf(uint64(leaf.Seq)), "invalid anchor event")
 	}
@@ -276,9 +306,9 @@ func (l *logChecker) collectAnchor(leaf *audit.Leaf) error {
 // checkAnchors compares a log with its anchors in the system log.
 func (l *logChecker) checkAnchors(head *command.Head, anchors []anchorRecord) error {
 	last := uint64(0)
-	_, own, _ := parseLogRowName(l.name)
+	_, own, _ := ParseLogRowName(l.name)
 	for _, a := range anchors {
-		at := fmt.Sprintf("%s, leaf %d", logRowName(audit.System, a.epoch), a.seq)
+		at := fmt.Sprintf("%s, leaf %d", LogRowName(audit.System, a.epoch), a.seq)
 		if a.size <= last || a.size > head.Size {
 			if err := l.AddFinding("anchor", at, "anchor says that %s has %d leaves, but the previous anchor has %d and the log has %d",
 				l.name, a.size, last, head.Size); err != nil {
@@ -287,7 +317,7 @@ func (l *logChecker) checkAnchors(head *command.Head, anchors []anchorRecord) er
 			continue
 		}
 		last = a.size
-		if (a.epoch != own || isImportedLog(l.name)) && (a.epoch != head.AnchorEpoch || uint64(a.seq) != head.AnchorSeq) {
+		if (a.epoch != own || IsImportedLog(l.name)) && (a.epoch != head.AnchorEpoch || uint64(a.seq) != head.AnchorSeq) {
 			if err := l.AddFinding("anchor", at, "the head of %s does not refer to this anchor", l.name); err != nil {
 				return err
 			}
@@ -322,5 +352,5 @@ func (e logHashReader) Hash(index int64) (tlog.Hash, error) {
 	if err != nil {
 		return tlog.Hash{}, err
 	}
-	return e.l.segments.Hash(e.l.origin, root, at, level, n)
+	return e.l.Segments.Hash(e.l.origin, root, at, level, n)
 }

@@ -1,4 +1,4 @@
-package state
+package eventlog
 
 import (
 	"context"
@@ -20,13 +20,19 @@ import (
 // Log reads one audit log: recent leaves from the state, and sealed ones from their files without holding the
 // state's lock. It is safe for concurrent use.
 type Log struct {
-	state *State
-	name  string
+	file     *db.File
+	segments *segment.Store
+	name     string
 }
 
-// Log returns a reader for a tenant's audit log or for audit.System. It reads the current epoch, unless name
-// comes from EpochLogName.
-func (s *State) Log(name string) *Log { return &Log{s, name} }
+// NewLog returns a reader for the log with a name, whose rows are in file and whose sealed leaves are in segments.
+func NewLog(file *db.File, segments *segment.Store, name string) *Log {
+	return &Log{file, segments, name}
+}
+
+func (l *Log) view(read func(LogView) error) error {
+	return l.file.ReadTables(func(r *db.Tables, _ uint64) error { return read(LogView{r}) })
+}
 
 // LogHead describes the current extent of an audit log.
 type LogHead struct {
@@ -42,43 +48,46 @@ type LogHead struct {
 
 // Head returns the head of the log. An empty log has size 0.
 func (l *Log) Head() (h LogHead, err error) {
-	err = l.state.View(func(v *View) error {
+	err = l.view(func(v LogView) error {
 		h, err = v.Head(l.name)
 		return err
 	})
 	return h, err
 }
 
+// LogView is the part of state.View that reads the audit logs.
+type LogView struct{ *db.Tables }
+
 // Head returns the head of an audit log as of this view. An empty log has size 0.
-func (v *View) Head(log string) (LogHead, error) {
-	log = resolveLogRow(v, log)
-	name, err := logOrigin(v, log)
+func (v LogView) Head(log string) (LogHead, error) {
+	log = ResolveLogRow(v, log)
+	name, err := LogOrigin(v, log)
 	if err != nil {
 		return LogHead{}, err
 	}
 	row, err := db.Load[command.Head](v, table.Heads, table.Key(log))
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, db.ErrNotFound) {
 		row, err = &command.Head{}, nil
 	}
 	return LogHead{name, int64(row.GetSize()), int64(row.GetSealed()), int64(row.GetAnchored()), row.GetAnchorEpoch(), int64(row.GetAnchorSeq())}, err
 }
 
 // segmentRoot returns the root hash of segment n.
-func (v *View) segmentRoot(log string, n int64) (tlog.Hash, error) {
-	return newRowHashes(v, resolveLogRow(v, log)).Hash(tlog.StoredHashIndex(segment.Height, n))
+func (v LogView) segmentRoot(log string, n int64) (tlog.Hash, error) {
+	return newRowHashes(v, ResolveLogRow(v, log)).Hash(tlog.StoredHashIndex(segment.Height, n))
 }
 
 // Leaf returns the exact bytes of an event, or ErrNotFound if seq is out of range.
 func (l *Log) Leaf(seq int64) (leaf []byte, err error) {
 	var h LogHead
 	var root tlog.Hash
-	err = l.state.View(func(v *View) (err error) {
+	err = l.view(func(v LogView) (err error) {
 		if h, err = v.Head(l.name); err != nil {
 			return err
 		}
 		switch {
 		case seq < 0 || seq >= h.Size:
-			return ErrNotFound
+			return db.ErrNotFound
 		case seq < h.Sealed:
 			root, err = v.segmentRoot(l.name, seq>>segment.Height)
 			return err
@@ -89,14 +98,14 @@ func (l *Log) Leaf(seq int64) (leaf []byte, err error) {
 	if err != nil || leaf != nil {
 		return leaf, err
 	}
-	return l.state.segments.Leaf(h.Origin, root, seq)
+	return l.segments.Leaf(h.Origin, root, seq)
 }
 
 // leaf returns a copy of a leaf that is stored in the state.
-func (v *View) leaf(log string, seq int64) ([]byte, error) {
-	b := v.Get(table.Leaves, table.Key(resolveLogRow(v, log), table.Uint64Key(uint64(seq))))
+func (v LogView) leaf(log string, seq int64) ([]byte, error) {
+	b := v.Get(table.Leaves, table.Key(ResolveLogRow(v, log), table.Uint64Key(uint64(seq))))
 	if b == nil {
-		return nil, fmt.Errorf("%w: leaf %d of log %s is missing", ErrUnusable, seq, log)
+		return nil, fmt.Errorf("%w: leaf %d of log %s is missing", db.ErrUnusable, seq, log)
 	}
 	return append([]byte(nil), b...), nil
 }
@@ -108,12 +117,12 @@ func (l *Log) Hash(index int64) (hash tlog.Hash, err error) {
 	var h LogHead
 	var root tlog.Hash
 	at, inFile := int64(0), false
-	err = l.state.View(func(v *View) (err error) {
+	err = l.view(func(v LogView) (err error) {
 		if h, err = v.Head(l.name); err != nil {
 			return err
 		}
 		if inFile = level < segment.Height && (n+1)<<level <= h.Sealed; !inFile {
-			hash, err = newRowHashes(v, resolveLogRow(v, l.name)).Hash(index)
+			hash, err = newRowHashes(v, ResolveLogRow(v, l.name)).Hash(index)
 			return err
 		}
 		at = n << level >> segment.Height
@@ -123,7 +132,7 @@ func (l *Log) Hash(index int64) (hash tlog.Hash, err error) {
 	if err != nil || !inFile {
 		return hash, err
 	}
-	return l.state.segments.Hash(h.Origin, root, at, level, n)
+	return l.segments.Hash(h.Origin, root, at, level, n)
 }
 
 // scanBatchSize is the number of leaves read per lock of the state, about 200 KiB.
@@ -139,12 +148,12 @@ func (l *Log) Scan(ctx context.Context, from, to int64, do func(seq int64, leaf 
 		var root tlog.Hash
 		var recent [][]byte
 		n := from >> segment.Height
-		err := l.state.View(func(v *View) (err error) {
+		err := l.view(func(v LogView) (err error) {
 			if h, err = v.Head(l.name); err != nil {
 				return err
 			}
 			if from < 0 || to > h.Size {
-				return fmt.Errorf("%w: leaves %d to %d are out of range (the log has %d)", ErrNotFound, from, to, h.Size)
+				return fmt.Errorf("%w: leaves %d to %d are out of range (the log has %d)", db.ErrNotFound, from, to, h.Size)
 			}
 			if from < h.Sealed {
 				root, err = v.segmentRoot(l.name, n)
@@ -162,7 +171,7 @@ func (l *Log) Scan(ctx context.Context, from, to int64, do func(seq int64, leaf 
 		}
 		if from < h.Sealed {
 			end := min(to, h.Sealed, (n+1)<<segment.Height)
-			err := l.state.segments.Scan(h.Origin, root, n, from, end, func(seq int64, leaf []byte) error {
+			err := l.segments.Scan(h.Origin, root, n, from, end, func(seq int64, leaf []byte) error {
 				if err := ctx.Err(); err != nil {
 					return err
 				}
@@ -202,9 +211,9 @@ func (l *Log) CheckSegments() error {
 			return err
 		}
 		var path string
-		if path, err = l.state.segments.Path(h.Origin, n); err == nil {
+		if path, err = l.segments.Path(h.Origin, n); err == nil {
 			if _, missing := os.Stat(path); missing != nil {
-				return fmt.Errorf("%w: %v: an audit log segment is missing; restore the whole directory from a backup", ErrUnusable, missing)
+				return fmt.Errorf("%w: %v: an audit log segment is missing; restore the whole directory from a backup", db.ErrUnusable, missing)
 			}
 		}
 	}
@@ -216,27 +225,28 @@ func (l *Log) CheckSegments() error {
 //
 // It must not need the state's lock while it writes: Apply may hold that lock, and wait for its turn to write a segment.
 func (l *Log) WriteSegment(ctx context.Context, n int64) error {
-	if err := l.state.Commit(); err != nil {
+	if err := l.file.Commit(); err != nil {
 		return err
 	}
-	return l.state.ViewCommitted(func(v *View) error {
+	return l.file.ReadCommitted(func(r *db.Tables, _ uint64) error {
+		v := LogView{r}
 		h, err := v.Head(l.name)
 		if err != nil {
 			return err
 		}
 		if (n+1)<<segment.Height > h.Size || n < 0 {
-			return fmt.Errorf("%w: segment %d of %s is not full", ErrNotFound, n, h.Origin)
+			return fmt.Errorf("%w: segment %d of %s is not full", db.ErrNotFound, n, h.Origin)
 		}
 		root, err := v.segmentRoot(l.name, n)
 		if err != nil {
 			return err
 		}
-		return l.state.segments.Write(h.Origin, n, root, func(seq int64) ([]byte, error) {
+		return l.segments.Write(h.Origin, n, root, func(seq int64) ([]byte, error) {
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
 			if seq < h.Sealed {
-				return l.state.segments.Leaf(h.Origin, root, seq)
+				return l.segments.Leaf(h.Origin, root, seq)
 			}
 			return v.leaf(l.name, seq)
 		})
@@ -244,10 +254,10 @@ func (l *Log) WriteSegment(ctx context.Context, n int64) error {
 }
 
 // Cosignatures returns the witnesses' signatures on the log's checkpoint of the given size.
-func (v *View) Cosignatures(log string, size int64) ([]*command.Cosignature, error) {
+func (v LogView) Cosignatures(log string, size int64) ([]*command.Cosignature, error) {
 	var all []*command.Cosignature
 	var err error
-	v.Scan(table.Cosignatures, table.Key(resolveLogRow(v, log), table.Uint64Key(uint64(size))), nil, func(k, _ []byte) bool {
+	v.Scan(table.Cosignatures, table.Key(ResolveLogRow(v, log), table.Uint64Key(uint64(size))), nil, func(k, _ []byte) bool {
 		var c *command.Cosignature
 		if c, err = db.Load[command.Cosignature](v, table.Cosignatures, k); err == nil {
 			all = append(all, c)
@@ -259,10 +269,10 @@ func (v *View) Cosignatures(log string, size int64) ([]*command.Cosignature, err
 
 // Openings returns the openings of an event's personal values, sealed under the subject's key. It returns
 // ErrNotFound if there are none or the subject was erased.
-func (v *View) Openings(tenant, subject, log string, seq int64) ([]byte, error) {
-	b := v.Get(table.Openings, table.Key(tenant, subject, resolveLogRow(v, log), table.Uint64Key(uint64(seq))))
+func (v LogView) Openings(tenant, subject, log string, seq int64) ([]byte, error) {
+	b := v.Get(table.Openings, table.Key(tenant, subject, ResolveLogRow(v, log), table.Uint64Key(uint64(seq))))
 	if b == nil {
-		return nil, ErrNotFound
+		return nil, db.ErrNotFound
 	}
 	return append([]byte(nil), b...), nil
 }
@@ -276,7 +286,7 @@ func (l *Log) MissingSegments() (all []int64, err error) {
 			return nil, err
 		}
 		var path string
-		if path, err = l.state.segments.Path(h.Origin, n); err == nil {
+		if path, err = l.segments.Path(h.Origin, n); err == nil {
 			if _, absent := os.Stat(path); absent != nil {
 				all = append(all, n)
 			}
@@ -291,19 +301,19 @@ func (l *Log) OpenSegment(n int64) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.state.segments.OpenRaw(h.Origin, n)
+	return l.segments.OpenRaw(h.Origin, n)
 }
 
 // ImportSegment verifies a segment file from another node against the state, and stores it.
 func (l *Log) ImportSegment(n int64, r io.Reader) error {
 	var h LogHead
 	var root tlog.Hash
-	err := l.state.View(func(v *View) (err error) {
+	err := l.view(func(v LogView) (err error) {
 		if h, err = v.Head(l.name); err != nil {
 			return err
 		}
 		if n < 0 || n >= h.SegmentCount() {
-			return fmt.Errorf("%w: segment %d of %s is not sealed", ErrNotFound, n, h.Origin)
+			return fmt.Errorf("%w: segment %d of %s is not sealed", db.ErrNotFound, n, h.Origin)
 		}
 		root, err = v.segmentRoot(l.name, n)
 		return err
@@ -311,14 +321,16 @@ func (l *Log) ImportSegment(n int64, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return l.state.segments.Import(h.Origin, n, root, r)
+	return l.segments.Import(h.Origin, n, root, r)
 }
 
 // FirstAfterReset returns the leaf from which a search for a time begins: the last reset of the cluster's time before
 // it, or 0. Earlier leaves may carry a later time, but were written before it.
 func (l *Log) FirstAfterReset(at audit.Time) (int64, error) {
-	head, err := Read(l.state, func(v *View) (*command.Head, error) {
-		return db.LoadOptional[command.Head](v, table.Heads, table.Key(resolveLogRow(v, l.name)))
+	var head *command.Head
+	err := l.view(func(v LogView) (err error) {
+		head, err = db.LoadOptional[command.Head](v, table.Heads, table.Key(ResolveLogRow(v, l.name)))
+		return err
 	})
 	for _, seq := range slices.Backward(head.GetTimeResets()) {
 		b, err := l.Leaf(seq)

@@ -1,4 +1,4 @@
-package state
+package outbox
 
 import (
 	"errors"
@@ -10,30 +10,35 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// sinceWebhooks is the command version that introduced webhooks. No events are queued before it.
-const sinceWebhooks = 4
+// These refusals are given only here.
+const (
+	NoWebhook       rule.Refusal = "no_webhook"
+	TooManyWebhooks rule.Refusal = "too_many_webhooks"
+	NoNotice        rule.Refusal = "no_notice" // no such abandoned webhook event
+)
 
 const (
 	// MaxWebhooks limits a tenant's webhooks. Every session change writes two rows per webhook.
 	MaxWebhooks = 10
 	// maxURL is the longest URL, in bytes, that browsers and proxies accept.
 	maxURL = 2048
-	// maxSecrets is the number of signing secrets that a webhook has during a rotation.
-	maxSecrets = 2
+	// MaxSecrets is the number of signing secrets that a webhook has during a rotation.
+	MaxSecrets = 2
 )
 
-func (a *applier) addWebhook(p *command.AddWebhook) error {
+// AddWebhook adds a webhook with its first signing secret.
+func AddWebhook(a *rule.Context, p *command.AddWebhook) error {
 	w := p.Webhook
 	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	if !a.isValidWebhook(w) {
-		return rule.Refuse(Malformed)
+	if !IsValidWebhook(a, w) {
+		return rule.Refuse(rule.Malformed)
 	}
 	if a.Get(table.Webhooks, table.Key(a.Tenant, w.Id)) != nil {
-		return rule.Refuse(Exists)
+		return rule.Refuse(rule.Exists)
 	}
-	all, err := a.loadWebhooks()
+	all, err := loadWebhooks(a)
 	if err != nil {
 		return err
 	}
@@ -45,13 +50,13 @@ func (a *applier) addWebhook(p *command.AddWebhook) error {
 	return a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w)
 }
 
-// isValidWebhook reports whether w is complete and may be added.
-func (a *applier) isValidWebhook(w *command.Webhook) bool {
+// IsValidWebhook reports whether w is complete and may be added.
+func IsValidWebhook(a *rule.Context, w *command.Webhook) bool {
 	return rule.IsValidName(w.GetId()) && w.Tenant == a.Tenant && w.Url != "" && len(w.Url) <= maxURL && len(w.Secrets) == 1 && len(w.Secrets[0].Sealed) > 0
 }
 
 // loadWebhooks returns the webhooks of the command's tenant.
-func (a *applier) loadWebhooks() (all []*command.Webhook, err error) {
+func loadWebhooks(a *rule.Context) (all []*command.Webhook, err error) {
 	a.Scan(table.Webhooks, table.TenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
 		var w *command.Webhook
 		if w, err = db.Load[command.Webhook](a, table.Webhooks, k); err == nil {
@@ -68,17 +73,18 @@ func enabledWebhooks(all []*command.Webhook) []*command.Webhook {
 }
 
 // loadWebhook returns a webhook of the command's tenant.
-func (a *applier) loadWebhook(id string) (*command.Webhook, error) {
+func loadWebhook(a *rule.Context, id string) (*command.Webhook, error) {
 	w, err := db.Load[command.Webhook](a, table.Webhooks, table.Key(a.Tenant, id))
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, db.ErrNotFound) {
 		return nil, rule.Refuse(NoWebhook)
 	}
 	a.Answer.Id = id
 	return w, err
 }
 
-func (a *applier) changeWebhook(p *command.ChangeWebhook) error {
-	w, err := a.loadWebhook(p.Webhook)
+// ChangeWebhook makes one change: to the address and subscriptions, or to the signing secrets.
+func ChangeWebhook(a *rule.Context, p *command.ChangeWebhook) error {
+	w, err := loadWebhook(a, p.Webhook)
 	if err != nil {
 		return err
 	}
@@ -90,35 +96,36 @@ func (a *applier) changeWebhook(p *command.ChangeWebhook) error {
 	}
 	switch {
 	case given != 1 || len(p.Url) > maxURL:
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	case p.Url != "":
 		w.Url, w.Types, w.Kinds, w.WithReference = p.Url, p.Types, p.Kinds, p.WithReference
 		w.Off, w.Settled, w.Before, w.KindsBefore, w.OffBefore = false, false, nil, nil, false // the latest change overrides the settings
-	case p.Drop && len(w.Secrets) < maxSecrets:
+	case p.Drop && len(w.Secrets) < MaxSecrets:
 		a.Events = nil // no change, so no audit event
 		return nil
 	case p.Drop:
 		w.Secrets = w.Secrets[1:]
-	case len(w.Secrets) == maxSecrets:
-		return rule.Refuse(TwoSecrets)
+	case len(w.Secrets) == MaxSecrets:
+		return rule.Refuse(rule.TwoSecrets)
 	default:
 		w.Secrets = append(w.Secrets, &command.Secret{Sealed: p.Secret, CreatedNs: a.ProposedAtNs})
 	}
 	return a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w)
 }
 
-func (a *applier) removeWebhook(p *command.RemoveWebhook) error {
-	w, err := a.loadWebhook(p.Webhook)
+// RemoveWebhook deletes a webhook. TICKs delete the events that do not fit into this entry.
+func RemoveWebhook(a *rule.Context, p *command.RemoveWebhook) error {
+	w, err := loadWebhook(a, p.Webhook)
 	if err != nil {
 		return err
 	}
 	webhook := string(table.Key(a.Tenant, w.Id))
-	b, err := a.loadBacklog(webhook)
+	b, err := loadBacklog(a, webhook)
 	if err != nil {
 		return err
 	}
 	a.Del(table.Webhooks, []byte(webhook))
-	more, err := a.clearBacklog(webhook, b)
-	a.scheduleBacklogBatch(a.Tenant, w.Id, more)
+	more, err := clearBacklog(a, webhook, b)
+	scheduleBacklogBatch(a, a.Tenant, w.Id, more)
 	return err
 }

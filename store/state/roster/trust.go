@@ -1,4 +1,4 @@
-package state
+package roster
 
 import (
 	"bytes"
@@ -10,14 +10,11 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// sinceClusterTrust is the version from which the API's CA, the seal policy and emergency credentials exist.
-const sinceClusterTrust = 6
-
-// setAPIAuthority introduces the next CA of the API's certificates, or activates it. An introduced CA is never
+// SetAPIAuthority introduces the next CA of the API's certificates, or activates it. An introduced CA is never
 // replaced, because clients may trust it already.
-func (a *applier) setAPIAuthority(p *command.SetAPIAuthority) error {
+func SetAPIAuthority(a *rule.Context, p *command.SetAPIAuthority) error {
 	if (p.Next == nil) == (len(p.Activate) == 0) || p.Next != nil && !isValidCA(p.Next) {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	row, err := db.LoadOptional[command.Authority](a, table.Meta, table.MetaAPIAuthority)
 	if err != nil {
@@ -40,11 +37,12 @@ func isValidCA(a *command.Authority) bool {
 }
 
 // APIAuthority returns the CA of the API's certificates, or nil if the nodes sign their own.
-func (v *View) APIAuthority() (*command.Authority, error) {
+func (v MemberView) APIAuthority() (*command.Authority, error) {
 	return db.LoadOptional[command.Authority](v, table.Meta, table.MetaAPIAuthority)
 }
 
-func (a *applier) setSealPolicy(p *command.SealPolicy) error {
+// SetSealPolicy sets whether every node must have an HSM slot.
+func SetSealPolicy(a *rule.Context, p *command.SealPolicy) error {
 	a.Answer.Id = string(table.MetaSealPolicy)
 	if !p.RequireHsm {
 		a.Del(table.Meta, table.MetaSealPolicy)
@@ -54,11 +52,7 @@ func (a *applier) setSealPolicy(p *command.SealPolicy) error {
 }
 
 // RequiresHSM reports whether every node must have an HSM slot and no key file.
-func (v *View) RequiresHSM() (bool, error) {
+func (v MemberView) RequiresHSM() (bool, error) {
 	p, err := db.LoadOptional[command.SealPolicy](v, table.Meta, table.MetaSealPolicy)
 	return p.GetRequireHsm(), err
 }
-
-// SupportsClusterTrust reports whether the active version allows the API's CA, the cluster's shares, the seal policy and
-// emergency credentials.
-func (v *View) SupportsClusterTrust() bool { return v.Version() >= sinceClusterTrust }

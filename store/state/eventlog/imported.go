@@ -1,4 +1,4 @@
-package state
+package eventlog
 
 import (
 	"errors"
@@ -25,15 +25,16 @@ func ImportedLogName(origin string) string {
 	return EpochLogName(tenant, uint64(epoch)) + "@" + cluster
 }
 
-// importedLogCluster returns the cluster that wrote a log, or "" if that is this cluster.
-func importedLogCluster(row string) string {
+// ImportedLogCluster returns the cluster that wrote a log, or "" if that is this cluster.
+func ImportedLogCluster(row string) string {
 	_, cluster, _ := strings.Cut(row, "@")
 	return cluster
 }
 
-func isImportedLog(row string) bool {
-	_, _, ok := parseLogRowName(row)
-	return ok && importedLogCluster(row) != ""
+// IsImportedLog reports whether a row name is that of a log that another cluster wrote.
+func IsImportedLog(row string) bool {
+	_, _, ok := ParseLogRowName(row)
+	return ok && ImportedLogCluster(row) != ""
 }
 
 // IsKeyOfLog reports whether vkey is a public key that can sign this log and no other. Foreign keys end up in the
@@ -43,12 +44,13 @@ func IsKeyOfLog(vkey, origin string) bool {
 	return err == nil && v.Name() == origin && !strings.ContainsFunc(vkey, unicode.IsSpace) // base64 skips line breaks
 }
 
-func hasKeyOfOtherLog(l *command.ImportedLog) bool {
+// HasKeyOfOtherLog reports whether an imported log lists a public key that is not its own.
+func HasKeyOfOtherLog(l *command.ImportedLog) bool {
 	return slices.ContainsFunc(l.Keys, func(vkey string) bool { return !IsKeyOfLog(vkey, l.Origin) })
 }
 
-// importedLogNames returns the names of the logs that a tenant has brought along, the oldest first.
-func importedLogNames(t *command.Tenant) (names []string) {
+// ImportedLogNames returns the names of the logs that a tenant has brought along, the oldest first.
+func ImportedLogNames(t *command.Tenant) (names []string) {
 	for _, l := range t.GetImported().GetLogs() {
 		names = append(names, ImportedLogName(l.Origin))
 	}
@@ -56,33 +58,33 @@ func importedLogNames(t *command.Tenant) (names []string) {
 }
 
 // ImportedLogs returns the logs that a tenant has brought from other clusters, the oldest first. The system log has none.
-func (v *View) ImportedLogs(log string) ([]*command.ImportedLog, error) {
+func (v LogView) ImportedLogs(log string) ([]*command.ImportedLog, error) {
 	t, err := db.LoadOptional[command.Tenant](v, table.Tenants, table.Key(log))
 	return t.GetImported().GetLogs(), err
 }
 
-// continueImportedLogs anchors a tenant's imported logs in the system log, and makes the command's event say how the
-// last of them ended, as the first event of an epoch does.
-func (a *applier) continueImportedLogs(t *command.Tenant) error {
+// ContinueImportedLogs anchors a tenant's imported logs in the system log, and makes the command's event say how the
+// last of them ended, as the first event of an epoch does. n numbers the anchors' events, as for DeriveEventID.
+func ContinueImportedLogs(a *rule.Context, t *command.Tenant, n uint64) error {
 	own, err := db.LoadShared[command.Found](a, table.Meta, table.MetaFound)
 	if err != nil {
 		return err
 	}
-	for i, log := range importedLogNames(t) {
+	for i, log := range ImportedLogNames(t) {
 		head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
-		if err != nil && !errors.Is(err, ErrNotFound) {
+		if err != nil && !errors.Is(err, db.ErrNotFound) {
 			return err
 		}
-		if table.RowTenant(table.Heads, table.Key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 ||
+		if table.RowTenant(table.Heads, table.Key(log), nil) != t.Id || ImportedLogCluster(log) == own.Cluster || head.GetSize() == 0 ||
 			head.Size > audit.MaxSize ||
 			head.Anchored+head.Sealed != 0 {
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		}
 		root, err := audit.Root(int64(head.Size), newRowHashes(a, log))
 		if err != nil {
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		}
-		if err := a.anchorLog(t.Id, log, true, 0); err != nil {
+		if err := Anchor(a, t.Id, log, true, n); err != nil {
 			return err
 		}
 		rule.AddFact(a.Events[0], "origin", t.Imported.Logs[i].Origin)
@@ -92,23 +94,11 @@ func (a *applier) continueImportedLogs(t *command.Tenant) error {
 	return nil
 }
 
-// isKnownLog reports whether the rows of a log are those of an epoch of this cluster, or of a log that its tenant lists.
-func (c *checker) isKnownLog(row string) bool {
-	log, epoch, ok := parseLogRowName(row)
-	if importedLogCluster(row) != "" {
-		return slices.Contains(importedLogNames(rule.LoadOrNil[command.Tenant](c, table.Tenants, log)), row)
+// IsKnownLog reports whether the rows of a log are those of an epoch of this cluster, or of a log that its tenant lists.
+func (c *LogsChecker) IsKnownLog(row string) bool {
+	log, epoch, ok := ParseLogRowName(row)
+	if ImportedLogCluster(row) != "" {
+		return slices.Contains(ImportedLogNames(rule.LoadOrNil[command.Tenant](c, table.Tenants, log)), row)
 	}
 	return ok && epoch <= db.MetaUint64(c, table.MetaEpoch)
-}
-
-// setSegmentHome tells the segment store which logs are this cluster's own, once that is known.
-func (s *State) setSegmentHome(r *db.Tables) {
-	if f, err := db.Load[command.Found](r, table.Meta, table.MetaFound); err == nil {
-		s.segments.SetHome(f.Cluster)
-	}
-}
-
-// SegmentPath returns the path of the file of a log's segment n, whether or not it exists.
-func (s *State) SegmentPath(origin string, n int64) (string, error) {
-	return s.segments.Path(origin, n)
 }

@@ -1,4 +1,6 @@
-package state
+// Package roster has the rules on the cluster's members, their invitations, and the CAs and the key-ring that they share.
+// Only it writes the members and the invitations. It must never touch a tenant's rows.
+package roster
 
 import (
 	"crypto/sha256"
@@ -10,6 +12,16 @@ import (
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
+)
+
+// These refusals are given only here.
+const (
+	NoMember         rule.Refusal = "no_member"
+	NoInvitation     rule.Refusal = "no_invitation" // used, expired or unknown
+	TooManyMembers   rule.Refusal = "too_many_members"
+	LastMember       rule.Refusal = "last_member"
+	RingChanged      rule.Refusal = "ring_changed"      // another key-ring became active in the meantime
+	AuthorityChanged rule.Refusal = "authority_changed" // the CA rotation is at a different step
 )
 
 const (
@@ -25,13 +37,13 @@ const (
 	maxWitness     = 512         // a name of up to 255 bytes, a hash, and a 45-byte key in base64
 )
 
-// setKeyRing activates a key-ring, provided that its predecessor is still the active one.
-func (a *applier) setKeyRing(p *command.SetRing) error {
+// SetKeyRing activates a key-ring, provided that its predecessor is still the active one.
+func SetKeyRing(a *rule.Context, p *command.SetRing) error {
 	if len(p.Ring.GetSum()) != sha256.Size {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	r, err := db.Load[command.Ring](a, table.Meta, table.MetaRing)
-	if err != nil && !errors.Is(err, ErrNotFound) {
+	if err != nil && !errors.Is(err, db.ErrNotFound) {
 		return err
 	}
 	if string(r.GetSum()) != string(p.Before) || r != nil && p.Ring.Serial <= r.Serial {
@@ -44,17 +56,17 @@ func (a *applier) setKeyRing(p *command.SetRing) error {
 // RingID is the id in the response to a change of the key-ring.
 const RingID = "keyring"
 
-// createInvitation stores an invitation for one node, and deletes expired invitations.
-func (a *applier) createInvitation(p *command.Invite) error {
+// CreateInvitation stores an invitation for one node, and deletes expired invitations.
+func CreateInvitation(a *rule.Context, p *command.Invite) error {
 	i := p.Invitation
 	if !rule.IsValidName(i.GetId()) || len(i.Secret) != sha256.Size || i.ExpiresNs <= a.ProposedAtNs || a.Get(table.Invitations, table.Key(i.Id)) != nil {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
-	open, err := a.pruneInvitations()
+	open, err := pruneInvitations(a)
 	if err != nil {
 		return err
 	}
-	present, err := a.currentMembers()
+	present, err := CurrentMembers(a)
 	if err != nil {
 		return err
 	}
@@ -62,7 +74,7 @@ func (a *applier) createInvitation(p *command.Invite) error {
 		return rule.Refuse(NoMember)
 	}
 	if slices.ContainsFunc(present, func(m *command.Member) bool { return m.Id == i.Replaces && m.NoVote != i.NoVote }) {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	if open >= maxInvitations || hasTooManyMembers(append(present, &command.Member{Replaces: i.Replaces, NoVote: i.NoVote})) {
 		return rule.Refuse(TooManyMembers)
@@ -72,7 +84,7 @@ func (a *applier) createInvitation(p *command.Invite) error {
 }
 
 // pruneInvitations deletes the expired invitations and returns the number of open ones.
-func (a *applier) pruneInvitations() (int, error) {
+func pruneInvitations(a *rule.Context) (int, error) {
 	var ended [][]byte
 	var failed error
 	n := 0
@@ -94,8 +106,8 @@ func (a *applier) pruneInvitations() (int, error) {
 	return n, failed
 }
 
-// currentMembers returns the members that have not been removed.
-func (a *applier) currentMembers() (all []*command.Member, err error) {
+// CurrentMembers returns the members that have not been removed.
+func CurrentMembers(a *rule.Context) (all []*command.Member, err error) {
 	a.Scan(table.Members, nil, nil, func(k, _ []byte) bool {
 		m, e := db.Load[command.Member](a, table.Members, k)
 		if err = e; e == nil && m.RemovedNs == 0 {
@@ -129,21 +141,21 @@ func hasMemberConflict(present []*command.Member, m *command.Member) bool {
 	})
 }
 
-// addMember adds a member. Every member but the first needs an invitation, which is consumed.
-func (a *applier) addMember(p *command.Join) error {
+// AddMember adds a member. Every member but the first needs an invitation, which is consumed.
+func AddMember(a *rule.Context, p *command.Join) error {
 	m := p.Member
 	if !rule.IsValidName(m.GetId()) || len(m.Key) != sha256.Size || !isValidAddress(m.Address) || m.RemovedNs != 0 {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	if a.Get(table.Members, table.Key(m.Id)) != nil { // includes removed members: ids are never reused
-		return rule.Refuse(Exists)
+		return rule.Refuse(rule.Exists)
 	}
-	present, err := a.currentMembers()
+	present, err := CurrentMembers(a)
 	if err != nil {
 		return err
 	}
 	if hasMemberConflict(present, m) {
-		return rule.Refuse(Exists)
+		return rule.Refuse(rule.Exists)
 	}
 	m.Replaces, m.NoVote = "", false
 	if p.Invitation == "" {
@@ -153,7 +165,7 @@ func (a *applier) addMember(p *command.Join) error {
 	} else {
 		i, err := db.Load[command.Invitation](a, table.Invitations, table.Key(p.Invitation))
 		switch {
-		case errors.Is(err, ErrNotFound):
+		case errors.Is(err, db.ErrNotFound):
 			return rule.Refuse(NoInvitation)
 		case err != nil:
 			return err
@@ -168,9 +180,9 @@ func (a *applier) addMember(p *command.Join) error {
 		return rule.Refuse(TooManyMembers)
 	}
 	if uint64(m.Commands) < db.MetaUint64(a, table.MetaVersion) {
-		return rule.Refuse(VersionUnsupported)
+		return rule.Refuse(rule.VersionUnsupported)
 	}
-	if m.Location, err = a.acceptLocation(m.Location); err != nil {
+	if m.Location, err = AcceptLocation(a, m.Location); err != nil {
 		return err
 	}
 	m.JoinedNs = a.ProposedAtNs
@@ -184,14 +196,15 @@ func isValidAddress(s string) bool {
 	return err == nil && host != "" && port != "" && len(s) <= maxAddress
 }
 
-func (a *applier) changeMember(p *command.ChangeMember) error {
-	m, err := a.loadMember(p.Node)
+// ChangeMember sets the fields that the command carries, unless the member would then conflict with another.
+func ChangeMember(a *rule.Context, p *command.ChangeMember) error {
+	m, err := LoadMember(a, p.Node)
 	if err != nil {
 		return err
 	}
 	if p.Address != nil {
 		if !isValidAddress(*p.Address) {
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		}
 		m.Address = *p.Address
 	}
@@ -200,7 +213,7 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 	}
 	if p.Key != nil {
 		if len(p.Key) != sha256.Size {
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		}
 		m.Key = p.Key
 	}
@@ -214,43 +227,45 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 		m.Draining = *p.Draining
 	}
 	if p.Location != nil {
-		if m.Location, err = a.acceptLocation(p.Location); err != nil {
+		if m.Location, err = AcceptLocation(a, p.Location); err != nil {
 			return err
 		}
 	}
 	if p.Witness != nil {
 		if len(*p.Witness) > maxWitness {
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		}
 		m.Witness = *p.Witness
 	}
-	present, err := a.currentMembers()
+	present, err := CurrentMembers(a)
 	switch {
 	case err != nil:
 		return err
 	case hasMemberConflict(present, m):
-		return rule.Refuse(Exists)
+		return rule.Refuse(rule.Exists)
 	case uint64(m.Commands) < db.MetaUint64(a, table.MetaVersion):
-		return rule.Refuse(VersionUnsupported)
+		return rule.Refuse(rule.VersionUnsupported)
 	}
 	a.Answer.Id = m.Id
 	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
-func (a *applier) loadMember(id string) (*command.Member, error) {
+// LoadMember returns a member, and refuses the command if it is unknown or removed.
+func LoadMember(a *rule.Context, id string) (*command.Member, error) {
 	m, err := db.Load[command.Member](a, table.Members, table.Key(id))
-	if errors.Is(err, ErrNotFound) || err == nil && m.RemovedNs != 0 {
+	if errors.Is(err, db.ErrNotFound) || err == nil && m.RemovedNs != 0 {
 		return nil, rule.Refuse(NoMember)
 	}
 	return m, err
 }
 
-func (a *applier) removeMember(p *command.RemoveMember) error {
-	m, err := a.loadMember(p.Node)
+// RemoveMember marks a member as removed. Its row stays, because erasure certificates name every past key holder.
+func RemoveMember(a *rule.Context, p *command.RemoveMember) error {
+	m, err := LoadMember(a, p.Node)
 	if err != nil {
 		return err
 	}
-	present, err := a.currentMembers()
+	present, err := CurrentMembers(a)
 	if err != nil {
 		return err
 	}
@@ -262,19 +277,11 @@ func (a *applier) removeMember(p *command.RemoveMember) error {
 	return a.Store(table.Members, table.Key(m.Id), m)
 }
 
-// reassignJob moves a job to another node. It increments the attempt number, so that the previous node cannot
-// complete the job.
-func (a *applier) reassignJob(p *command.Reassign) error {
-	s, err := a.loadRunningJob(p.Session, p.Attempt)
-	if err != nil {
-		return err
-	}
-	s.Attempt, s.Node = s.Attempt+1, p.Node
-	return a.saveSession(s)
-}
+// MemberView is the part of state.View that reads the members and their keys.
+type MemberView struct{ *db.Tables }
 
 // Members returns all members, including removed ones, sorted by id.
-func (v *View) Members() (all []*command.Member, err error) {
+func (v MemberView) Members() (all []*command.Member, err error) {
 	v.Scan(table.Members, nil, nil, func(k, _ []byte) bool {
 		m, e := db.Load[command.Member](v, table.Members, k)
 		if err = e; e == nil {
@@ -286,16 +293,28 @@ func (v *View) Members() (all []*command.Member, err error) {
 }
 
 // Member returns a member, which may have been removed.
-func (v *View) Member(id string) (*command.Member, error) {
+func (v MemberView) Member(id string) (*command.Member, error) {
 	return db.Load[command.Member](v, table.Members, table.Key(id))
 }
 
 // Invitation returns an unused invitation.
-func (v *View) Invitation(id string) (*command.Invitation, error) {
+func (v MemberView) Invitation(id string) (*command.Invitation, error) {
 	return db.Load[command.Invitation](v, table.Invitations, table.Key(id))
 }
 
 // KeyRing returns the active key-ring. ErrNotFound means that the node's own key-ring applies.
-func (v *View) KeyRing() (*command.Ring, error) {
+func (v MemberView) KeyRing() (*command.Ring, error) {
 	return db.Load[command.Ring](v, table.Meta, table.MetaRing)
+}
+
+// RaiseVersion records that the members support a version, as those that continue in a new epoch must.
+func RaiseVersion(a *rule.Context, version uint32) error {
+	present, err := CurrentMembers(a)
+	for _, m := range present {
+		if m.Commands < version && err == nil {
+			m.Commands = version
+			err = a.Store(table.Members, table.Key(m.Id), m)
+		}
+	}
+	return err
 }

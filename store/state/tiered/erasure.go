@@ -1,9 +1,10 @@
-package state
+package tiered
 
 import (
 	"cmp"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 // maxAbandonedTiers limits the abandoned targets that are recorded one by one.
@@ -11,7 +12,7 @@ const maxAbandonedTiers = 32
 
 // abandonTierTarget stops the deletions from a target. Its record outlives the target's, because erasure
 // certificates name what may be left there.
-func (a *applier) abandonTierTarget(t *command.Tier, target *command.TierTarget) error {
+func abandonTierTarget(a *rule.Context, t *command.Tier, target *command.TierTarget) error {
 	u, err := loadTierUsage(a, target.Number)
 	if err != nil || target.Detached {
 		return err
@@ -30,7 +31,7 @@ func (a *applier) abandonTierTarget(t *command.Tier, target *command.TierTarget)
 // TierRemains reports where the storage tier may still have pictures of an erased subject: pending is set until the
 // deletions that were queued by then are done, and abandoned holds the times at which targets were given up. The
 // state no longer knows which pictures were the subject's, so both err on the side of caution.
-func (v *View) TierRemains(u *command.Subject) (pending bool, abandoned []int64, _ error) {
+func (v TierView) TierRemains(u *command.Subject) (pending bool, abandoned []int64, _ error) {
 	t, err := loadTier(v)
 	if err != nil {
 		return false, nil, err

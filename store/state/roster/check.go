@@ -1,16 +1,27 @@
-package state
+package roster
 
 import (
 	"crypto/sha256"
-	"errors"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
+// Check checks the members, the invitations and the cluster's keys.
+func Check(c *rule.Checker) error {
+	if err := checkMembers(c); err != nil {
+		return err
+	}
+	if err := checkInvitations(c); err != nil {
+		return err
+	}
+	return checkClusterKeys(c)
+}
+
 // checkMembers checks the member rows and the size of the cluster.
-func (c *checker) checkMembers() error {
+func checkMembers(c *rule.Checker) error {
 	var present []*command.Member
 	err := c.EachRow(table.Members, nil, func(k, v []byte) error {
 		m := &command.Member{}
@@ -54,7 +65,7 @@ func (c *checker) checkMembers() error {
 	return c.Expect(some == nil || len(present) > 0, "member", "", "all members were removed")
 }
 
-func (c *checker) checkInvitations() error {
+func checkInvitations(c *rule.Checker) error {
 	n := 0
 	err := c.EachRow(table.Invitations, nil, func(k, v []byte) error {
 		n++
@@ -83,31 +94,14 @@ func (c *checker) checkInvitations() error {
 	return c.Expect(n <= maxInvitations, "invitation", "", "too many invitations: %d, the limit is %d", n, maxInvitations)
 }
 
-// checkClusterKeys checks the rows of the CA, the key-ring and the backups.
-func (c *checker) checkClusterKeys() error {
-	whole := func(err error, ok bool, k []byte) error {
-		switch {
-		case errors.Is(err, ErrNotFound):
-			return nil
-		case err != nil:
-			return c.AddFinding("row", table.DescribeRow(table.Meta, k), "the row cannot be read: %v", err)
-		}
-		return c.Expect(ok, "row", table.DescribeRow(table.Meta, k), "the row is incomplete")
-	}
+// checkClusterKeys checks the rows of the CA and the key-ring.
+func checkClusterKeys(c *rule.Checker) error {
 	a, err := db.Load[command.Authority](c, table.Meta, table.MetaAuthority)
 	begun := len(a.GetNextCertificate()) > 0
 	step := begun == (len(a.GetNextKey()) > 0) && !(begun && len(a.GetEarlier()) > 0) // the rotation is at a valid step
-	if err := whole(err, len(a.GetCertificate()) > 0 && len(a.GetKey()) > 0 && step, table.MetaAuthority); err != nil {
+	if err := c.ExpectComplete(table.MetaAuthority, err, len(a.GetCertificate()) > 0 && len(a.GetKey()) > 0 && step); err != nil {
 		return err
 	}
 	r, err := db.Load[command.Ring](c, table.Meta, table.MetaRing)
-	if err := whole(err, len(r.GetSum()) == sha256.Size, table.MetaRing); err != nil {
-		return err
-	}
-	b, err := db.Load[command.Backup](c, table.Meta, table.MetaBackup)
-	if err := whole(err, isValidBackup(b), table.MetaBackup); err != nil {
-		return err
-	}
-	b, err = db.Load[command.Backup](c, table.Meta, table.MetaSecondBackup)
-	return whole(err, isValidBackup(b), table.MetaSecondBackup)
+	return c.ExpectComplete(table.MetaRing, err, len(r.GetSum()) == sha256.Size)
 }

@@ -1,4 +1,4 @@
-package state
+package roster
 
 import (
 	"crypto/sha256"
@@ -17,21 +17,21 @@ const AuthorityID = "authority"
 // nothing longer.
 const maxCASize = 8 << 10
 
-// setCA stores the CA that certifies the members. It can be set only once.
-func (a *applier) setCA(p *command.SetAuthority) error {
+// SetCA stores the CA that certifies the members. It can be set only once.
+func SetCA(a *rule.Context, p *command.SetAuthority) error {
 	if a.Get(table.Meta, table.MetaAuthority) != nil {
-		return rule.Refuse(Exists)
+		return rule.Refuse(rule.Exists)
 	}
 	if len(p.Authority.GetCertificate()) == 0 || len(p.Authority.Key) == 0 {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	return a.Store(table.Meta, table.MetaAuthority, p.Authority)
 }
 
-// advanceCARotation advances the CA rotation by one step: the next CA is trusted, then issues certificates,
+// AdvanceCARotation advances the CA rotation by one step: the next CA is trusted, then issues certificates,
 // then is the only one trusted. The second step deletes the previous CA's key. A step out of sequence is
 // refused, so that two leaders or administrators cannot each start their own rotation.
-func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
+func AdvanceCARotation(a *rule.Context, p *command.ChangeAuthority) error {
 	next := len(p.NextCertificate)+len(p.NextKey) > 0
 	steps := 0
 	for _, is := range []bool{next, p.Switch, p.Drop} {
@@ -40,11 +40,11 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 		}
 	}
 	if steps != 1 || next && (len(p.NextCertificate) == 0 || len(p.NextKey) == 0) || max(len(p.NextCertificate), len(p.NextKey)) > maxCASize {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	row, err := db.Load[command.Authority](a, table.Meta, table.MetaAuthority)
 	switch {
-	case errors.Is(err, ErrNotFound):
+	case errors.Is(err, db.ErrNotFound):
 		return rule.Refuse(AuthorityChanged)
 	case err != nil:
 		return err
@@ -57,7 +57,7 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 	switch {
 	case next:
 		if string(p.NextCertificate) == string(row.Certificate) {
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		}
 		row.NextCertificate, row.NextKey = p.NextCertificate, p.NextKey
 	case p.Switch:
@@ -71,6 +71,6 @@ func (a *applier) advanceCARotation(p *command.ChangeAuthority) error {
 
 // CA returns the CA that certifies the members, including the next or previous CA during a rotation. It
 // returns ErrNotFound if there has never been a second node.
-func (v *View) CA() (*command.Authority, error) {
+func (v MemberView) CA() (*command.Authority, error) {
 	return db.Load[command.Authority](v, table.Meta, table.MetaAuthority)
 }

@@ -1,4 +1,4 @@
-package state
+package outbox
 
 import (
 	"gatehouse/store/command"
@@ -6,7 +6,15 @@ import (
 	"gatehouse/store/state/table"
 )
 
-func (c *checker) checkWebhooks(tenant string) error {
+// Check checks a tenant's webhooks and their events. brief says that its sessions may be deleted before their events.
+func Check(c *rule.Checker, tenant string, brief bool) error {
+	if err := checkWebhookRows(c, tenant); err != nil {
+		return err
+	}
+	return checkBacklogs(c, tenant, brief)
+}
+
+func checkWebhookRows(c *rule.Checker, tenant string) error {
 	return c.EachRow(table.Webhooks, table.TenantPrefix(tenant), func(k, v []byte) error {
 		w := &command.Webhook{}
 		if ok, err := c.Decode(table.Webhooks, k, v, w); !ok {
@@ -17,7 +25,7 @@ func (c *checker) checkWebhooks(tenant string) error {
 			what string
 		}{
 			{string(table.Key(w.Tenant, w.Id)) == string(k), "the webhook's key does not match its content"},
-			{len(w.Secrets) > 0 && len(w.Secrets) <= maxSecrets, "the webhook has no secret, or too many"},
+			{len(w.Secrets) > 0 && len(w.Secrets) <= MaxSecrets, "the webhook has no secret, or too many"},
 			{w.Url != "", "the webhook has no address"},
 		} {
 			if err := c.Expect(e.ok, "webhook", table.DescribeRow(table.Webhooks, k), "%s", e.what); err != nil {
@@ -29,9 +37,8 @@ func (c *checker) checkWebhooks(tenant string) error {
 }
 
 // checkBacklogs checks that the counters of each webhook's backlog match its rows.
-func (c *checker) checkBacklogs(tenant string) error {
+func checkBacklogs(c *rule.Checker, tenant string, brief bool) error {
 	rows := map[table.Table]map[string]uint64{table.Outbox: {}, table.AbandonedEvents: {}}
-	brief := rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant).GetTest() == LoadTestTenant // its sessions may be deleted before their webhook events
 	for _, t := range []table.Table{table.Outbox, table.AbandonedEvents} {
 		err := c.EachRow(t, table.TenantPrefix(tenant), func(k, v []byte) error {
 			webhook, n := string(table.Key(table.SplitKey(k, 3)[:2]...)), &command.Notice{}
@@ -57,11 +64,11 @@ func (c *checker) checkBacklogs(tenant string) error {
 		if ok, err := c.Decode(table.Backlogs, k, v, b); !ok {
 			return err
 		}
-		if err := c.Expect(c.Get(table.Webhooks, k) != nil || c.hasPendingBacklogBatch(k), "webhook", table.DescribeRow(table.Backlogs, k),
+		if err := c.Expect(c.Get(table.Webhooks, k) != nil || hasPendingBacklogBatch(c, k), "webhook", table.DescribeRow(table.Backlogs, k),
 			"there is no such webhook"); err != nil {
 			return err
 		}
-		if err := c.Expect(b.Again == 0 || (b.Again <= b.GivenUp && c.hasPendingBacklogBatch(k)), "webhook", table.DescribeRow(table.Backlogs, k),
+		if err := c.Expect(b.Again == 0 || (b.Again <= b.GivenUp && hasPendingBacklogBatch(c, k)), "webhook", table.DescribeRow(table.Backlogs, k),
 			"no deadline exists to resend %d events", b.Again); err != nil {
 			return err
 		}
@@ -72,9 +79,9 @@ func (c *checker) checkBacklogs(tenant string) error {
 }
 
 // hasPendingBacklogBatch reports whether later entries will continue to requeue or delete a webhook's events.
-func (c *checker) hasPendingBacklogBatch(webhook []byte) (is bool) {
+func hasPendingBacklogBatch(c *rule.Checker, webhook []byte) (is bool) {
 	c.Scan(table.Deadlines, nil, nil, func(k, _ []byte) bool {
-		is = len(k) > 8 && string(k[8:]) == deadlineBacklogBatch+"\x00"+string(webhook)
+		is = len(k) > 8 && string(k[8:]) == DeadlineBacklogBatch+"\x00"+string(webhook)
 		return !is
 	})
 	return is

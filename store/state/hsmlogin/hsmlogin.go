@@ -1,4 +1,6 @@
-package state
+// Package hsmlogin counts the nodes' logins to HSMs. A token locks itself after a few wrong PINs, and nodes that restart
+// together would each try one, so every login is reserved here first. It must never learn anything about a PIN, not even a hash.
+package hsmlogin
 
 import (
 	"slices"
@@ -11,8 +13,8 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// A token locks itself after a few wrong PINs, and nodes that restart together would each try one. So every login
-// is reserved here first. The state learns nothing about the PIN, not even a hash.
+// LoginsBlocked refuses a command because another HSM login could lock the token.
+const LoginsBlocked rule.Refusal = "logins_blocked"
 
 const (
 	// MaxFailedLogins limits the logins to one token that were rejected or are unresolved. Many tokens lock at three.
@@ -21,8 +23,11 @@ const (
 	maxTokens = 64
 )
 
+// LoginView is the part of state.View that reads the logins to HSMs.
+type LoginView struct{ *db.Tables }
+
 // HSMLogins returns the count of a token's logins.
-func (v *View) HSMLogins(token string) (*command.TokenLogins, error) {
+func (v LoginView) HSMLogins(token string) (*command.TokenLogins, error) {
 	all, err := db.LoadOptional[command.HSMLogins](v, table.Meta, table.MetaHSMLogins)
 	return tokenLogins(all, token), err
 }
@@ -60,8 +65,9 @@ func dropPending(t *command.TokenLogins, node string) (found bool) {
 	return found
 }
 
-func (a *applier) reserveLogin(p *command.ReserveLogin) error {
-	return a.changeLogins(p.Token, p.Node, func(t *command.TokenLogins) error {
+// ReserveLogin counts a login before it is made, and refuses one that could lock the token.
+func ReserveLogin(a *rule.Context, p *command.ReserveLogin) error {
+	return changeLogins(a, p.Token, p.Node, func(t *command.TokenLogins) error {
 		if !AdmitLogin(t, p) {
 			return rule.Refuse(LoginsBlocked)
 		}
@@ -70,12 +76,13 @@ func (a *applier) reserveLogin(p *command.ReserveLogin) error {
 	})
 }
 
-func (a *applier) settleLogin(p *command.SettleLogin) error {
-	return a.changeLogins(p.Token, p.Node, func(t *command.TokenLogins) error {
+// SettleLogin records how a reserved login has ended.
+func SettleLogin(a *rule.Context, p *command.SettleLogin) error {
+	return changeLogins(a, p.Token, p.Node, func(t *command.TokenLogins) error {
 		dropPending(t, p.Node)
 		switch {
 		case p.Accepted && p.Rejected:
-			return rule.Refuse(Malformed)
+			return rule.Refuse(rule.Malformed)
 		case p.Accepted: // the token has reset its own count
 			t.Rejected, t.Pending, t.LastNs = 0, nil, 0
 		case p.Rejected:
@@ -85,9 +92,9 @@ func (a *applier) settleLogin(p *command.SettleLogin) error {
 	})
 }
 
-// resetLogins allows logins again. Any node may hold the PIN that was rejected, or that of an unresolved login, so
+// ResetLogins allows logins again. Any node may hold the PIN that was rejected, or that of an unresolved login, so
 // each must have its PIN file written again first.
-func (a *applier) resetLogins(*command.ResetLogins) error {
+func ResetLogins(a *rule.Context, _ *command.ResetLogins) error {
 	all, err := db.LoadOptional[command.HSMLogins](a, table.Meta, table.MetaHSMLogins)
 	if err != nil {
 		return err
@@ -100,12 +107,12 @@ func (a *applier) resetLogins(*command.ResetLogins) error {
 		}
 		reset = append(reset, &command.TokenLogins{Token: t.Token, PinAfterNs: after, LastNs: t.LastNs})
 	}
-	return a.storeLogins(reset)
+	return storeLogins(a, reset)
 }
 
-func (a *applier) changeLogins(token, node string, change func(*command.TokenLogins) error) error {
+func changeLogins(a *rule.Context, token, node string, change func(*command.TokenLogins) error) error {
 	if !rule.IsValidName(token) || !rule.IsValidName(node) {
-		return rule.Refuse(Malformed)
+		return rule.Refuse(rule.Malformed)
 	}
 	all, err := db.LoadOptional[command.HSMLogins](a, table.Meta, table.MetaHSMLogins)
 	if err != nil {
@@ -119,10 +126,10 @@ func (a *applier) changeLogins(token, node string, change func(*command.TokenLog
 	if len(others) >= maxTokens {
 		return rule.Refuse(LoginsBlocked)
 	}
-	return a.storeLogins(append(others, t))
+	return storeLogins(a, append(others, t))
 }
 
-func (a *applier) storeLogins(tokens []*command.TokenLogins) error {
+func storeLogins(a *rule.Context, tokens []*command.TokenLogins) error {
 	tokens = slices.DeleteFunc(tokens, func(t *command.TokenLogins) bool { return FailedLogins(t) == 0 && t.PinAfterNs == 0 })
 	if len(tokens) == 0 {
 		a.Del(table.Meta, table.MetaHSMLogins)
@@ -131,7 +138,8 @@ func (a *applier) storeLogins(tokens []*command.TokenLogins) error {
 	return a.Store(table.Meta, table.MetaHSMLogins, &command.HSMLogins{Tokens: tokens})
 }
 
-func (c *checker) checkHSMLogins() error {
+// Check checks the count of logins.
+func Check(c *rule.Checker) error {
 	all, err := db.LoadOptional[command.HSMLogins](c, table.Meta, table.MetaHSMLogins)
 	if err != nil {
 		return c.AddFinding("row", table.DescribeRow(table.Meta, table.MetaHSMLogins), "the count of HSM logins cannot be decoded")

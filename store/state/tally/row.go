@@ -1,4 +1,6 @@
-package state
+// Package tally keeps the statistics: counters by tenant, branch and time. Only it writes them, and its callers decide what
+// counts. It must never store anything that names a session or a subject.
+package tally
 
 import (
 	"cmp"
@@ -64,13 +66,16 @@ type Tally struct {
 	N       uint64
 }
 
-// StatisticsRow holds the counters of one interval, sorted by counter and label. Each is stored as its
+// Of returns a tally.
+func Of(c Counter, label string, n uint64) Tally { return Tally{c, label, n} }
+
+// Row holds the counters of one interval, sorted by counter and label. Each is stored as its
 // number, the label's length, the label and the amount, with lengths and amounts as unsigned varints. It is
 // not a protobuf message, because a report reads a hundred thousand rows and must not allocate for each.
-type StatisticsRow []byte
+type Row []byte
 
 // Next returns the first counter of a row and the remainder. The counter is 0 if the row is empty or cut off.
-func (r StatisticsRow) Next() (c Counter, label []byte, n uint64, rest StatisticsRow) {
+func (r Row) Next() (c Counter, label []byte, n uint64, rest Row) {
 	if len(r) == 0 {
 		return 0, nil, 0, nil
 	}
@@ -94,7 +99,7 @@ func sortTallies(all []Tally) []Tally {
 }
 
 // appendSum appends the sum of the row and the sorted tallies to b.
-func (r StatisticsRow) appendSum(b []byte, sorted []Tally) []byte {
+func (r Row) appendSum(b []byte, sorted []Tally) []byte {
 	b = slices.Grow(b, len(r)+16*len(sorted))
 	for _, t := range sorted {
 		for {

@@ -1,18 +1,19 @@
-package state
+package outbox
 
 import (
 	"slices"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
-// reconcileWebhooks makes the tenant's webhooks match newly activated settings: unlisted webhooks are
+// Reconcile makes the tenant's webhooks match newly activated settings: unlisted webhooks are
 // switched off, and missing ones are added. If said is nil, all webhooks revert to their configuration
 // without settings.
-func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
-	all, err := a.loadWebhooks()
+func Reconcile(a *rule.Context, said *command.Webhooks) error {
+	all, err := loadWebhooks(a)
 	if err != nil {
 		return err
 	}
@@ -22,11 +23,11 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 		missing = settleWebhook(w, said, missing)
 		switch {
 		case w.Off && !off:
-			a.logWebhookChange(w, "switched off")
+			logWebhookChange(a, w, "switched off")
 		case off && !w.Off:
-			a.logWebhookChange(w, "switched on")
+			logWebhookChange(a, w, "switched on")
 		case !w.Off && (!slices.Equal(w.Types, types) || !slices.Equal(w.Kinds, kinds)):
-			a.logWebhookChange(w, "changed")
+			logWebhookChange(a, w, "changed")
 		}
 		if err := a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w); err != nil {
 			return err
@@ -34,7 +35,7 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 	}
 	for _, w := range missing {
 		w.Settled, w.OffBefore, w.Before, w.KindsBefore, w.Secrets[0].CreatedNs = true, true, w.Types, w.Kinds, a.ProposedAtNs
-		a.logWebhookChange(w, "added")
+		logWebhookChange(a, w, "added")
 		if err := a.Store(table.Webhooks, table.Key(a.Tenant, w.Id), w); err != nil {
 			return err
 		}
@@ -62,7 +63,7 @@ func settleWebhook(w *command.Webhook, said *command.Webhooks, missing []*comman
 
 // WebhookSwitches returns the addresses that would begin and cease to get events if settings with the given webhooks
 // were activated now. said is nil for settings that do not list webhooks.
-func (v *View) WebhookSwitches(tenant string, said *command.Webhooks) (on, off []string, err error) {
+func (v WebhookView) WebhookSwitches(tenant string, said *command.Webhooks) (on, off []string, err error) {
 	all, err := v.Webhooks(tenant)
 	if err != nil {
 		return nil, nil, err
@@ -87,7 +88,7 @@ func (v *View) WebhookSwitches(tenant string, said *command.Webhooks) (on, off [
 }
 
 // logWebhookChange adds an audit event for a webhook that the settings have changed.
-func (a *applier) logWebhookChange(w *command.Webhook, how string) {
+func logWebhookChange(a *rule.Context, w *command.Webhook, how string) {
 	by := a.Events[0]
 	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(uint64(len(a.Events))), Action: string(audit.WebhookChange),
 		ObjectType: "webhook", ObjectId: w.Id,
