@@ -22,6 +22,7 @@ import (
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 )
 
 // Source identifies a backup to read, with its credentials and recovery secret.
@@ -288,13 +289,13 @@ func (o *openedBackup) rebuildState(ctx context.Context, dir string, slot keys.M
 
 // rewindState replaces the newest state with the state at an earlier time, and returns the later changes that it
 // has kept.
-func (o *openedBackup) rewindState(ctx context.Context, dir string, r *rebuiltState, until time.Time) (kept []state.RestoreNote, err error) {
+func (o *openedBackup) rewindState(ctx context.Context, dir string, r *rebuiltState, until time.Time) (kept []restore.Note, err error) {
 	then, err := o.archive.RebuildAt(ctx, until, filepath.Join(dir, "then.db"))
 	if err != nil {
 		return nil, err
 	}
 	if err = r.setPosition(then); err == nil {
-		kept, err = then.MergeNewest(r.State)
+		kept, err = restore.MergeNewest(then, r.State)
 	}
 	if err = errors.Join(err, then.Close(), r.State.Close()); err != nil {
 		return nil, err

@@ -26,6 +26,7 @@ import (
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 )
 
 // RestoreOptions configures Restore.
@@ -64,10 +65,10 @@ type RestoreResult struct {
 	// MissingPictures counts the pictures that restored records reference and the backup lacks.
 	MissingPictures int `json:"pictures_missing"`
 	// MissingPacks names the imported model packs whose files the backup lacks.
-	MissingPacks []string            `json:"packs_missing,omitempty"`
-	Loss         *Loss               `json:"loss,omitempty"`
-	NotUndone    []state.RestoreNote `json:"not_undone,omitempty"`
-	Copy         bool                `json:"copy,omitempty"`
+	MissingPacks []string       `json:"packs_missing,omitempty"`
+	Loss         *Loss          `json:"loss,omitempty"`
+	NotUndone    []restore.Note `json:"not_undone,omitempty"`
+	Copy         bool           `json:"copy,omitempty"`
 	// TenantKeys lists the keys that the node's HSM must have, or else their tenants are locked.
 	TenantKeys []TenantKey `json:"tenant_keys,omitempty"`
 	// ReadOnly is the reason why the backup could not be taken over. The cluster then starts without one.

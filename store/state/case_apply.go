@@ -257,12 +257,12 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	original, err := loadOriginal(a, s)
+	original, err := LoadOriginal(a, s)
 	if err != nil {
 		return nil, err
 	}
-	keepsFinding := s.GetAlertsOf() != "" && original == nil && a.Get(table.Findings, findingKey(s)) != nil // so that it can still be appealed
-	keepsFinding = keepsFinding || (IsApplication(s) && a.Get(table.Findings, findingKey(s)) != nil)
+	keepsFinding := s.GetAlertsOf() != "" && original == nil && a.Get(table.Findings, FindingKey(s)) != nil // so that it can still be appealed
+	keepsFinding = keepsFinding || (IsApplication(s) && a.Get(table.Findings, FindingKey(s)) != nil)
 	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding && !(IsImported(s) && s.State == Monitored) {
 		return a.loadCase(session) // which says why there is none
 	}

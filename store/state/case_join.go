@@ -68,9 +68,9 @@ func (v *View) Followers(tenant, session string) (ids []string, err error) {
 	return ids, err
 }
 
-// sessionsOfPerson returns the ids of the sessions of a subject and of the subjects linked to it.
-func sessionsOfPerson(r db.Scanner, tenant, subject string) (ids []string) {
-	for _, one := range linkedSubjects(r, tenant, subject) {
+// SessionsOfPerson returns the ids of the sessions of a subject and of the subjects linked to it.
+func SessionsOfPerson(r db.Scanner, tenant, subject string) (ids []string) {
+	for _, one := range LinkedSubjects(r, tenant, subject) {
 		ids = append(ids, sessionsOfSubject(r, tenant, one)...)
 	}
 	return ids
@@ -87,7 +87,7 @@ func sessionsOfSubject(r db.Scanner, tenant, subject string) (ids []string) {
 
 // loadCasesOfPerson returns the cases of a subject and of the subjects linked to it.
 func loadCasesOfPerson(r db.Scanner, tenant, subject string) (all []*command.Case, err error) {
-	for _, id := range sessionsOfPerson(r, tenant, subject) {
+	for _, id := range SessionsOfPerson(r, tenant, subject) {
 		c, err := db.Load[command.Case](r, table.Cases, table.Key(tenant, id))
 		if err == nil {
 			all = append(all, c)
@@ -114,7 +114,7 @@ func isOnlyAboutHits(r db.Scanner, c *command.Case) (bool, error) {
 	if len(c.Reasons) > 0 && !slices.ContainsFunc(c.Reasons, func(code string) bool { return !isSharedReason(code) }) {
 		return true, nil
 	}
-	hits, err := loadRaisedHits(r, c.Tenant, c.Session)
+	hits, err := LoadRaisedHits(r, c.Tenant, c.Session)
 	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
 }
 
@@ -132,7 +132,7 @@ func isApprovalUnderReview(r db.Scanner, s *command.Session) (bool, error) {
 		}
 		last = step.Outcome
 	}
-	hits, err := loadRaisedHits(r, s.Tenant, s.Id)
+	hits, err := LoadRaisedHits(r, s.Tenant, s.Id)
 	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
 }
 
@@ -323,7 +323,7 @@ func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*comman
 	if is, err := a.mayBeAboutStranger(c); is || err != nil {
 		return nil, err
 	}
-	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {
+	for _, id := range SessionsOfPerson(a, c.Tenant, c.Subject) {
 		s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, id))
 		if err != nil {
 			return nil, db.CorruptRowError(table.Sessions, table.Key(c.Tenant, id), err)
@@ -496,8 +496,8 @@ func (c *checker) hasLeader(f *command.Case) bool {
 	u := rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, f.Subject)
 	leader := rule.LoadOrNil[command.Case](c, table.Cases, f.Tenant, f.Follows)
 	if leader == nil {
-		return u != nil && rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, personID(u)).GetErasedNs() != 0
+		return u != nil && rule.LoadOrNil[command.Subject](c, table.Subjects, f.Tenant, PersonID(u)).GetErasedNs() != 0
 	}
 	return (leader.State == CaseOpen || leader.State == CaseWaiting) && leader.Desk == QueueCompliance &&
-		slices.Contains(linkedSubjects(c, f.Tenant, f.Subject), leader.Subject)
+		slices.Contains(LinkedSubjects(c, f.Tenant, f.Subject), leader.Subject)
 }

@@ -166,7 +166,7 @@ func (a *applier) linkApprovedSubject(c *command.Case, p *command.DecideCase, e 
 		return rule.Refuse(Malformed)
 	}
 	disputed := slices.ContainsFunc(Votes(c), func(s *command.Step) bool { return s.Outcome == Approved && s.Reason != p.Reason })
-	if known, err := a.IsLiveSubject(p.SameAs); err != nil || !known || disputed || len(linkedSubjects(a, a.Tenant, c.Subject)) > 1 {
+	if known, err := a.IsLiveSubject(p.SameAs); err != nil || !known || disputed || len(LinkedSubjects(a, a.Tenant, c.Subject)) > 1 {
 		return err
 	}
 	rule.AddFact(e, "same_as", p.SameAs)

@@ -94,9 +94,9 @@ func (c *checker) run(r *db.Tables) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, do := range []func() error{c.checkCredentials, c.checkJobs, c.checkSimulatedReviews, c.checkBlobs, func() error { return tiered.Check(c.Checker) }, c.checkPackFiles, c.checkDeadlines,
+	for _, do := range []func() error{c.checkCredentials, c.checkJobs, c.checkSimulatedReviews, c.checkBlobs, c.checkTier, c.checkPackFiles, c.checkDeadlines,
 		c.checkStandbys,
-		c.checkIdempotencyKeys, func() error { return roster.Check(c.Checker) }, c.checkBackups, c.checkErasures, c.checkShardRotations, c.checkModels} {
+		c.checkIdempotencyKeys, c.checkRoster, c.checkBackups, c.checkErasures, c.checkShardRotations, c.checkModels} {
 		if err := do(); err != nil {
 			return err
 		}
@@ -104,6 +104,10 @@ func (c *checker) run(r *db.Tables) (err error) {
 	c.Finish()
 	return nil
 }
+
+func (c *checker) checkTier() error { return tiered.Check(c.Checker) }
+
+func (c *checker) checkRoster() error { return roster.Check(c.Checker) }
 
 // checkEmpty checks that a cluster that was never bootstrapped has no rows.
 func (c *checker) checkEmpty() error {

@@ -24,7 +24,7 @@ func (c *checker) checkClients(tenant string) error {
 		for _, cred := range []struct {
 			kind string
 			hash []byte
-		}{{byKey, r.Key}, {byCertificate, r.Certificate}} {
+		}{{byKey, r.Key}, {ByCertificate, r.Certificate}} {
 			if len(cred.hash) == 0 {
 				continue
 			}
@@ -44,8 +44,8 @@ func (c *checker) checkCredentials() error {
 	return c.EachRow(table.Credentials, nil, func(k, v []byte) error {
 		parts, owner := table.SplitKey(k, 2), table.SplitKey(v, 2)
 		r := rule.LoadOrNil[command.Client](c, table.Clients, owner...)
-		hashes := keyHashes(r)
-		if parts[0] == byCertificate {
+		hashes := KeyHashes(r)
+		if parts[0] == ByCertificate {
 			hashes = []string{string(r.GetCertificate())}
 		}
 		owned := r != nil && r.RevokedNs == 0 && slices.Contains(hashes, parts[1])
@@ -72,7 +72,7 @@ func (c *checker) checkSubjects(tenant string) error {
 			return c.Expect(b.GetSubject() == r.Id, "subject", at, "the subject's blocklist entry is missing or belongs to another subject")
 		}
 		if r.List != "" {
-			of := slices.ContainsFunc(listVersions(rule.LoadOrNil[command.List](c, table.Lists, tenant, r.List)),
+			of := slices.ContainsFunc(ListVersions(rule.LoadOrNil[command.List](c, table.Lists, tenant, r.List)),
 				func(v *command.ListVersion) bool { return v.Subject == r.Id })
 			return c.Expect(of || c.isTrustPart(tenant, r.Id), "subject", at, "the subject's list is missing or belongs to another subject")
 		}
@@ -225,7 +225,7 @@ func (c *checker) checkBlobs() error {
 			BlockedEvidence(rule.LoadOrNil[command.Blocked](c, table.Blocked, table.SplitKey(v, 2)...)))
 		named := slices.ContainsFunc(all, func(e *command.Evidence) bool { return e.Blob == string(k) })
 		if l := rule.LoadOrNil[command.List](c, table.Lists, table.SplitKey(v, 2)...); l != nil {
-			named = slices.ContainsFunc(listFiles(l), func(f *command.ListFile) bool { return f.Blob == string(k) })
+			named = slices.ContainsFunc(ListFiles(l), func(f *command.ListFile) bool { return f.Blob == string(k) })
 		}
 		named = named || c.isTrustPart(table.SplitKey(v, 2)[0], string(k))
 		return c.Expect(named || c.isPackBlob(string(k)), "evidence", table.DescribeRow(table.Blobs, k), "no evidence or list refers to the blob")
@@ -252,10 +252,10 @@ func (c *checker) checkDeadlines() error {
 			r := rule.LoadOrNil[command.Retention](c, table.Retentions, parts[1])
 			ok = r != nil && r.FromNs != 0 && string(periodsDeadlineKey(parts[1], r)) == string(k)
 		case parts[0] == deadlineHold:
-			u, object, err := resolveHoldTarget(c, parts[1], parts[2])
+			u, object, err := ResolveHoldTarget(c, parts[1], parts[2])
 			var h *command.Hold
 			if err == nil {
-				h = rule.LoadOrNil[command.Hold](c, table.Holds, parts[1], personID(u), object)
+				h = rule.LoadOrNil[command.Hold](c, table.Holds, parts[1], PersonID(u), object)
 			}
 			ok = h != nil && string(holdDeadlineKey(h)) == string(k)
 		case parts[0] == deadlineLoadTest:

@@ -15,6 +15,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/transfer"
 	"gatehouse/store/testtier"
 )
 
@@ -85,7 +86,9 @@ func TestEveryReaderFailsTheStateAtDamage(t *testing.T) {
 		"an export": func(w *world) error {
 			c := taken(t, w.s)
 			defer c.Close()
-			return c.Read(func(v *state.View) error { return v.ExportRows("ten_a", func(state.ExportedRow) error { return nil }) })
+			return c.Read(func(v *state.View) error {
+				return transfer.ExportRows(v, "ten_a", func(transfer.ExportedRow) error { return nil })
+			})
 		},
 	} {
 		w := foundedAt(t, 7)

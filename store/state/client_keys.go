@@ -36,9 +36,9 @@ func KeyWorks(c *command.Client, hash [32]byte, ns int64) bool {
 	return c.GetRevokedNs() == 0 && bytes.Equal(c.GetKey(), hash[:]) || slices.ContainsFunc(WorkingOldKeys(c, ns), isIt)
 }
 
-// keyHashes returns the hashes by which the credential index finds a client. An old key stays in the index after
+// KeyHashes returns the hashes by which the credential index finds a client. An old key stays in the index after
 // its overlap, until the client's row changes next, so KeyWorks has the last word.
-func keyHashes(c *command.Client) (all []string) {
+func KeyHashes(c *command.Client) (all []string) {
 	if len(c.GetKey()) > 0 {
 		all = append(all, string(c.Key))
 	}
@@ -48,14 +48,16 @@ func keyHashes(c *command.Client) (all []string) {
 	return all
 }
 
-func (a *applier) indexKeys(c *command.Client) {
-	for _, hash := range keyHashes(c) {
+// IndexKeys makes a client's API keys find it.
+func (a *applier) IndexKeys(c *command.Client) {
+	for _, hash := range KeyHashes(c) {
 		a.Put(table.Credentials, table.Key(byKey, hash), table.Key(c.Tenant, c.Id))
 	}
 }
 
-func (a *applier) unindexKeys(c *command.Client) {
-	for _, hash := range keyHashes(c) {
+// UnindexKeys undoes IndexKeys. c may be nil.
+func (a *applier) UnindexKeys(c *command.Client) {
+	for _, hash := range KeyHashes(c) {
 		a.Del(table.Credentials, table.Key(byKey, hash))
 	}
 }
@@ -78,7 +80,7 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
-	a.unindexKeys(c)
+	a.UnindexKeys(c)
 	now := a.ProposedAtNs
 	if len(p.Key) > 0 {
 		c.OldKeys = append(c.OldKeys, &command.OldKey{Key: c.Key, UntilNs: now + p.OverlapNs})
@@ -93,23 +95,6 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 	if c.OldKeys = WorkingOldKeys(c, now); len(c.OldKeys) > MaxOldKeys {
 		return rule.Refuse(Malformed)
 	}
-	a.indexKeys(c)
+	a.IndexKeys(c)
 	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)
-}
-
-// mergeClientKeys gives a restored client its newest keys, so that a key that was replaced since does not work again.
-func (m *restoreMerger) mergeClientKeys(then, now *command.Client) error {
-	sameKey := func(a, b *command.OldKey) bool { return bytes.Equal(a.Key, b.Key) && a.UntilNs == b.UntilNs }
-	if now.RotatedNs == 0 || bytes.Equal(then.Key, now.Key) && slices.EqualFunc(then.OldKeys, now.OldKeys, sameKey) {
-		return nil
-	}
-	m.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced, or its overlap ended, later. Its newest key works: check who has it.")
-	a := m.newApplier(then.Tenant)
-	a.unindexKeys(then)
-	then.Key, then.OldKeys, then.RotatedNs, then.RotatedBy = now.Key, now.OldKeys, now.RotatedNs, now.RotatedBy
-	a.indexKeys(then)
-	if err := a.Store(table.Clients, table.Key(then.Tenant, then.Id), then); err != nil {
-		return err
-	}
-	return m.flushWrites(&a.Tx)
 }

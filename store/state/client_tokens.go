@@ -5,8 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
@@ -75,7 +73,7 @@ func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(a.Tenant, seen.Id))
 	switch {
 	case errors.Is(err, ErrNotFound):
-		return a.createClient(a.Tenant, seen)
+		return a.CreateClient(a.Tenant, seen)
 	case err != nil:
 		return err
 	case c.RevokedNs != 0 || c.TokenSubject != seen.TokenSubject:
@@ -93,37 +91,4 @@ func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
 		return nil
 	}
 	return a.Store(table.Clients, table.Key(a.Tenant, c.Id), c)
-}
-
-// mergeTokenClients keeps the token clients that appeared after the restored time. Without its row, a revoked
-// one would be enrolled again by its next token.
-func (m *restoreMerger) mergeTokenClients() error {
-	return db.EachRow(m.newestRows, table.Clients, func(k []byte, c *command.Client) error {
-		if c.TokenSubject == "" || m.rows.Get(table.Clients, k) != nil {
-			return nil
-		}
-		if c.RevokedNs != 0 {
-			m.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
-		} else {
-			m.report.add(clientKept, c.Tenant, c.Id, "The client first sent an access token later. Its tokens still work.")
-		}
-		a := m.newApplier(c.Tenant)
-		a.Put(table.Clients, k, m.newestRows.Get(table.Clients, k))
-		return m.flushWrites(&a.Tx)
-	})
-}
-
-// reportTokenIssuers reports the issuers that were changed later. The newest applies, because an earlier one may
-// have been replaced for having leaked its keys.
-func (m *restoreMerger) reportTokenIssuers() error {
-	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
-		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
-		trusted := func(t *command.Tenant) *command.Tenant {
-			return &command.Tenant{TokenIssuer: t.TokenIssuer, TokenIssuerSetBy: t.TokenIssuerSetBy}
-		}
-		if then != nil && !proto.Equal(trusted(then), trusted(now)) {
-			m.report.add(tenantKept, now.Id, "", "The issuer of access tokens was set or removed later. The newest settings apply.")
-		}
-		return err
-	})
 }

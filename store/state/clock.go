@@ -103,8 +103,8 @@ func pausedDeadlines(r db.Reader, now int64) []string {
 	return nil
 }
 
-// lastTrustedTime returns the time of the last TICK, or 0 if the clock had not been steady by then.
-func lastTrustedTime(r db.Reader) int64 {
+// LastTrustedTime returns the time of the last TICK, or 0 if the clock had not been steady by then.
+func LastTrustedTime(r db.Reader) int64 {
 	if last, _ := loadTicks(r); isClockSteady(r, last) {
 		return last
 	}

@@ -119,7 +119,7 @@ func (r redater) moveDeadlines() error {
 	return errors.Join(err, r.each(table.Jobs, nil, nil, r.moveSession), r.each(table.Logins, nil, nil, func(k []byte) error {
 		l, err := db.Load[command.Login](r, table.Logins, k)
 		if err == nil {
-			r.endLogin(loginRow{k, l})
+			r.EndLogin(k, l)
 		}
 		return err
 	}))
@@ -163,7 +163,7 @@ func (r redater) moveCases() error {
 // moveRetention restarts the delay of shorter periods, and the search for expired data.
 func (r redater) moveRetention() error {
 	return r.each(table.Retentions, nil, nil, func(k []byte) error {
-		row, err := loadRetention(r, string(k))
+		row, err := LoadRetention(r, string(k))
 		if err != nil {
 			return err
 		}

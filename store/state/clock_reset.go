@@ -113,12 +113,3 @@ func (a *applier) redateStraggler() error {
 	}
 	return err
 }
-
-// repeatTimeReset adjusts a restored state whose time was ahead, if that has been reset since.
-func (m *restoreMerger) repeatTimeReset(restored int64) error {
-	a := m.newApplier("")
-	if restored <= a.ProposedAtNs {
-		return nil
-	}
-	return errors.Join(redater{a, restored, a.ProposedAtNs, a.ProposedAtNs}.run(), m.flushWrites(&a.Tx))
-}

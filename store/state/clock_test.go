@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 )
 
 func (w *world) resetTime(who string, to int64) *command.Command {
@@ -143,7 +144,7 @@ func TestARestoreEndsNoHoldByATimeThatIsAhead(t *testing.T) {
 	then := replayed(t, w.log)
 	w.ok(w.lift("sub_ses_1"))
 	w.ok(w.tick(w.now + 365*day))
-	_, err := then.MergeNewest(w.s)
+	_, err := restore.MergeNewest(then, w.s)
 	require.NoError(t, err)
 	_, err = state.Read(then, func(v *state.View) (*command.Hold, error) { return v.Hold("ten_a", "sub_ses_1") })
 	assert.NoError(t, err, "the hold after the restore")

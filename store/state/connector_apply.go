@@ -133,7 +133,7 @@ func (a *applier) logConnectorChanges(kind string, n uint64) error {
 	return nil
 }
 
-// hasSameSecrets reports whether two rows hold the same secrets, even if they are sealed under different keys.
-func hasSameSecrets(a, b *command.ConnectorSecrets) bool {
+// HasSameSecrets reports whether two rows hold the same secrets, even if they are sealed under different keys.
+func HasSameSecrets(a, b *command.ConnectorSecrets) bool {
 	return a.Name == b.Name && slices.EqualFunc(a.Secrets, b.Secrets, func(a, b *command.Secret) bool { return a.CreatedNs == b.CreatedNs })
 }

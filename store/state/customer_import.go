@@ -70,10 +70,11 @@ func (v *View) CustomerImport(tenant, id string) (*command.CustomerImport, error
 
 // CustomerImports returns a tenant's imports, the oldest first.
 func (v *View) CustomerImports(tenant string) ([]*command.CustomerImport, error) {
-	return loadCustomerImports(v, tenant)
+	return LoadCustomerImports(v, tenant)
 }
 
-func loadCustomerImports(r db.Scanner, tenant string) (all []*command.CustomerImport, err error) {
+// LoadCustomerImports returns a tenant's imports of customers.
+func LoadCustomerImports(r db.Scanner, tenant string) (all []*command.CustomerImport, err error) {
 	r.Scan(table.CustomerImports, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var m *command.CustomerImport
 		if m, err = db.Load[command.CustomerImport](r, table.CustomerImports, k); err == nil {
@@ -145,7 +146,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 		of.Pictures > 0 && of.LegalBasis == "" || t.Test != "" {
 		return rule.Refuse(Malformed)
 	}
-	earlier, err := loadCustomerImports(a, a.Tenant)
+	earlier, err := LoadCustomerImports(a, a.Tenant)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func (a *applier) recordApplication(m *command.MonitoredCustomer, first *command
 	case s.Id != m.Session:
 		return rule.Refuse(SearchAgain)
 	}
-	return cmp.Or(a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}), a.saveSession(s))
+	return cmp.Or(a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}), a.SaveSession(s))
 }
 
 // ApplicationBar returns what speaks against giving a subject's application, which may be nil, the pictures with some blind indexes.
@@ -139,13 +139,13 @@ func (a *applier) ruleOnApplication(s *command.Session, p *command.ImportCustome
 	})
 }
 
-// dismissImportedFinding ends the finding of an application in the name of those who undo an import, if the other imports call for
+// DismissImportedFinding ends the finding of an application in the name of those who undo an import, if the other imports call for
 // less. One that staff have taken up stays theirs. It reports whether a confirmed one has ended, so that a follow-up is due.
-func (a *applier) dismissImportedFinding(s *command.Session, of *command.CustomerImport) (wasConfirmed bool, err error) {
+func (a *applier) DismissImportedFinding(s *command.Session, of *command.CustomerImport) (wasConfirmed bool, err error) {
 	if !IsApplication(s) {
 		return false, nil
 	}
-	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	c, err2 := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
 	others := slices.DeleteFunc(slices.Clone(s.Imported.Entries), func(e *command.ImportEntry) bool { return e.Import == of.Id })
 	isTakenUp := s.State == Rejected && len(Votes(c)) > 0 && IsFraud(Votes(c)[len(Votes(c))-1].Reason)

@@ -54,7 +54,7 @@ func findPictureBar(r db.Scanner, tenant, subject string) (bar PictureBar, err e
 	if is, err := hasWithdrawnConsent(r, tenant, subject); is || err != nil {
 		return BarWithdrawn, err
 	}
-	for _, id := range sessionsOfPerson(r, tenant, subject) {
+	for _, id := range SessionsOfPerson(r, tenant, subject) {
 		s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 		if err != nil || IsOnFile(s) && VerifiesPerson(s) {
 			return BarVerified, err
@@ -72,7 +72,7 @@ func findPictureBar(r db.Scanner, tenant, subject string) (bar PictureBar, err e
 }
 
 func hasWithdrawnConsent(r db.Scanner, tenant, subject string) (bool, error) {
-	for _, id := range linkedSubjects(r, tenant, subject) {
+	for _, id := range LinkedSubjects(r, tenant, subject) {
 		if u, err := db.Load[command.Subject](r, table.Subjects, table.Key(tenant, id)); err != nil || u.ConsentWithdrawnNs != 0 {
 			return err == nil, err
 		}
@@ -82,12 +82,12 @@ func hasWithdrawnConsent(r db.Scanner, tenant, subject string) (bool, error) {
 
 func needsImportedPictures(r db.Scanner, s *command.Session) (bool, error) {
 	u, err1 := db.Load[command.Subject](r, table.Subjects, table.Key(s.Tenant, s.Subject))
-	f, err2 := db.LoadOptional[command.Finding](r, table.Findings, findingKey(s))
+	f, err2 := db.LoadOptional[command.Finding](r, table.Findings, FindingKey(s))
 	alerts, err3 := loadAlerts(r, s.Tenant, s.Subject)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return false, err
 	}
-	return isSessionHeld(r, u, s.Id) || hasUndecidedCase(s) || Stands(f) || len(alerts.Standing) > 0, nil
+	return isSessionHeld(r, u, s.Id) || HasUndecidedCase(s) || Stands(f) || len(alerts.Standing) > 0, nil
 }
 
 // importCustomer puts one row of an approved import on file. The proposer has checked that the row belongs to it.
@@ -118,7 +118,7 @@ func (a *applier) importCustomer(p *command.ImportCustomer) error {
 	if err := cmp.Or(a.beginRetention(s, p.Entry, first.NewSubject), a.addImportEntry(s, p)); err != nil {
 		return err
 	}
-	return cmp.Or(a.ruleOnApplication(s, p), a.settleRelationship(s), a.saveSession(s))
+	return cmp.Or(a.ruleOnApplication(s, p), a.settleRelationship(s), a.SaveSession(s))
 }
 
 func (a *applier) findBarOfRow(p *command.ImportCustomer) (PictureBar, error) {
@@ -266,7 +266,7 @@ func (a *applier) dropImportedFace(s *command.Session) error {
 
 // unshareDocuments takes the subject of s out of the index of some documents, unless another of its sessions has them.
 func (a *applier) unshareDocuments(s *command.Session, documents [][]byte) error {
-	for _, id := range sessionsOfPerson(a, s.Tenant, s.Subject) {
+	for _, id := range SessionsOfPerson(a, s.Tenant, s.Subject) {
 		o, err := db.Load[command.Session](a, table.Sessions, table.Key(s.Tenant, id))
 		if err != nil {
 			return db.CorruptRowError(table.Sessions, table.Key(s.Tenant, id), err)

@@ -101,7 +101,7 @@ func (a *applier) settleRelationship(s *command.Session) error {
 
 // isCustomerBeside reports whether the person of a monitoring record was verified, or is monitored as a customer under another reference.
 func isCustomerBeside(r db.Scanner, s *command.Session) (bool, error) {
-	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
+	for _, id := range SessionsOfPerson(r, s.Tenant, s.Subject) {
 		o, err := db.Load[command.Session](r, table.Sessions, table.Key(s.Tenant, id))
 		if err != nil {
 			return false, db.CorruptRowError(table.Sessions, table.Key(s.Tenant, id), err)

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
@@ -56,7 +54,7 @@ func (a *applier) undoSubject(m *command.CustomerImport, subject string) (mustWa
 		if ImportEntry(s, m.Id) == nil {
 			continue
 		}
-		if mustWait, err := a.dismissImportedFinding(s, m); mustWait || err != nil {
+		if mustWait, err := a.DismissImportedFinding(s, m); mustWait || err != nil {
 			return mustWait, err
 		}
 		rows = append(rows, s)
@@ -86,7 +84,7 @@ func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) e
 	m.Kept++
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	for _, s := range rows {
-		err = cmp.Or(err, a.withdrawImportEntry(s, m.Id))
+		err = cmp.Or(err, a.WithdrawImportEntry(s, m.Id))
 	}
 	return err
 }
@@ -95,7 +93,7 @@ func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) e
 // has worked on does not count, nor does a case that only a finding of the undone import had opened.
 func (a *applier) isUntouched(u *command.Subject, rows []*command.Session) (bool, error) {
 	judged, err := loadJudgements(a, u.Tenant, []string{u.Id})
-	isAlone := len(sessionsOfPerson(a, u.Tenant, u.Id)) == len(rows) && len(linkedSubjects(a, u.Tenant, u.Id)) == 1
+	isAlone := len(SessionsOfPerson(a, u.Tenant, u.Id)) == len(rows) && len(LinkedSubjects(a, u.Tenant, u.Id)) == 1
 	isAnnotated := len(u.Notes) > 0 || a.hasAnyHold(u) || !hasImportedRelationship(u, rows[0])
 	is := rows[0].Imported.NewSubject && isAlone && !isAnnotated && len(judged) == 0
 
@@ -110,16 +108,16 @@ func (a *applier) isUntouched(u *command.Subject, rows []*command.Session) (bool
 	return is, err
 }
 
-// withdrawImportEntry takes an import's status, risk, dates and face from a record. Pictures that are needed as evidence stay, but are
+// WithdrawImportEntry takes an import's status, risk, dates and face from a record. Pictures that are needed as evidence stay, but are
 // no longer the face on file.
-func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
+func (a *applier) WithdrawImportEntry(s *command.Session, id string) error {
 	status := ImportedStatus(s)
 	s.Imported.Entries = slices.DeleteFunc(s.Imported.Entries, func(e *command.ImportEntry) bool { return e.Import == id })
 	if err := a.reopenImportedFinding(s); err != nil {
 		return err
 	}
 	needed, err1 := needsImportedPictures(a, s)
-	f, err2 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err2 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	err := errors.Join(err1, err2)
 	switch {
 	case err != nil || HasImportedPictures(s), IsApplication(s) && Stands(f):
@@ -134,46 +132,5 @@ func (a *applier) withdrawImportEntry(s *command.Session, id string) error {
 	if err == nil && (!IsImported(s) || ImportedStatus(s) != status) {
 		err = a.settleRelationship(s)
 	}
-	return cmp.Or(err, a.saveSession(s))
-}
-
-// repeatUndoneImports keeps a restore from bringing back the faces and findings that an undo has withdrawn.
-func (m *restoreMerger) repeatUndoneImports() error {
-	undone := map[string]*command.CustomerImport{}
-	err := db.EachRow(m.rows, table.CustomerImports, func(_ []byte, of *command.CustomerImport) error {
-		if of.State == ImportUndone || of.UndoneThrough != "" {
-			undone[of.Id] = of
-		}
-		return nil
-	})
-	if err != nil || len(undone) == 0 {
-		return err
-	}
-	return m.eachRestoredRow(table.Sessions, func(k, _ []byte) error {
-		a := m.newApplier(table.FirstPart(k))
-		s, err := db.Load[command.Session](a, table.Sessions, k)
-		for _, e := range slices.Clone(s.GetImported().GetEntries()) {
-			if of := undone[e.Import]; of != nil && (of.State == ImportUndone || s.Id <= of.UndoneThrough) {
-				_, failed := a.dismissImportedFinding(s, of)
-				err = cmp.Or(err, failed, a.withdrawImportEntry(s, e.Import))
-			}
-		}
-		return errors.Join(err, m.flushWrites(&a.Tx))
-	})
-}
-
-// reportCustomerImports tells the operator of imports that were open at, or have changed since, the restore time.
-func (m *restoreMerger) reportCustomerImports() error {
-	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
-		then, err1 := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
-		were, err2 := loadCustomerImports(m.rows, now.Id)
-		are, err3 := loadCustomerImports(m.newestRows, now.Id)
-		isSame := slices.EqualFunc(were, are, func(a, b *command.CustomerImport) bool { return proto.Equal(a, b) })
-		wasOpen := int64(db.MetaUint64(m.rows, table.MetaTime)) < now.ImportingUntilNs
-		if !isSame || wasOpen || then.GetImportingUntilNs() != now.ImportingUntilNs {
-			m.report.add(customerImportKept, now.Id, "",
-				"Imports of customers stay approved or undone. Rows that were imported later are gone: run those imports again.")
-		}
-		return errors.Join(err1, err2, err3)
-	})
+	return cmp.Or(err, a.SaveSession(s))
 }

@@ -93,7 +93,7 @@ func (a *applier) deleteUser(p *command.DeleteUser) error {
 	}
 	empty := &command.User{Id: u.Id, Tenant: u.Tenant, CreatedBy: u.CreatedBy, CreatedNs: u.CreatedNs, DisabledNs: u.DisabledNs, LapsedNs: u.LapsedNs,
 		DeletedNs: a.ProposedAtNs, Revision: a.serial(a.Tenant)}
-	return errors.Join(a.updateNameIndex(u.Id, u.Login, nil), a.updateNameIndex(u.Id, u.External, nil), a.Store(table.Users, table.Key(a.Tenant, u.Id), empty))
+	return errors.Join(a.UpdateNameIndex(u.Id, u.Login, nil), a.UpdateNameIndex(u.Id, u.External, nil), a.Store(table.Users, table.Key(a.Tenant, u.Id), empty))
 }
 
 // ActorsOfSubject returns the ids of those who have decided, judged or noted something that is still stored about a subject.

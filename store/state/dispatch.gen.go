@@ -19,7 +19,7 @@ import (
 func (a *applier) dispatch(payload proto.Message) error {
 	switch a.Type {
 	case command.Type_FOUND:
-		return a.bootstrapCluster(payload.(*command.Found))
+		return a.BootstrapCluster(payload.(*command.Found))
 	case command.Type_SETUP:
 		return a.setUpCluster(payload.(*command.Setup))
 	case command.Type_CREATE_TENANT:
@@ -55,7 +55,7 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_BLOCK:
 		return a.blockFace(payload.(*command.Block))
 	case command.Type_UNBLOCK:
-		return a.unblockFace(payload.(*command.Unblock))
+		return a.UnblockFace(payload.(*command.Unblock))
 	case command.Type_SEAL_SEGMENT:
 		return eventlog.SealSegment(&a.Context, payload.(*command.SealSegment))
 	case command.Type_COSIGN:
@@ -133,7 +133,7 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case command.Type_CLEAR_HOLD:
 		return a.clearHold(payload.(*command.ClearHold))
 	case command.Type_SET_RELATIONSHIP:
-		return a.setRelationship(payload.(*command.SetRelationship))
+		return a.SetRelationship(payload.(*command.SetRelationship))
 	case command.Type_IMPORT_LIST:
 		return a.importList(payload.(*command.ImportList))
 	case command.Type_ACTIVATE_LIST:

@@ -28,9 +28,6 @@ func RestoreRule(name string) (isRolledBack, isNewest bool) {
 	return ok && t.OnRestore() == table.RolledBack, ok && t.OnRestore() == table.TakenFromNewest
 }
 
-// SubjectFields returns the fields of a subject that have the given rule.
-var SubjectFields = subjectFields
-
 // SetBudget lowers how many rows of people one entry may delete, so that a few people are
 // enough to use it up.
 func (s *State) SetBudget(rows int) { s.budget = rows }

@@ -81,12 +81,12 @@ func hasCustomerFace(s *command.Session) bool {
 	return s.State == Approved || (s.Imported != nil && !IsApplication(s) && (s.State == Monitored || s.State == Unmonitored))
 }
 
-// hasUndecidedCase reports whether a reviewer may still approve a session. Its face is kept until the
+// HasUndecidedCase reports whether a reviewer may still approve a session. Its face is kept until the
 // decision, however long that takes, or an approved customer would have no face on file.
-func hasUndecidedCase(s *command.Session) bool { return s.State == InReview || AwaitsRetake(s) }
+func HasUndecidedCase(s *command.Session) bool { return s.State == InReview || AwaitsRetake(s) }
 
 // IsHeldCustomer reports whether a session is on file, but has an undecided case, so that its face is among the applicants.
-func IsHeldCustomer(s *command.Session) bool { return IsOnFile(s) && hasUndecidedCase(s) }
+func IsHeldCustomer(s *command.Session) bool { return IsOnFile(s) && HasUndecidedCase(s) }
 
 // expireApplicantFace deletes an applicant's face at the end of its retention period.
 func (a *applier) expireApplicantFace(s *command.Session, e *command.Event) error {

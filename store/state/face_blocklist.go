@@ -37,7 +37,7 @@ func (a *applier) blockFace(p *command.Block) error {
 	if u.GetId() != b.Subject || u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 {
 		return rule.Refuse(Malformed)
 	}
-	if err := a.checkTemplateModels(p.Template); err != nil {
+	if err := a.CheckTemplateModels(p.Template); err != nil {
 		return err
 	}
 	k := table.Key(a.Tenant, b.Id)
@@ -98,8 +98,8 @@ func (a *applier) checkSourceSession(session string) error {
 	return nil
 }
 
-// unblockFace removes a blocklist entry and erases its subject in the same way as a person's subject.
-func (a *applier) unblockFace(p *command.Unblock) error {
+// UnblockFace removes a blocklist entry and erases its subject in the same way as a person's subject.
+func (a *applier) UnblockFace(p *command.Unblock) error {
 	k := table.Key(a.Tenant, p.Blocked)
 	b, err := db.Load[command.Blocked](a, table.Blocked, k)
 	if errors.Is(err, ErrNotFound) {
@@ -122,5 +122,5 @@ func (a *applier) unblockFace(p *command.Unblock) error {
 	if err != nil {
 		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, b.Subject), err)
 	}
-	return a.eraseSubjectData(u)
+	return a.EraseSubjectData(u)
 }

@@ -25,7 +25,7 @@ func (a *applier) checkEnrollable(p *command.Complete) error {
 	if !isValidTemplate(p.Template, p.Session) || p.KeepNs < 0 {
 		return rule.Refuse(Malformed)
 	}
-	if err := a.checkTemplateModels(p.Template); err != nil {
+	if err := a.CheckTemplateModels(p.Template); err != nil {
 		return err
 	}
 	for _, list := range []struct {

@@ -48,7 +48,7 @@ func (all Alerts) AreOfStrangers() bool {
 func (v *View) Alerts(tenant, subject string) (Alerts, error) { return loadAlerts(v, tenant, subject) }
 
 func loadAlerts(r db.Scanner, tenant, subject string) (all Alerts, err error) {
-	person := linkedSubjects(r, tenant, subject)
+	person := LinkedSubjects(r, tenant, subject)
 	judged, err1 := loadJudgements(r, tenant, person)
 	history, err2 := loadScreeningHistory(r, tenant, person)
 	open, err3 := openAlerts(r, tenant, judged, history)
@@ -109,7 +109,7 @@ func hasVictim(r db.Scanner, s *command.Session) (bool, error) {
 }
 
 func hasFaceOnFile(r db.Scanner, s *command.Session) (bool, error) {
-	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
+	for _, id := range SessionsOfPerson(r, s.Tenant, s.Subject) {
 		o, err := db.LoadOptional[command.Session](r, table.Sessions, table.Key(s.Tenant, id))
 		if err != nil || o != nil && IsOnFile(o) && GivesFace(o) {
 			return err == nil, err
@@ -136,7 +136,7 @@ func openAlerts(r db.Reader, tenant string, judged []Judged, history []*command.
 		if err != nil {
 			return nil, err
 		}
-		if s != nil && (hasUndecidedCase(s) || (s.State == Rejected && db.MetaUint64(r, table.MetaVersion) >= sinceFindings)) {
+		if s != nil && (HasUndecidedCase(s) || (s.State == Rejected && db.MetaUint64(r, table.MetaVersion) >= sinceFindings)) {
 			open = append(open, h)
 		}
 	}

@@ -144,11 +144,12 @@ func (r *Ruling) end() {
 // IsDoubt reports whether f is open although no check has failed.
 func IsDoubt(f *command.Finding) bool { return f.GetState() == FindingOpen && len(f.Sealed) == 0 }
 
-func findingKey(s *command.Session) []byte { return table.Key(s.Tenant, s.Subject, s.Id) }
+// FindingKey returns the key of a session's finding.
+func FindingKey(s *command.Session) []byte { return table.Key(s.Tenant, s.Subject, s.Id) }
 
 // Finding returns a session's finding, or nil.
 func (v *View) Finding(s *command.Session) (*command.Finding, error) {
-	return db.LoadOptional[command.Finding](v, table.Findings, findingKey(s))
+	return db.LoadOptional[command.Finding](v, table.Findings, FindingKey(s))
 }
 
 // rule changes a session's past and finding. The caller saves the session.
@@ -156,7 +157,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 	if !a.IsVersionActive(sinceFindings) {
 		return nil
 	}
-	had, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	had, err1 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	isTest, err2 := a.IsTestLog(s.Tenant)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
@@ -169,7 +170,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 	a.revise(s.Tenant, s.Subject)
 	f := r.Finding
 	if f == nil {
-		a.Del(table.Findings, findingKey(s))
+		a.Del(table.Findings, FindingKey(s))
 		return nil
 	}
 	if !MarksImpostor(s, f) {
@@ -181,7 +182,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 	if f.State == FindingConfirmed || (Stands(f) && f.Face && a.Get(table.Templates, table.Key(s.Tenant, s.Id)) == nil) {
 		a.requestFollowUp(s.Tenant, s.Subject)
 	}
-	return a.Store(table.Findings, findingKey(s), f)
+	return a.Store(table.Findings, FindingKey(s), f)
 }
 
 // doubt opens a finding because staff question a session.
@@ -245,7 +246,7 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 			r.Approve(len(c.Steps), nil)
 		case outcome == Approved:
 			weighed := slices.Clone(votes[len(votes)-1].Weighed)
-			if keepsRecords(a, s.Tenant) { // the record has the look-alikes
+			if KeepsRecords(a, s.Tenant) { // the record has the look-alikes
 				weighed = slices.DeleteFunc(weighed, func(k string) bool { return strings.HasPrefix(k, LookAlikeKey("")) })
 			}
 			r.Approve(len(c.Steps), weighed)
@@ -288,7 +289,7 @@ func (a *applier) needsFace(s *command.Session) (bool, error) {
 	if !a.IsVersionActive(sinceFindings) {
 		return false, nil
 	}
-	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	alerts, err2 := loadAlerts(a, s.Tenant, s.Subject)
 	isAlerted := slices.ContainsFunc(alerts.Standing, func(alert *Alert) bool { return alert.IsAbout(s) })
 	return IsOnFile(s) || ShowsPresenter(s, f) && (Stands(f) && f.Face || isAlerted), errors.Join(err1, err2)

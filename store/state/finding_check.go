@@ -17,7 +17,7 @@ func (c *checker) checkFindings(tenant string) error {
 			return err
 		}
 		s := rule.LoadOrNil[command.Session](c, table.Sessions, tenant, f.Session)
-		return c.Expect(s != nil && s.State != Erased && bytes.Equal(findingKey(s), k), "session", table.DescribeRow(table.Findings, k),
+		return c.Expect(s != nil && s.State != Erased && bytes.Equal(FindingKey(s), k), "session", table.DescribeRow(table.Findings, k),
 			"the finding's session is missing, erased or another")
 	})
 }

@@ -54,7 +54,7 @@ func (a *applier) dismissFinding(p *command.DismissFinding) error {
 
 	if p.Withdraw {
 		f.Dismissals = nil
-		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.Store(table.Findings, findingKey(s), f))
+		return cmp.Or(a.stepDeletion(dismissalPrefix+s.Id, StepWithdraw), a.Store(table.Findings, FindingKey(s), f))
 	}
 	if len(p.Note) == 0 {
 		return rule.Refuse(Malformed)
@@ -89,7 +89,7 @@ func (a *applier) endAsError(s *command.Session, f *command.Finding) error {
 	f.State = FindingEnded
 	f.Dismissed = true
 	a.revise(s.Tenant, s.Subject)
-	return cmp.Or(a.dropImpostorRecord(s.Tenant, f), a.Store(table.Findings, findingKey(s), f))
+	return cmp.Or(a.dropImpostorRecord(s.Tenant, f), a.Store(table.Findings, FindingKey(s), f))
 }
 
 // loadFindingToDismiss returns a session with its finding, provided that this stands, and that the actor's role may judge it.
@@ -98,8 +98,8 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 	if s == nil {
 		return nil, nil, cmp.Or(err, rule.Refuse(NoFinding))
 	}
-	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
-	original, err2 := loadOriginal(a, s)
+	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
+	original, err2 := LoadOriginal(a, s)
 	if err := cmp.Or(err1, err2); err != nil || !Stands(f) || original != nil {
 		return nil, nil, cmp.Or(err, rule.Refuse(NoFinding))
 	}
@@ -112,7 +112,7 @@ func (a *applier) loadFindingToDismiss(p *command.DismissFinding) (*command.Sess
 	switch {
 	case needsCompliance && !p.Compliance:
 		return nil, nil, rule.Refuse(NeedsCompliance)
-	case IsPassedOn(f) && hasUndecidedCase(s): // or one person would lower the risk that a confirmed finding has raised
+	case IsPassedOn(f) && HasUndecidedCase(s): // or one person would lower the risk that a confirmed finding has raised
 		return nil, nil, rule.Refuse(HeldByOtherFinding)
 	}
 	return s, f, nil
@@ -150,7 +150,7 @@ func (a *applier) proposeDismissal(s *command.Session, f *command.Finding, step 
 	}
 
 	f.Dismissals = []*command.Step{step}
-	return a.Store(table.Findings, findingKey(s), f)
+	return a.Store(table.Findings, FindingKey(s), f)
 }
 
 // release ends what a dismissed finding has done to a customer's session. Its proposer has found that it shares no other
@@ -171,7 +171,7 @@ func (a *applier) release(p *command.FollowUp) error {
 	if c == nil || c.Disputed {
 		return err
 	}
-	record, err := loadRecord(a, s.Tenant, s.Subject)
+	record, err := LoadRecord(a, s.Tenant, s.Subject)
 	if err != nil || record.IsRevoked(s.Id) {
 		return err
 	}

@@ -59,14 +59,14 @@ func (a *applier) fileSession(f *command.Filing) error {
 		return err
 	}
 	a.revise(s.Tenant, s.Subject)
-	if err := cmp.Or(a.Store(table.Sessions, table.Key(s.Tenant, s.Id), s), a.recordAlerts(s.Subject, s.Id, f.Alerts), a.fileAlerts(s)); err != nil {
+	if err := cmp.Or(a.Store(table.Sessions, table.Key(s.Tenant, s.Id), s), a.recordAlerts(s.Subject, s.Id, f.Alerts), a.FileAlerts(s)); err != nil {
 		return err
 	}
 	return a.raiseAll(s.Id, f.Raised)
 }
 
-// fileAlerts indexes the true matches of a session's subject, and asks for a follow-up if an alert stands.
-func (a *applier) fileAlerts(s *command.Session) error {
+// FileAlerts indexes the true matches of a session's subject, and asks for a follow-up if an alert stands.
+func (a *applier) FileAlerts(s *command.Session) error {
 	judged, err1 := loadJudgements(a, s.Tenant, []string{s.Subject})
 	alerts, err2 := loadAlerts(a, s.Tenant, s.Subject)
 	if len(alerts.Standing) > 0 {

@@ -28,14 +28,14 @@ func (v *View) FollowUps(tenant, from string, limit int) (all []FollowUp) {
 
 func (a *applier) requestFollowUp(tenant, subject string) {
 	if a.Type == command.Type_FILE_SESSIONS {
-		a.requestQuietFollowUp(tenant, subject)
+		a.RequestQuietFollowUp(tenant, subject)
 	} else if n := a.revise(tenant, subject); n != 0 {
 		a.Put(table.FollowUps, table.Key(tenant, subject), []byte(table.Uint64Key(n)))
 	}
 }
 
-// requestQuietFollowUp asks for a follow-up that opens cases only for sanctions, unless one is due already.
-func (a *applier) requestQuietFollowUp(tenant, subject string) {
+// RequestQuietFollowUp asks for a follow-up that opens cases only for sanctions, unless one is due already.
+func (a *applier) RequestQuietFollowUp(tenant, subject string) {
 	if k := table.Key(tenant, subject); a.revise(tenant, subject) != 0 && a.Get(table.FollowUps, k) == nil {
 		a.Put(table.FollowUps, k, []byte(table.Uint64Key(0)))
 	}
@@ -46,7 +46,7 @@ func (a *applier) followUpOnImport(s *command.Session) {
 	if _, hasOthers := a.keySuffixes(table.SessionsBySubject, append(table.Key(s.Tenant, s.Subject), 0), "", 1); !hasOthers {
 		return
 	}
-	for _, subject := range linkedSubjects(a, s.Tenant, s.Subject) {
+	for _, subject := range LinkedSubjects(a, s.Tenant, s.Subject) {
 		for _, t := range []table.Table{table.Findings, table.ScreeningRecords} {
 			if _, has := a.keySuffixes(t, append(table.Key(s.Tenant, subject), 0), "", 0); has {
 				a.requestFollowUp(s.Tenant, s.Subject)
@@ -99,7 +99,7 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 	if !isValidTemplate(t, t.Session) {
 		return rule.Refuse(Malformed)
 	}
-	if err := a.checkTemplateModels(t); err != nil {
+	if err := a.CheckTemplateModels(t); err != nil {
 		return err
 	}
 	s, err := a.loadLiveSession(t.Session)
@@ -107,7 +107,7 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 		return err
 	}
 	u, err1 := db.Load[command.Subject](a, table.Subjects, table.Key(s.Tenant, s.Subject))
-	r, err2 := loadRetention(a, s.Tenant)
+	r, err2 := LoadRetention(a, s.Tenant)
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(p.Sessions))) {
 		s, err := a.loadLiveSession(id)
 		if s != nil && person == nil {
-			person = linkedSubjects(a, s.Tenant, s.Subject)
+			person = LinkedSubjects(a, s.Tenant, s.Subject)
 		}
 		switch {
 		case s == nil:
@@ -48,7 +48,7 @@ func (a *applier) holdSessions(p *command.FollowUp) error {
 			err = rule.Refuse(SearchAgain)
 		case IsCleared(s) && !IsReauthentication(s):
 			approved = append(approved, s)
-		case hasUndecidedCase(s):
+		case HasUndecidedCase(s):
 			var c *command.Case
 			if c, err = a.holdUndecided(s, p); c != nil && !a.standsAlone(s) {
 				leading = cmp.Or(leading, c.Follows, c.Session)
@@ -110,7 +110,7 @@ func (a *applier) holdApproved(approved []*command.Session, leader *command.Case
 
 // clearedSessions returns as many of a person's approved and monitored sessions as one entry may hold.
 func (a *applier) clearedSessions(subject string, keep func(*command.Session) bool) (all []*command.Session, err error) {
-	for _, id := range sessionsOfPerson(a, a.Tenant, subject) {
+	for _, id := range SessionsOfPerson(a, a.Tenant, subject) {
 		s, err := a.loadLiveSession(id)
 		if err != nil {
 			return nil, err

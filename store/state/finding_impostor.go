@@ -22,9 +22,10 @@ func MarksImpostor(s *command.Session, f *command.Finding) bool {
 
 // Original returns the session whose finding an impostor's record s repeats. It returns nil for any other session, and once the
 // victim is erased.
-func (v *View) Original(s *command.Session) (*command.Session, error) { return loadOriginal(v, s) }
+func (v *View) Original(s *command.Session) (*command.Session, error) { return LoadOriginal(v, s) }
 
-func loadOriginal(r db.Reader, s *command.Session) (*command.Session, error) {
+// LoadOriginal returns the session whose alerts s has taken over, or nil if there is none or it is erased.
+func LoadOriginal(r db.Reader, s *command.Session) (*command.Session, error) {
 	if s.GetAlertsOf() == "" {
 		return nil, nil
 	}
@@ -48,7 +49,7 @@ func (a *applier) keepImpostor(p *command.Impostor, basis *command.Basis) error 
 	if s == nil {
 		return err
 	}
-	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	if !MarksImpostor(s, f) || f.KeptIn != "" {
 		return err
 	}
@@ -68,12 +69,12 @@ func (a *applier) keepImpostor(p *command.Impostor, basis *command.Basis) error 
 	own := proto.CloneOf(f)
 	own.Sealed, own.Dismissals = p.Finding, nil
 	marks := &command.Marks{Live: ProvesPresenter(s), Unproven: !ProvesPresenter(s)}
-	if err := cmp.Or(a.inherit(record, marks, own, p.Template), a.raiseOnce(record.Id, nil)); err != nil {
+	if err := cmp.Or(a.Inherit(record, marks, own, p.Template), a.RaiseOnce(record.Id, nil)); err != nil {
 		return err
 	}
 
 	f.KeptIn = record.Subject
-	return a.Store(table.Findings, findingKey(s), f)
+	return a.Store(table.Findings, FindingKey(s), f)
 }
 
 // dropImpostorRecord erases the record that repeats a finding, because that has ended or moved. Under a hold, the record only
@@ -89,22 +90,22 @@ func (a *applier) dropImpostorRecord(tenant string, f *command.Finding) error {
 	}
 
 	f.KeptIn = ""
-	if !a.hasAnyHold(u) && len(linkedSubjects(a, tenant, u.Id)) == 1 {
+	if !a.hasAnyHold(u) && len(LinkedSubjects(a, tenant, u.Id)) == 1 {
 		u.ImpostorIn = "" // which tells a restore that nobody has asked for this erasure
-		return a.eraseSubjectData(u)
+		return a.EraseSubjectData(u)
 	}
 
-	s, err := findMonitoringRecord(a, tenant, u.Id)
+	s, err := FindMonitoringRecord(a, tenant, u.Id)
 	if err != nil {
 		return err
 	}
 	a.revise(tenant, u.Id)
-	a.delIfStored(table.Findings, findingKey(s))
+	a.delIfStored(table.Findings, FindingKey(s))
 	return a.unenrolFace(tenant, s.Id)
 }
 
-// loadKeptFinding returns the victim's session and its finding, if the subject u is the record that repeats it.
-func (a *applier) loadKeptFinding(u *command.Subject) (*command.Session, *command.Finding, error) {
+// LoadKeptFinding returns the victim's session and its finding, if the subject u is the record that repeats it.
+func (a *applier) LoadKeptFinding(u *command.Subject) (*command.Session, *command.Finding, error) {
 	if u.ImpostorIn == "" {
 		return nil, nil, nil
 	}
@@ -113,7 +114,7 @@ func (a *applier) loadKeptFinding(u *command.Subject) (*command.Session, *comman
 		return nil, nil, err
 	}
 
-	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	if f.GetKeptIn() != u.Id {
 		return nil, nil, err
 	}
@@ -123,7 +124,7 @@ func (a *applier) loadKeptFinding(u *command.Subject) (*command.Session, *comman
 // forgetImpostor takes an impostor's face from the victim's session when their record u loses it. Otherwise it would be searched
 // for as long as the victim is a customer.
 func (a *applier) forgetImpostor(u *command.Subject) error {
-	s, f, err := a.loadKeptFinding(u)
+	s, f, err := a.LoadKeptFinding(u)
 	if s == nil {
 		return err
 	}
@@ -133,12 +134,12 @@ func (a *applier) forgetImpostor(u *command.Subject) error {
 		f.KeptIn = ""
 	}
 	a.revise(s.Tenant, s.Subject)
-	if err := a.Store(table.Findings, findingKey(s), f); err != nil {
+	if err := a.Store(table.Findings, FindingKey(s), f); err != nil {
 		return err
 	}
 
 	isNeeded, err := a.needsFace(s)
-	if isNeeded || hasUndecidedCase(s) || err != nil {
+	if isNeeded || HasUndecidedCase(s) || err != nil {
 		return err
 	}
 	return a.unenrolFace(s.Tenant, s.Id)
@@ -150,13 +151,13 @@ func isHeldWithVictim(r db.Reader, u *command.Subject) bool {
 		return false
 	}
 
-	victim, session, err := resolveHoldTarget(r, u.Tenant, u.ImpostorIn)
+	victim, session, err := ResolveHoldTarget(r, u.Tenant, u.ImpostorIn)
 	return err == nil && isSessionHeld(r, victim, session)
 }
 
 // loadFindingsOfPerson returns the rows of findings under all subjects of a person.
 func (a *applier) loadFindingsOfPerson(tenant, subject string) (all []*command.Finding, err error) {
-	for _, one := range linkedSubjects(a, tenant, subject) {
+	for _, one := range LinkedSubjects(a, tenant, subject) {
 		ids, _ := a.keySuffixes(table.Findings, append(table.Key(tenant, one), 0), "", math.MaxInt)
 		for _, id := range ids {
 			f, err := db.LoadOptional[command.Finding](a, table.Findings, table.Key(tenant, one, id))
@@ -188,14 +189,14 @@ func (a *applier) rescheduleImpostors(victim *command.Subject) error {
 
 // lookForImpostors asks for a follow-up if a person who has just got a record has a confirmed finding that may be a stranger's.
 func (a *applier) lookForImpostors(tenant, subject string) error {
-	if !keepsRecords(a, tenant) {
+	if !KeepsRecords(a, tenant) {
 		return nil
 	}
 
 	all, err := a.loadFindingsOfPerson(tenant, subject)
 	for _, f := range all {
 		if f.State == FindingConfirmed && f.Face && f.KeptIn == "" {
-			a.requestQuietFollowUp(tenant, subject)
+			a.RequestQuietFollowUp(tenant, subject)
 		}
 	}
 	return err

@@ -78,7 +78,7 @@ func (a *applier) unmark(s *command.Session) {
 	for _, d := range indexesOfMarks(s.Marks) {
 		a.Del(table.Sharers, sharerKey(s.Tenant, d, s.Subject))
 	}
-	a.delIfStored(table.Findings, findingKey(s))
+	a.delIfStored(table.Findings, FindingKey(s))
 	s.Marks, s.Past = nil, nil
 }
 

@@ -24,10 +24,10 @@ func importedFaceIndex(record string) []byte {
 // withdrawFromSuspicions takes back what the face of a monitoring record has caused, because it is about to go: the customer's
 // failed attempts, and anybody's open suspicions.
 func (a *applier) withdrawFromSuspicions(record *command.Session) error {
-	if !keepsRecords(a, record.Tenant) || !IsOnFile(record) || record.Imported.GetFaceNs() == 0 {
+	if !KeepsRecords(a, record.Tenant) || !IsOnFile(record) || record.Imported.GetFaceNs() == 0 {
 		return nil
 	}
-	own, err := loadRecord(a, record.Tenant, record.Subject)
+	own, err := LoadRecord(a, record.Tenant, record.Subject)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (a *applier) withdrawFromSuspicions(record *command.Session) error {
 		return s.Marks.GetOtherFace() && slices.Contains(own.subjects, s.Subject) && !slices.ContainsFunc(own.Entries, hadOther)
 	}
 	for _, subject := range append(loadSharers(a, record.Tenant, importedFaceIndex(record.Id)), record.Subject) {
-		for _, id := range sessionsOfPerson(a, record.Tenant, subject) {
+		for _, id := range SessionsOfPerson(a, record.Tenant, subject) {
 			s, err := a.loadLiveSession(id)
 			if s != nil && (slices.Contains(s.Marks.GetImportedFaces(), record.Id) || differsFromIt(s)) {
 				err = a.requestRecheck(s)
@@ -58,13 +58,13 @@ func (a *applier) withdrawFromSuspicions(record *command.Session) error {
 }
 
 func (a *applier) requestRecheck(s *command.Session) error {
-	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	if f.GetState() != FindingOpen || IsDoubt(f) || IsMonitoring(s) {
 		return err
 	}
 	f.Recheck = true
 	a.requestFollowUp(s.Tenant, s.Subject)
-	return a.Store(table.Findings, findingKey(s), f)
+	return a.Store(table.Findings, FindingKey(s), f)
 }
 
 // settleRecheck stores what a follow-up has found. The session keeps its outcome and its case, as after a dismissal.
@@ -79,14 +79,14 @@ func (a *applier) settleRecheck(p *command.FollowUp) error {
 	if s == nil {
 		return err
 	}
-	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	if !f.GetRecheck() {
 		return err
 	}
 
 	f.Recheck = false
 	if !p.Unfounded || f.State != FindingOpen {
-		return a.Store(table.Findings, findingKey(s), f)
+		return a.Store(table.Findings, FindingKey(s), f)
 	}
 	a.Events = append(a.Events, &command.Event{
 		Id:         a.DeriveEventID(0),
@@ -102,7 +102,7 @@ func (a *applier) settleRecheck(p *command.FollowUp) error {
 		s.Marks.OtherFace, s.Marks.OtherHolder = false, false
 	}
 	f.Dismissals = []*command.Step{{By: a.Actor, AtNs: a.ProposedAtNs, Reason: StepReasonPhotograph}}
-	return cmp.Or(a.endAsError(s, f), a.saveSession(s))
+	return cmp.Or(a.endAsError(s, f), a.SaveSession(s))
 }
 
 // StepReasonPhotograph is the reason of the dismissal of a suspicion that only an imported face had raised.

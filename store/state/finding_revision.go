@@ -49,7 +49,7 @@ func sumRevisions(r db.Scanner, tenant string, b *command.Basis) []byte {
 	}
 	h := sha256.New()
 	for _, one := range all {
-		for _, subject := range linkedSubjects(r, tenant, one) {
+		for _, subject := range LinkedSubjects(r, tenant, one) {
 			h.Write(table.Key(subject, table.Uint64Key(revisionIn(r.Get(table.Revisions, table.Key(tenant, subject))))))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/transfer"
 )
 
 // exported is what an export holds of ten_a.
@@ -66,9 +67,9 @@ func (w *world) export() *exported {
 }
 
 // stage reads the export into a scratch state, as the node that receives it does.
-func (x *exported) stage(t testing.TB, cluster string) (*state.Staging, error) {
-	g, err := state.NewStaging(filepath.Join(t.TempDir(), "state.db"),
-		state.StagingConfig{Tenant: "ten_a", Cluster: cluster, Node: "nod_a", Logs: x.logs, LogNames: x.logNames})
+func (x *exported) stage(t testing.TB, cluster string) (*transfer.Staging, error) {
+	g, err := transfer.NewStaging(filepath.Join(t.TempDir(), "state.db"),
+		transfer.StagingConfig{Tenant: "ten_a", Cluster: cluster, Node: "nod_a", Logs: x.logs, LogNames: x.logNames})
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +167,7 @@ func (g *generator) insist(c *command.Command) {
 }
 
 // sendRows begins or continues the import, in smaller commands than a node would send.
-func (g *generator) sendRows(staged *state.Staging) {
+func (g *generator) sendRows(staged *transfer.Staging) {
 	g.insist(g.beginImport("file"))
 	must(g.t, staged.Commands(g.unfinished(), func(p *command.ImportRows) error {
 		from := p.From
@@ -191,7 +192,7 @@ func (g *generator) sendRows(staged *state.Staging) {
 func (g *generator) compareImported(before map[string]map[string]string) {
 	after := g.rowsOfA()
 	for table, rows := range before {
-		maps.DeleteFunc(rows, func(k, _ string) bool { return state.StaysBehind(table, k) })
+		maps.DeleteFunc(rows, func(k, _ string) bool { return state.IsLeftBehind(table, k) })
 		switch table {
 		case "heads", "leaves", "hashes", "usages": // Check has recomputed them
 		case "tenants", "subjects", "sessions", "cases", "templates", "openings", "cosignatures":

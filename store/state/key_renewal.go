@@ -81,12 +81,13 @@ func erasureKey(u *command.Subject) []byte {
 // pendingErasure is a decoded row of the erasures table.
 type pendingErasure struct {
 	index           uint64
-	tenant, subject string
+	Tenant, Subject string
 	epoch           uint32 // epoch of the subject's key
 	ns              int64
 }
 
-func decodeErasure(k, v []byte) (pendingErasure, error) {
+// DecodeErasure decodes a row of table.Erasures.
+func DecodeErasure(k, v []byte) (pendingErasure, error) {
 	if len(k) < 8 || len(v) != 12 {
 		return pendingErasure{}, db.CorruptRowError(table.Erasures, k, db.ErrNoEntryIndex)
 	}
@@ -96,7 +97,7 @@ func decodeErasure(k, v []byte) (pendingErasure, error) {
 
 // isStillDeleting reports whether later TICKs still have rows to delete for an erasure.
 func isStillDeleting(r db.Scanner, e pendingErasure) bool {
-	return r.Get(table.Deadlines, erasureDeadlineKey(&command.Subject{Tenant: e.tenant, Id: e.subject, ErasedNs: e.ns})) != nil
+	return r.Get(table.Deadlines, erasureDeadlineKey(&command.Subject{Tenant: e.Tenant, Id: e.Subject, ErasedNs: e.ns})) != nil
 }
 
 // startShardRotation starts to rotate the erasure keys of some shards. From now on these shards reject keys
@@ -145,17 +146,17 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 	until = a.Index - 1
 	a.Scan(table.Erasures, nil, []byte(table.Uint64Key(lastRotatedErasure(a.Tables)+1)), func(k, v []byte) bool {
 		var e pendingErasure
-		if e, err = decodeErasure(k, v); err != nil {
+		if e, err = DecodeErasure(k, v); err != nil {
 			return false
 		}
-		shard := keys.Shard(e.subject)
-		at := e.tenant + string([]byte{0, shard})
+		shard := keys.Shard(e.Subject)
+		at := e.Tenant + string([]byte{0, shard})
 		epoch, known := epochs[at]
 		if !known {
-			epoch = shardEpoch(a, e.tenant, shard)
+			epoch = shardEpoch(a, e.Tenant, shard)
 			epochs[at] = epoch
 		}
-		if e.epoch >= epoch && !rule.IsTenantDeleted(a, e.tenant) || n == maxErasuresScanned || isStillDeleting(a, e) {
+		if e.epoch >= epoch && !rule.IsTenantDeleted(a, e.Tenant) || n == maxErasuresScanned || isStillDeleting(a, e) {
 			until = e.index - 1
 			return false
 		}
@@ -315,16 +316,16 @@ func hasErasuresToFinalise(v *View, ns int64) bool {
 }
 
 func (a *applier) finishErasure(k []byte, n uint64) error {
-	e, err := decodeErasure(k, a.Get(table.Erasures, k))
+	e, err := DecodeErasure(k, a.Get(table.Erasures, k))
 	if err != nil {
 		return err
 	}
 	a.Del(table.Erasures, k)
-	if e.subject == "" {
-		return a.finishTenantDeletion(e.tenant)
+	if e.Subject == "" {
+		return a.finishTenantDeletion(e.Tenant)
 	}
-	_, err = eventlog.Append(&a.Context, e.tenant, &command.Event{Id: a.DeriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
-		ObjectType: "subject", ObjectId: e.subject, Subject: e.subject, Result: string(audit.OK)})
+	_, err = eventlog.Append(&a.Context, e.Tenant, &command.Event{Id: a.DeriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
+		ObjectType: "subject", ObjectId: e.Subject, Subject: e.Subject, Result: string(audit.OK)})
 	return err
 }
 

@@ -37,28 +37,28 @@ func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) 
 	deleted := map[string]bool{}
 	v.Scan(table.Erasures, nil, []byte(table.Uint64Key(lastRotatedErasure(v.Tables)+1)), func(k, row []byte) bool {
 		var e pendingErasure
-		if e, err = decodeErasure(k, row); err != nil || isStillDeleting(v, e) {
+		if e, err = DecodeErasure(k, row); err != nil || isStillDeleting(v, e) {
 			return false
 		}
 		if since == 0 {
 			since = e.ns
 		}
-		s := of[e.tenant]
+		s := of[e.Tenant]
 		if s == nil {
-			s = &command.Shards{Tenant: e.tenant}
-			of[e.tenant], all = s, append(all, s)
-			deleted[e.tenant] = rule.IsTenantDeleted(v, e.tenant)
+			s = &command.Shards{Tenant: e.Tenant}
+			of[e.Tenant], all = s, append(all, s)
+			deleted[e.Tenant] = rule.IsTenantDeleted(v, e.Tenant)
 		}
-		if n++; deleted[e.tenant] {
+		if n++; deleted[e.Tenant] {
 			return n < maxErasuresScanned && len(at)+len(deleted) < MaxShards
 		}
-		shard := keys.Shard(e.subject)
-		i, known := at[e.tenant+string([]byte{0, shard})]
+		shard := keys.Shard(e.Subject)
+		i, known := at[e.Tenant+string([]byte{0, shard})]
 		if !known {
 			i = len(s.Shards)
-			at[e.tenant+string([]byte{0, shard})] = i
+			at[e.Tenant+string([]byte{0, shard})] = i
 			// The shard is ahead of a subject that was erased while it was rotated, and a rotation must raise its epoch.
-			s.Shards, s.Epochs = append(s.Shards, shard), append(s.Epochs, shardEpoch(v, e.tenant, shard))
+			s.Shards, s.Epochs = append(s.Shards, shard), append(s.Epochs, shardEpoch(v, e.Tenant, shard))
 		}
 		s.Epochs[i] = max(s.Epochs[i], e.epoch)
 		return n < maxErasuresScanned && len(at)+len(deleted) < MaxShards
@@ -72,7 +72,7 @@ func (v *View) OldestPendingErasure() (entry uint64, ns int64, err error) {
 	err = ErrNotFound
 	v.Scan(table.Erasures, nil, nil, func(k, row []byte) bool {
 		var e pendingErasure
-		e, err = decodeErasure(k, row)
+		e, err = DecodeErasure(k, row)
 		entry, ns = e.index, e.ns
 		return false
 	})
@@ -155,11 +155,11 @@ func (v *View) RotationForErasure(erased uint64) (r *command.Renewal, err error)
 // checkErasures checks that each pending erasure refers to a subject erased by that entry.
 func (c *checker) checkErasures() error {
 	return c.EachRow(table.Erasures, nil, func(k, v []byte) error {
-		e, err := decodeErasure(k, v)
+		e, err := DecodeErasure(k, v)
 		if err != nil {
 			return c.AddFinding("row", table.DescribeRow(table.Erasures, k), "cannot decode the erasure record")
 		}
-		u := rule.LoadOrNil[command.Subject](c, table.Subjects, e.tenant, e.subject)
+		u := rule.LoadOrNil[command.Subject](c, table.Subjects, e.Tenant, e.Subject)
 		return c.Expect(u != nil && u.ErasedNs != 0 && u.ErasedIndex == e.index, "subject", table.DescribeRow(table.Erasures, k),
 			"the erasure record matches no erased subject")
 	})

@@ -14,7 +14,7 @@ import (
 // findNewestApprovedFace returns the newest approved identity verification that still has its template or, if no verification is on
 // file, an imported record.
 func findNewestApprovedFace(r db.Scanner, tenant, subject string) (*command.Session, error) {
-	for _, id := range slices.Backward(slices.Sorted(slices.Values(sessionsOfPerson(r, tenant, subject)))) {
+	for _, id := range slices.Backward(slices.Sorted(slices.Values(SessionsOfPerson(r, tenant, subject)))) {
 		if r.Get(table.Templates, table.Key(tenant, id)) == nil {
 			continue
 		}
@@ -28,7 +28,7 @@ func findNewestApprovedFace(r db.Scanner, tenant, subject string) (*command.Sess
 // findImportedFace returns the record with a person's imported face. A verification ends its use even while that is under review,
 // because it may have shown that the imported face is another person's.
 func findImportedFace(r db.Scanner, tenant, subject string) (found *command.Session, err error) {
-	for _, id := range sessionsOfPerson(r, tenant, subject) {
+	for _, id := range SessionsOfPerson(r, tenant, subject) {
 		s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 		switch {
 		case err != nil:
@@ -61,7 +61,7 @@ func findApprovedFace(r db.Scanner, s *command.Session) (*command.Session, error
 // holdLaterApprovals returns to review the verifications that were compared with the face of s, a stranger who was approved
 // by mistake. Otherwise one of them would stay the face on file.
 func (a *applier) holdLaterApprovals(s *command.Session) error {
-	if keepsRecords(a, s.Tenant) || !s.Marks.GetOtherFace() || !s.Past.GetApproved() || !VerifiesPerson(s) {
+	if KeepsRecords(a, s.Tenant) || !s.Marks.GetOtherFace() || !s.Past.GetApproved() || !VerifiesPerson(s) {
 		return nil
 	}
 	replaced := false

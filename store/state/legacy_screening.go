@@ -34,7 +34,7 @@ func (a *applier) holdSameFace(match *command.Case, found []string) error {
 	}
 	defer func(id string) { a.Answer.Id = id }(a.Answer.Id)
 	triage := &command.Triage{Priority: match.Triage.Priority, WithinNs: match.Triage.WithinNs, Desk: QueueCompliance}
-	own, leaders := linkedSubjects(a, a.Tenant, match.Subject), map[string]*command.Case{}
+	own, leaders := LinkedSubjects(a, a.Tenant, match.Subject), map[string]*command.Case{}
 	for _, id := range found {
 		s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, id))
 		c, err2 := db.LoadOptional[command.Case](a, table.Cases, table.Key(a.Tenant, id))
@@ -83,7 +83,7 @@ func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, e
 	if v.Version() < sinceSameFace {
 		return "", nil
 	}
-	known := linkedSubjects(v, tenant, subject)
+	known := LinkedSubjects(v, tenant, subject)
 	for _, id := range found {
 		s, err := db.LoadOptional[command.Session](v, table.Sessions, table.Key(tenant, id))
 		if err != nil {
@@ -115,7 +115,7 @@ func (a *applier) holdApprovedSessions(c *command.Case, category string) error {
 		return err
 	}
 	held := 0
-	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {
+	for _, id := range SessionsOfPerson(a, c.Tenant, c.Subject) {
 		s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, id))
 		if err != nil {
 			return db.CorruptRowError(table.Sessions, table.Key(c.Tenant, id), err)

@@ -34,7 +34,7 @@ const ModelsID = "models"
 
 // importPack makes a pack the next one. Importing the next pack again changes nothing.
 func (a *applier) importPack(p *command.ImportPack) error {
-	m, err := loadModels(a)
+	m, err := LoadModels(a)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func isValidPack(p *command.ModelPack) bool {
 
 // changeModels takes one step of a migration. A step to the current stage changes nothing.
 func (a *applier) changeModels(p *command.ChangeModels) error {
-	m, err := loadModels(a)
+	m, err := LoadModels(a)
 	if err != nil {
 		return err
 	}

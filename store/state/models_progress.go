@@ -46,7 +46,7 @@ func (v *View) TemplateProgress() (total *TemplateProgress, byTenant []*Template
 
 func templateProgress(r db.Scanner) (total *TemplateProgress, byTenant []*TemplateProgress, err error) {
 	m, err1 := loadMigration(r)
-	models, err2 := loadModels(r)
+	models, err2 := LoadModels(r)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, nil, err
 	}

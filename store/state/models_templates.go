@@ -57,20 +57,20 @@ func newEnrolment(list, subject string, t *command.Template) *command.Enrolment 
 // checkDecidingPack refuses a decision by a pack that a promotion or a rollback has stopped from deciding. The
 // active pack may decide any session, because it stands in for a failing canary.
 func (a *applier) checkDecidingPack(name string) error {
-	m, err := loadModels(a)
+	m, err := LoadModels(a)
 	if err != nil || name == "" || m.Active == nil || name == m.Active.Name || m.Stage == StageCanary && name == m.Other.Name {
 		return err
 	}
 	return rule.Refuse(ModelsChanged)
 }
 
-// checkTemplateModels keeps templates of packs that are not in use out of the state. It refuses a first
+// CheckTemplateModels keeps templates of packs that are not in use out of the state. It refuses a first
 // template, which the caller has relied on, and drops a second.
-func (a *applier) checkTemplateModels(t *command.Template) error {
+func (a *applier) CheckTemplateModels(t *command.Template) error {
 	if t.NoPicture != 0 || t.Second != nil && (t.Second.Model == "" || t.Second.Model == t.Model || len(t.Second.Sealed) == 0) {
 		return rule.Refuse(Malformed)
 	}
-	m, err := loadModels(a)
+	m, err := LoadModels(a)
 	if err != nil {
 		return err
 	}
@@ -234,7 +234,7 @@ func (a *applier) removeRetiredFace(m *command.Migration, tenant, id string, e *
 		own, answer := a.Tenant, a.Answer.Id
 		a.Tenant = tenant
 		defer func() { a.Tenant, a.Answer.Id = own, answer }()
-		err = a.unblockFace(&command.Unblock{Blocked: id})
+		err = a.UnblockFace(&command.Unblock{Blocked: id})
 	} else {
 		err = a.unenrolFace(tenant, id)
 	}

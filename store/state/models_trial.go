@@ -35,7 +35,7 @@ func PackPair(m *command.Models) string {
 // Trial returns what the shadow and the last canary of the current migration have recorded for a tenant, or for
 // the cluster if tenant is empty.
 func (v *View) Trial(tenant string) (*command.Trial, error) {
-	m, err := loadModels(v)
+	m, err := LoadModels(v)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (a *applier) recordTrial(p *command.RecordTrial) error {
 	if unnamed || !rule.IsValidName(p.Batch) || len(p.Findings) > MaxFindings {
 		return rule.Refuse(Malformed)
 	}
-	m, err := loadModels(a)
+	m, err := LoadModels(a)
 	if err != nil {
 		return err
 	}

@@ -21,13 +21,13 @@ const (
 
 // Models returns the cluster's model packs. Active is nil in an upgraded cluster that has never imported a pack:
 // its nodes use the recognisers of the earlier release.
-func (v *View) Models() (*command.Models, error) { return loadModels(v) }
+func (v *View) Models() (*command.Models, error) { return LoadModels(v) }
 
 // SupportsModels reports whether the active version can migrate to another model pack.
 func (v *View) SupportsModels() bool { return v.Version() >= sinceModels }
 
-// loadModels returns the Models row, without a proposal that has lapsed.
-func loadModels(r db.Reader) (*command.Models, error) {
+// LoadModels returns the Models row, without a proposal that has lapsed.
+func LoadModels(r db.Reader) (*command.Models, error) {
 	m, err := db.Load[command.Models](r, table.Meta, table.MetaModels)
 	if errors.Is(err, ErrNotFound) {
 		return &command.Models{}, nil

@@ -50,10 +50,11 @@ func concludedState(s *command.Session, outcome string) string {
 
 // MonitoringRecord returns a subject's monitoring record, or ErrNotFound.
 func (v *View) MonitoringRecord(tenant, subject string) (*command.Session, error) {
-	return findMonitoringRecord(v, tenant, subject)
+	return FindMonitoringRecord(v, tenant, subject)
 }
 
-func findMonitoringRecord(r db.Scanner, tenant, subject string) (*command.Session, error) {
+// FindMonitoringRecord returns a subject's monitoring record, or ErrNotFound. An application is none.
+func FindMonitoringRecord(r db.Scanner, tenant, subject string) (*command.Session, error) {
 	return findSessionOf(r, tenant, subject, func(s *command.Session) bool { return IsMonitoring(s) && !IsApplication(s) })
 }
 
@@ -113,7 +114,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	if err := a.addReference(m); err != nil {
 		return err
 	}
-	s, err := findMonitoringRecord(a, a.Tenant, m.Subject.Id)
+	s, err := FindMonitoringRecord(a, a.Tenant, m.Subject.Id)
 	action := audit.MonitoringStart
 	switch {
 	case errors.Is(err, ErrNotFound):
@@ -150,7 +151,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	if err := a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
 		return err
 	}
-	return cmp.Or(a.saveSession(s), a.recordFile(s, func(e *command.PersonEntry) { e.Numbers = m.Numbers }))
+	return cmp.Or(a.SaveSession(s), a.recordFile(s, func(e *command.PersonEntry) { e.Numbers = m.Numbers }))
 }
 
 // ensureMonitoredSubject stores a subject that comes with a key. One that comes without must be on file.
@@ -194,7 +195,7 @@ func (a *applier) endMonitoring(p *command.EndMonitoring) error {
 		s.State = Unmonitored
 	}
 	a.setMonitoringEnd(s, a.ProposedAtNs)
-	return errors.Join(a.dropImportedRelationship(s), a.saveSession(s))
+	return errors.Join(a.dropImportedRelationship(s), a.SaveSession(s))
 }
 
 // setMonitoringEnd records a change of a monitoring record. ns is 0 if the monitoring goes on.

@@ -18,16 +18,16 @@ import (
 // changeRecord changes and saves the record of a session's person, if the state keeps it. Call it before the session's own row
 // changes, because a record that is not stored yet is derived from those rows.
 func (a *applier) changeRecord(s *command.Session, change func(*Record)) error {
-	if !keepsRecords(a, s.Tenant) || IsReauthentication(s) {
+	if !KeepsRecords(a, s.Tenant) || IsReauthentication(s) {
 		return nil
 	}
 
-	record, err := loadRecord(a, s.Tenant, s.Subject)
+	record, err := LoadRecord(a, s.Tenant, s.Subject)
 	if err != nil {
 		return err
 	}
 	change(record)
-	return a.saveRecord(record)
+	return a.SaveRecord(record)
 }
 
 // newEntry returns an entry with the fields that a proposer sets.
@@ -62,7 +62,7 @@ func areIndexes(all [][]byte) bool {
 
 // acceptByRules puts a session that the rules have approved on the record.
 func (a *applier) acceptByRules(s *command.Session, p *command.Complete) (err error) {
-	if p.Outcome != Approved || IsReauthentication(s) || !keepsRecords(a, s.Tenant) {
+	if p.Outcome != Approved || IsReauthentication(s) || !KeepsRecords(a, s.Tenant) {
 		return nil
 	}
 
@@ -83,7 +83,7 @@ func (a *applier) acceptByRules(s *command.Session, p *command.Complete) (err er
 
 // acceptByVotes puts the changes of a case that has its approvals on the record. It returns the sessions of the earlier holders.
 func (a *applier) acceptByVotes(c *command.Case, p *command.DecideCase) (earlier []string, err error) {
-	if p.Outcome != Approved || !keepsRecords(a, c.Tenant) {
+	if p.Outcome != Approved || !KeepsRecords(a, c.Tenant) {
 		return nil, nil
 	}
 	followers, err := loadFollowers(a, c)

@@ -64,7 +64,7 @@ func wasAccepted(r db.Scanner, s *command.Session) (bool, error) {
 		return false, nil
 	case IsOnFile(s) || (s.Past.GetApproved() && !IsMonitoring(s)):
 		return true, nil
-	case s.Marks != nil || IsMonitoring(s) || !hasUndecidedCase(s):
+	case s.Marks != nil || IsMonitoring(s) || !HasUndecidedCase(s):
 		return false, nil
 	}
 	return isApprovalUnderReview(r, s) // before version 7, a session has no past
@@ -173,7 +173,7 @@ func (a *applier) storeRecords(p *command.StoreRecords) error {
 	if _, err := a.LoadTenant(); err != nil {
 		return err
 	}
-	if len(p.Records) > MaxStoredRecords || len(p.After) > rule.MaxName || !keepsRecords(a, a.Tenant) {
+	if len(p.Records) > MaxStoredRecords || len(p.After) > rule.MaxName || !KeepsRecords(a, a.Tenant) {
 		return rule.Refuse(Malformed)
 	}
 
@@ -198,7 +198,7 @@ func (a *applier) storeRecords(p *command.StoreRecords) error {
 }
 
 func (a *applier) storeRecord(stored *command.StoredRecord) error {
-	record, err := loadRecord(a, a.Tenant, stored.Subject)
+	record, err := LoadRecord(a, a.Tenant, stored.Subject)
 	if err != nil {
 		return err
 	}
@@ -225,12 +225,12 @@ func (a *applier) storeRecord(stored *command.StoredRecord) error {
 	var disputed []string
 	for _, id := range stored.Disputed {
 		if e := record.Entry(id); e != nil && !e.FromFile {
-			disputed = slices.Concat(disputed, record.revoke(id, 1), []string{id})
+			disputed = slices.Concat(disputed, record.Revoke(id, 1), []string{id})
 			record.disownName(e)
 		}
 	}
 	questioned := slices.DeleteFunc(stored.Questioned, func(id string) bool { return record.Entry(id) == nil })
-	return cmp.Or(a.saveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.question(slices.Concat(disputed, questioned)))
+	return cmp.Or(a.SaveRecord(record), a.lookForImpostors(a.Tenant, stored.Subject), a.Question(slices.Concat(disputed, questioned)))
 }
 
 // replaceFacesBefore retires the faces that came before a session's, which the entries from there on have instead.

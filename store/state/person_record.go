@@ -40,19 +40,21 @@ type Record struct {
 }
 
 // KeepsRecords reports whether the state stores a tenant's records. Until then, Record derives them from the sessions.
-func (v *View) KeepsRecords(tenant string) bool { return keepsRecords(v, tenant) }
+func (v *View) KeepsRecords(tenant string) bool { return KeepsRecords(v, tenant) }
 
-func keepsRecords(r db.Reader, tenant string) bool {
+// KeepsRecords reports whether a tenant's records are stored, which begins once its sessions are filed.
+func KeepsRecords(r db.Reader, tenant string) bool {
 	return db.MetaUint64(r, table.MetaVersion) >= sinceRecords && isBackfillDone(r, table.FilingKey(tenant))
 }
 
 // Record returns the record of the person to whom a subject belongs.
-func (v *View) Record(tenant, subject string) (*Record, error) { return loadRecord(v, tenant, subject) }
+func (v *View) Record(tenant, subject string) (*Record, error) { return LoadRecord(v, tenant, subject) }
 
-func loadRecord(r db.Scanner, tenant, subject string) (*Record, error) {
+// LoadRecord returns the record of the person to whom a subject belongs.
+func LoadRecord(r db.Scanner, tenant, subject string) (*Record, error) {
 	record := &Record{tenant: tenant}
 	var unstored []string
-	for _, id := range linkedSubjects(r, tenant, subject) {
+	for _, id := range LinkedSubjects(r, tenant, subject) {
 		u, err := db.LoadOptional[command.Subject](r, table.Subjects, table.Key(tenant, id))
 		if err != nil {
 			return nil, err
@@ -85,8 +87,8 @@ func loadRecord(r db.Scanner, tenant, subject string) (*Record, error) {
 	return record, nil
 }
 
-// saveRecord stores the rows of a record that have changed, or were derived.
-func (a *applier) saveRecord(record *Record) error {
+// SaveRecord stores the rows of a record that have changed, or were derived.
+func (a *applier) SaveRecord(record *Record) error {
 	record.Revision++
 	for _, subject := range record.subjects {
 		row := &command.Person{Revision: record.Revision}
@@ -272,8 +274,8 @@ func (r *Record) replaceFaces(answer string, except ...string) (sessions []strin
 	return sessions
 }
 
-// revoke retires what a session has brought. It returns the other sessions that were accepted with its face, and so fall with it.
-func (r *Record) revoke(session string, people uint32) (resting []string) {
+// Revoke retires what a session has brought. It returns the other sessions that were accepted with its face, and so fall with it.
+func (r *Record) Revoke(session string, people uint32) (resting []string) {
 	for _, e := range r.Entries {
 		switch {
 		case e.Session == session:

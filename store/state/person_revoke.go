@@ -67,15 +67,15 @@ func (a *applier) recordRejection(s *command.Session, c *command.Case) error {
 // revokeEntries revokes what a session has brought, and opens a case for the approvals that rest on its face.
 func (a *applier) revokeEntries(s *command.Session, people uint32) error {
 	var resting []string
-	if err := a.changeRecord(s, func(r *Record) { resting = r.revoke(s.Id, people) }); err != nil {
+	if err := a.changeRecord(s, func(r *Record) { resting = r.Revoke(s.Id, people) }); err != nil {
 		return err
 	}
-	return a.question(resting)
+	return a.Question(resting)
 }
 
-// question opens one case for those of a person's sessions that are approved. If a finding has opened one for another of them, they
+// Question opens one case for those of a person's sessions that are approved. If a finding has opened one for another of them, they
 // follow that.
-func (a *applier) question(ids []string) error {
+func (a *applier) Question(ids []string) error {
 	var approved []*command.Session
 	var leader *command.Case
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
@@ -102,7 +102,7 @@ func (a *applier) question(ids []string) error {
 
 	// Approving a case accepts its revoked sessions anew, so one of those must lead it. Otherwise the voters would see one face, and
 	// put another on file.
-	record, err := loadRecord(a, a.Tenant, approved[0].Subject)
+	record, err := LoadRecord(a, a.Tenant, approved[0].Subject)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (a *applier) question(ids []string) error {
 // withoutRivals leaves out the followers on the other side of a disputed case. Rejecting what was revoked says nothing against the
 // approvals that it has contradicted, nor the other way round.
 func (a *applier) withoutRivals(c *command.Case, followers []*command.Case) ([]*command.Case, error) {
-	record, err := loadRecord(a, c.Tenant, c.Subject)
+	record, err := LoadRecord(a, c.Tenant, c.Subject)
 	if err != nil {
 		return nil, err
 	}
@@ -130,10 +130,10 @@ func (a *applier) withoutRivals(c *command.Case, followers []*command.Case) ([]*
 // dispute revokes what a session has brought and gives it a case, in which it must be accepted anew.
 func (a *applier) dispute(s *command.Session) error {
 	var resting []string
-	if err := a.changeRecord(s, func(r *Record) { resting = r.revoke(s.Id, 1) }); err != nil {
+	if err := a.changeRecord(s, func(r *Record) { resting = r.Revoke(s.Id, 1) }); err != nil {
 		return err
 	}
-	return a.question(append(resting, s.Id))
+	return a.Question(append(resting, s.Id))
 }
 
 // settleEarlierHolders applies what the voters of a case have said about the sessions that its approval has displaced.
@@ -143,7 +143,7 @@ func (a *applier) settleEarlierHolders(c *command.Case, earlier []string) error 
 		return nil
 	}
 
-	own := linkedSubjects(a, c.Tenant, c.Subject)
+	own := LinkedSubjects(a, c.Tenant, c.Subject)
 	for _, id := range earlier {
 		s, err := a.loadLiveSession(id)
 		if err != nil {
@@ -160,7 +160,7 @@ func (a *applier) settleEarlierHolders(c *command.Case, earlier []string) error 
 		case !isOwn:
 			err = a.dispute(s)
 		case answer != earlierUnknown: // the archive's photograph was wrong
-			err = cmp.Or(a.dropImportedFace(s), a.saveSession(s))
+			err = cmp.Or(a.dropImportedFace(s), a.SaveSession(s))
 		}
 		if err != nil {
 			return err
@@ -174,8 +174,8 @@ func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answ
 	if isOwn && s.Marks != nil {
 		s.Marks.OtherFace = true // so its alerts and findings are a stranger's
 	}
-	if hasUndecidedCase(s) {
-		return errors.Join(a.saveSession(s), a.revokeEntries(s, twoPeople))
+	if HasUndecidedCase(s) {
+		return errors.Join(a.SaveSession(s), a.revokeEntries(s, twoPeople))
 	}
 
 	c, err := db.LoadOptional[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
@@ -228,10 +228,10 @@ func (a *applier) rejectEarlierHolder(s *command.Session, by *command.Case, answ
 // separateRecord takes from a subject's record what rests on a link that has just been undone. It disputes what was accepted only
 // because of that link.
 func (a *applier) separateRecord(tenant, subject string) error {
-	if !keepsRecords(a, tenant) {
+	if !KeepsRecords(a, tenant) {
 		return nil
 	}
-	record, err := loadRecord(a, tenant, subject)
+	record, err := LoadRecord(a, tenant, subject)
 	if err != nil {
 		return err
 	}
@@ -252,7 +252,7 @@ func (a *applier) separateRecord(tenant, subject string) error {
 		record.Entries[0].Names = true
 	}
 	record.findFaceSources()
-	return cmp.Or(a.saveRecord(record), a.question(disputed))
+	return cmp.Or(a.SaveRecord(record), a.Question(disputed))
 }
 
 // disownName lets the earlier name stand against a disputed entry, which has never had the two people that its change takes.

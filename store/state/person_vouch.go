@@ -51,7 +51,7 @@ func isSparingAlert(r db.Scanner, tenant, subject string, alert *Alert) (bool, e
 		return false, err
 	}
 
-	history, err := loadScreeningHistory(r, tenant, linkedSubjects(r, tenant, subject))
+	history, err := loadScreeningHistory(r, tenant, LinkedSubjects(r, tenant, subject))
 	if err != nil {
 		return false, err
 	}
@@ -125,7 +125,7 @@ func isApprovalIntact(r db.Reader, s *command.Session, c *command.Case, openedFo
 	if s.State != InReview || !IsOnFile(s) || s.Past.GetRejected() || c.Disputed {
 		return false, nil
 	}
-	f, err := db.LoadOptional[command.Finding](r, table.Findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](r, table.Findings, FindingKey(s))
 	if err != nil || Stands(f) {
 		return false, err
 	}

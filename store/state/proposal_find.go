@@ -56,7 +56,7 @@ func pendingPolicy(r db.Scanner, tenant, policy string) ([]Pending, error) {
 }
 
 func pendingRetention(r db.Scanner, tenant string) ([]Pending, error) {
-	row, err := loadRetention(r, tenant)
+	row, err := LoadRetention(r, tenant)
 	if err != nil || row.Next == nil || row.ApprovedBy != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func pendingTrust(r db.Scanner, tenant string) ([]Pending, error) {
 		auditType: "trust",
 		auditID:   version.Id,
 		drop: func(a *applier) error {
-			a.deleteTrustVersion(version)
+			a.DeleteTrustVersion(version)
 			row.TrustWaiting = nil
 			return a.Store(table.Tenants, table.Key(tenant), row)
 		},
@@ -122,15 +122,15 @@ func pendingLists(r db.Scanner, tenant string) (all []Pending, err error) {
 		}
 		if version := list.Waiting; version.GetSecond() {
 			add(ProposedListVersion, &command.Proposal{By: version.ImportedBy, AtNs: version.ImportedNs}, version.Id, func(a *applier) error {
-				a.deleteListVersion(version)
+				a.DeleteListVersion(version)
 				list.Waiting = nil
-				return a.saveList(list)
+				return a.SaveList(list)
 			})
 		}
 		if list.Undo != nil {
 			add(ProposedListUndo, list.Undo, list.Active.GetId(), func(a *applier) error {
 				list.Undo = nil
-				return a.saveList(list)
+				return a.SaveList(list)
 			})
 		}
 		return true
@@ -209,7 +209,7 @@ func pendingDismissals(r db.Scanner, tenant string) (all []Pending, _ error) {
 }
 
 func pendingCustomerImports(r db.Scanner, tenant string) (all []Pending, err error) {
-	stored, err := loadCustomerImports(r, tenant)
+	stored, err := LoadCustomerImports(r, tenant)
 	for _, row := range stored {
 		proposal := AwaitedProposal(row)
 		if proposal == nil {
@@ -376,7 +376,7 @@ func pendingVote(_ db.Scanner, c *command.Case) ([]Pending, error) {
 }
 
 func pendingReversals(r db.Scanner, c *command.Case) (all []Pending, err error) {
-	judged, err := loadJudgements(r, c.Tenant, linkedSubjects(r, c.Tenant, c.Subject))
+	judged, err := loadJudgements(r, c.Tenant, LinkedSubjects(r, c.Tenant, c.Subject))
 	for _, judgement := range judged {
 		if judgement.Reversal != nil {
 			all = append(all, pendingInCase(ProposedReversal, c, judgement.Reversal))

@@ -80,7 +80,7 @@ func (a *applier) repairApproval(s *command.Session) error {
 	if s.State != Approved {
 		return nil
 	}
-	hits, err := loadRaisedHits(a, s.Tenant, s.Id)
+	hits, err := LoadRaisedHits(a, s.Tenant, s.Id)
 	if err != nil {
 		return err
 	}
@@ -138,16 +138,16 @@ func (a *applier) repairHolds(s *command.Session) error {
 	if err != nil || !a.isErased(u) {
 		return err
 	}
-	for _, object := range []string{s.Id, personID(u)} {
-		h, err := db.Load[command.Hold](a, table.Holds, table.Key(s.Tenant, personID(u), object))
+	for _, object := range []string{s.Id, PersonID(u)} {
+		h, err := db.Load[command.Hold](a, table.Holds, table.Key(s.Tenant, PersonID(u), object))
 		if errors.Is(err, ErrNotFound) {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		a.cancelHoldDeadline(h)
-		a.Del(table.Holds, table.Key(s.Tenant, personID(u), object))
+		a.CancelHoldDeadline(h)
+		a.Del(table.Holds, table.Key(s.Tenant, PersonID(u), object))
 		if err := a.logHoldEnd(u, object, a.DeriveEventID(0), "subject_erased"); err != nil {
 			return err
 		}

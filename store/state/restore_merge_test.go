@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 	"gatehouse/store/testtier"
 )
 
@@ -167,7 +168,7 @@ func TestInheritedCredentials(t *testing.T) {
 		}
 		return nil
 	}))
-	if _, err := s.MergeNewest(replayed(t, w.log[:1])); err == nil {
+	if _, err := restore.MergeNewest(s, replayed(t, w.log[:1])); err == nil {
 		t.Error("an older state has something to give")
 	}
 }
@@ -222,7 +223,7 @@ func TestInheritAfterARestore(t *testing.T) {
 	w.ok(w.create("ses_1", "sub_1", ""))
 	restored := replayed(t, w.log[:monday])
 	inherit(t, restored, w.s)
-	_, err := replayed(t, w.log).MergeNewest(restored)
+	_, err := restore.MergeNewest(replayed(t, w.log), restored)
 	assert.ErrorIs(t, err, state.ErrUnusable)
 	assert.ErrorContains(t, err, "earlier restore")
 }

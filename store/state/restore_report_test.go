@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 	"gatehouse/store/testtier"
 )
 
@@ -72,10 +73,10 @@ func dump(t testing.TB, s *state.State) map[string]map[string]string {
 }
 
 // inherit calls MergeNewest, and fails the test if that departs from a declared rule, or changes a table without reporting it.
-func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
+func inherit(t testing.TB, s, newest *state.State) []restore.Note {
 	t.Helper()
 	before := dump(t, s)
-	report, err := s.MergeNewest(newest)
+	report, err := restore.MergeNewest(s, newest)
 	must(t, err)
 	after, today := dump(t, s), dump(t, newest)
 	checkSubjectFields(t, before["subjects"], today["subjects"], after["subjects"])
@@ -95,7 +96,7 @@ func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
 			continue
 		}
 		kinds += " tenant_deleted import_dropped" // it may have had rows anywhere
-		if !slices.ContainsFunc(report, func(n state.RestoreNote) bool { return slices.Contains(strings.Fields(kinds), n.Kind) }) {
+		if !slices.ContainsFunc(report, func(n restore.Note) bool { return slices.Contains(strings.Fields(kinds), n.Kind) }) {
 			t.Errorf("Inherit changed %s and reported none of %q", name, kinds)
 		}
 	}
@@ -131,17 +132,21 @@ func checkSubjectFields(t testing.TB, then, today, restored map[string]string) {
 			continue
 		}
 		for rule, source := range map[command.OnRestore]string{command.OnRestore_ROLLED_BACK: then[k], command.OnRestore_NEWEST: today[k]} {
-			for _, name := range state.SubjectFields(rule) {
-				field := u.ProtoReflect().Descriptor().Fields().ByName(name)
+			fields := u.ProtoReflect().Descriptor().Fields()
+			for i := range fields.Len() {
+				field := fields.Get(i)
+				if proto.GetExtension(field.Options(), command.E_OnRestore) != rule {
+					continue
+				}
 				got, want := u.ProtoReflect().Get(field), decode(source).ProtoReflect().Get(field)
-				assert.True(t, got.Equal(want), "%s of %s is %v; its rule %v wants %v", name, u.Id, got, rule, want)
+				assert.True(t, got.Equal(want), "%s of %s is %v; its rule %v wants %v", field.Name(), u.Id, got, rule, want)
 			}
 		}
 	}
 }
 
 // summary returns the kind and the id of each item.
-func summary(report []state.RestoreNote) (all []string) {
+func summary(report []restore.Note) (all []string) {
 	for _, n := range report {
 		all = append(all, strings.TrimSpace(n.Kind+" "+n.ID))
 	}
@@ -326,7 +331,7 @@ func TestInheritCountsErasuresThatItDoesNotList(t *testing.T) {
 	for i := range 25 {
 		w.ok(w.erase(fmt.Sprint("sub_", i)))
 	}
-	report := slices.DeleteFunc(inherit(t, replayed(t, w.log[:back]), w.s), func(n state.RestoreNote) bool { return n.Kind != "subject_erased" })
+	report := slices.DeleteFunc(inherit(t, replayed(t, w.log[:back]), w.s), func(n restore.Note) bool { return n.Kind != "subject_erased" })
 	if len(report) != 21 || report[20].More != 5 || report[20].ID != "" {
 		t.Errorf("want 20 subjects and a count of 5, got %v", report)
 	}

@@ -44,8 +44,8 @@ func shortestPeriod(p *command.Periods) uint32 {
 	return min(p.Pictures, RecordingMonths(p), p.Templates)
 }
 
-// loadRetention returns a tenant's retention settings. A tenant without periods keeps everything.
-func loadRetention(r db.Reader, tenant string) (*command.Retention, error) {
+// LoadRetention returns a tenant's retention settings. A tenant without periods keeps everything.
+func LoadRetention(r db.Reader, tenant string) (*command.Retention, error) {
 	is, err := db.Load[command.Retention](r, table.Retentions, table.Key(tenant))
 	if errors.Is(err, ErrNotFound) {
 		return &command.Retention{}, nil
@@ -93,7 +93,7 @@ func (a *applier) loadOwnRetention() (*command.Retention, error) {
 		return nil, err
 	}
 	a.Answer.Id = a.Tenant
-	return loadRetention(a, a.Tenant)
+	return LoadRetention(a, a.Tenant)
 }
 
 // proposePeriods proposes periods, and activates them if they delete nothing sooner. undo is the request that has
@@ -108,7 +108,7 @@ func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo 
 		return nil
 	}
 	r.Next, r.ProposedBy, r.ProposedNs, r.Undo = p, a.Actor, a.MonotonicTime(), undo
-	if was != nil && !extendsAnyPeriod(was, p) {
+	if was != nil && !ExtendsAnyPeriod(was, p) {
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
 	}
 	return a.Store(table.Retentions, table.Key(a.Tenant), r)
@@ -124,7 +124,7 @@ func clearProposal(r *command.Retention) {
 
 // activateShorterPeriods activates a tenant's approved periods, and restarts the scan for expired subjects.
 func (a *applier) activateShorterPeriods(tenant, event string) error {
-	r, err := loadRetention(a, tenant)
+	r, err := LoadRetention(a, tenant)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func longerPeriods(p, q *command.Periods) *command.Periods {
 }
 
 // Retention returns a tenant's retention settings. Periods is nil if nothing is deleted automatically.
-func (v *View) Retention(tenant string) (*command.Retention, error) { return loadRetention(v, tenant) }
+func (v *View) Retention(tenant string) (*command.Retention, error) { return LoadRetention(v, tenant) }
 
 func (c *checker) checkRetention(tenant string) error {
 	return c.EachRow(table.Retentions, table.Key(tenant), func(k, b []byte) error {

@@ -41,9 +41,9 @@ type reverseScanner interface {
 	ScanReverse(t table.Table, prefix, to []byte, do func(k, v []byte) bool)
 }
 
-// eachRecentID calls do for up to maxRecentIDs ids under a key, newest first. Ids sort by time. An id that do
+// EachRecentID calls do for up to maxRecentIDs ids under a key, newest first. Ids sort by time. An id that do
 // skips does not count towards the limit.
-func eachRecentID(r reverseScanner, t table.Table, under []byte, do func(id string) (skipped, more bool)) {
+func EachRecentID(r reverseScanner, t table.Table, under []byte, do func(id string) (skipped, more bool)) {
 	n, prefix := 0, append(under[:len(under):len(under)], 0)
 	r.ScanReverse(t, prefix, append(under[:len(under):len(under)], 1), func(k, _ []byte) bool {
 		skipped, more := do(string(k[len(prefix):]))
@@ -82,7 +82,7 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 		g.EndedNs = u.RelationshipNs
 	}
 	sessionsOf := func(subject string) {
-		eachRecentID(r, table.SessionsBySubject, table.Key(u.Tenant, subject), func(id string) (skipped, more bool) {
+		EachRecentID(r, table.SessionsBySubject, table.Key(u.Tenant, subject), func(id string) (skipped, more bool) {
 			var s *command.Session
 			if s, err = db.Load[command.Session](r, table.Sessions, table.Key(u.Tenant, id)); err != nil || !extendsRetention(s, u) {
 				return true, err == nil
@@ -102,7 +102,7 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 		})
 	}
 	sessionsOf(u.Id)
-	eachRecentID(r, table.Links, table.Key(u.Tenant, u.Id), func(subject string) (skipped, more bool) { sessionsOf(subject); return false, err == nil })
+	EachRecentID(r, table.Links, table.Key(u.Tenant, u.Id), func(subject string) (skipped, more bool) { sessionsOf(subject); return false, err == nil })
 	return DatesAfter(max(g.EndedNs, createdNs), p), err
 }
 
@@ -127,7 +127,7 @@ func (a *applier) applyRetention(row []byte, tenant, id string) error {
 	if err != nil {
 		return err
 	}
-	r, err := loadRetention(a, tenant)
+	r, err := LoadRetention(a, tenant)
 	if err != nil || r.Periods == nil {
 		a.Del(table.Deadlines, row)
 		return err
@@ -234,7 +234,7 @@ func (a *applier) pruneSession(u *command.Subject, id string, g DeletionDates) e
 		return err
 	}
 	a.Answer.Sessions = append(a.Answer.Sessions, id)
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 // deletePictures deletes a session's pictures, including the replaced ones kept with its case, but not its recordings.
@@ -275,7 +275,7 @@ func (a *applier) scheduleRetention() error {
 }
 
 func (a *applier) scheduleTenantRetention(tenant string) error {
-	r, err := loadRetention(a, tenant)
+	r, err := LoadRetention(a, tenant)
 	if err != nil {
 		return err
 	}

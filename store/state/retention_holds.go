@@ -23,7 +23,7 @@ const sinceSteadyHolds = 5
 
 // hasAnyHold reports whether a person or any of their sessions is under a legal hold.
 func (a *applier) hasAnyHold(u *command.Subject) (held bool) {
-	a.Scan(table.Holds, append(table.Key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
+	a.Scan(table.Holds, append(table.Key(u.Tenant, PersonID(u)), 0), nil, func(k, _ []byte) bool {
 		held = a.Get(table.Holds, k) != nil
 		return !held
 	})
@@ -32,17 +32,17 @@ func (a *applier) hasAnyHold(u *command.Subject) (held bool) {
 
 // isPersonHeld reports whether a hold covers the whole person, not just some sessions.
 func isPersonHeld(r db.Reader, u *command.Subject) bool {
-	return r.Get(table.Holds, table.Key(u.Tenant, personID(u), personID(u))) != nil
+	return r.Get(table.Holds, table.Key(u.Tenant, PersonID(u), PersonID(u))) != nil
 }
 
 // isSessionHeld reports whether a hold covers a session, directly or through its person.
 func isSessionHeld(r db.Reader, u *command.Subject, session string) bool {
-	return isPersonHeld(r, u) || r.Get(table.Holds, table.Key(u.Tenant, personID(u), session)) != nil
+	return isPersonHeld(r, u) || r.Get(table.Holds, table.Key(u.Tenant, PersonID(u), session)) != nil
 }
 
-// resolveHoldTarget takes a subject or session id. It returns the subject, and the object that a hold on the
+// ResolveHoldTarget takes a subject or session id. It returns the subject, and the object that a hold on the
 // id applies to: the session, or the person's first subject.
-func resolveHoldTarget(r db.Reader, tenant, id string) (u *command.Subject, object string, err error) {
+func ResolveHoldTarget(r db.Reader, tenant, id string) (u *command.Subject, object string, err error) {
 	object, subject := id, id
 	s, err := db.Load[command.Session](r, table.Sessions, table.Key(tenant, id))
 	switch {
@@ -52,7 +52,7 @@ func resolveHoldTarget(r db.Reader, tenant, id string) (u *command.Subject, obje
 		return nil, "", err
 	}
 	if u, err = db.Load[command.Subject](r, table.Subjects, table.Key(tenant, subject)); err == nil && s == nil {
-		object = personID(u)
+		object = PersonID(u)
 	}
 	return u, object, err
 }
@@ -67,7 +67,7 @@ func (a *applier) setHold(p *command.SetHold) error {
 	if a.IsVersionActive(sinceClock) { // a time that is ahead must not prevent a hold
 		now = a.ProposedAtNs
 	}
-	u, object, err := resolveHoldTarget(a, a.Tenant, h.GetObject())
+	u, object, err := ResolveHoldTarget(a, a.Tenant, h.GetObject())
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
 		return rule.Refuse(NoSubject)
@@ -78,10 +78,10 @@ func (a *applier) setHold(p *command.SetHold) error {
 	case t.Test == LoadTestTenant || h.UntilNs != 0 && h.UntilNs <= now:
 		return rule.Refuse(Malformed)
 	}
-	k := table.Key(a.Tenant, personID(u), object)
+	k := table.Key(a.Tenant, PersonID(u), object)
 	if was, err := db.Load[command.Hold](a, table.Holds, k); err == nil {
-		a.cancelHoldDeadline(was)
-	} else if _, more := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, personID(u)), 0), "", MaxHolds-1); more {
+		a.CancelHoldDeadline(was)
+	} else if _, more := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, PersonID(u)), 0), "", MaxHolds-1); more {
 		return rule.Refuse(TooManyHolds)
 	}
 	h.Tenant, h.Object, h.Subject, h.By, h.CreatedNs = a.Tenant, object, u.Id, a.Actor, a.ProposedAtNs
@@ -96,21 +96,22 @@ func holdDeadlineKey(h *command.Hold) []byte {
 	return rule.DeadlineKey(h.UntilNs, deadlineHold, &command.Session{Tenant: h.Tenant, Id: h.Object})
 }
 
-func (a *applier) cancelHoldDeadline(h *command.Hold) {
+// CancelHoldDeadline removes the deadline at which a hold ends.
+func (a *applier) CancelHoldDeadline(h *command.Hold) {
 	if h.UntilNs != 0 {
 		a.Del(table.Deadlines, holdDeadlineKey(h))
 	}
 }
 
 func (a *applier) clearHold(p *command.ClearHold) error {
-	u, object, err := resolveHoldTarget(a, a.Tenant, p.Object)
+	u, object, err := ResolveHoldTarget(a, a.Tenant, p.Object)
 	if errors.Is(err, ErrNotFound) {
 		return rule.Refuse(NoHold)
 	}
 	if err != nil {
 		return err
 	}
-	h, err := db.Load[command.Hold](a, table.Holds, table.Key(a.Tenant, personID(u), object))
+	h, err := db.Load[command.Hold](a, table.Holds, table.Key(a.Tenant, PersonID(u), object))
 	if errors.Is(err, ErrNotFound) {
 		return rule.Refuse(NoHold)
 	}
@@ -118,30 +119,30 @@ func (a *applier) clearHold(p *command.ClearHold) error {
 		return err
 	}
 	a.Answer.Id = object
-	a.cancelHoldDeadline(h)
-	return a.liftHold(u, h)
+	a.CancelHoldDeadline(h)
+	return a.LiftHold(u, h)
 }
 
 // expireHold ends a hold that has reached its end date.
 func (a *applier) expireHold(tenant, object, event string) error {
-	u, object, err := resolveHoldTarget(a, tenant, object)
+	u, object, err := ResolveHoldTarget(a, tenant, object)
 	if err != nil {
 		return db.CorruptRowError(table.Holds, table.Key(tenant, object), err)
 	}
-	h, err := db.Load[command.Hold](a, table.Holds, table.Key(tenant, personID(u), object))
+	h, err := db.Load[command.Hold](a, table.Holds, table.Key(tenant, PersonID(u), object))
 	if err != nil {
 		return db.CorruptRowError(table.Holds, table.Key(tenant, object), err)
 	}
 	if err := a.logHoldEnd(u, object, event, "time_over"); err != nil {
 		return err
 	}
-	return a.liftHold(u, h)
+	return a.LiftHold(u, h)
 }
 
 // logHoldEnd writes the audit event for a hold that ends without being lifted by a user.
 func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) error {
 	kind := "session"
-	if object == personID(u) {
+	if object == PersonID(u) {
 		kind = "subject"
 	}
 	_, err := eventlog.Append(&a.Context, u.Tenant, &command.Event{Id: event, Action: string(audit.RetentionHoldClear), ObjectType: kind, ObjectId: object, Subject: u.Id,
@@ -149,9 +150,9 @@ func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) e
 	return err
 }
 
-// liftHold removes a hold and reschedules the deletions that it has blocked.
-func (a *applier) liftHold(u *command.Subject, h *command.Hold) error {
-	a.Del(table.Holds, table.Key(u.Tenant, personID(u), h.Object))
+// LiftHold removes a hold and reschedules the deletions that it has blocked.
+func (a *applier) LiftHold(u *command.Subject, h *command.Hold) error {
+	a.Del(table.Holds, table.Key(u.Tenant, PersonID(u), h.Object))
 	if a.Corrected {
 		return errors.Join(a.rescheduleDeletions(u), a.rescheduleImpostors(u))
 	}
@@ -178,8 +179,8 @@ func (a *applier) liftHold(u *command.Subject, h *command.Hold) error {
 
 // eachLinkedSubject calls do for each subject of a person, within the entry's row budget.
 func (a *applier) eachLinkedSubject(u *command.Subject, do func(subject string) error) error {
-	others, _ := a.keySuffixes(table.Links, append(table.Key(u.Tenant, personID(u)), 0), "", a.rowBudget/rowsPerSession)
-	for _, subject := range append([]string{personID(u)}, others...) {
+	others, _ := a.keySuffixes(table.Links, append(table.Key(u.Tenant, PersonID(u)), 0), "", a.rowBudget/rowsPerSession)
+	for _, subject := range append([]string{PersonID(u)}, others...) {
 		if err := do(subject); err != nil {
 			return err
 		}
@@ -197,7 +198,7 @@ func (a *applier) moveHolds(subject, person string) error {
 			return err
 		}
 		a.Del(table.Holds, from)
-		a.cancelHoldDeadline(h)
+		a.CancelHoldDeadline(h)
 		if id == subject {
 			h.Object = person
 		}
@@ -209,7 +210,7 @@ func (a *applier) moveHolds(subject, person string) error {
 		case was.UntilNs == 0 || h.UntilNs != 0 && h.UntilNs <= was.UntilNs:
 			continue // the person's hold lasts at least as long
 		default:
-			a.cancelHoldDeadline(was)
+			a.CancelHoldDeadline(was)
 		}
 		if h.UntilNs != 0 {
 			a.Put(table.Deadlines, holdDeadlineKey(h), nil)
@@ -260,11 +261,11 @@ func (a *applier) splitHolds(person, subject string) error {
 func (v *View) Holds(tenant, after string, limit int) (all []*command.Hold, err error) {
 	from := table.TenantPrefix(tenant)
 	if after != "" {
-		u, object, err := resolveHoldTarget(v, tenant, after)
+		u, object, err := ResolveHoldTarget(v, tenant, after)
 		if err != nil {
 			return nil, err
 		}
-		from = append(table.Key(tenant, personID(u), object), 0)
+		from = append(table.Key(tenant, PersonID(u), object), 0)
 	}
 	v.Scan(table.Holds, table.TenantPrefix(tenant), from, func(k, _ []byte) bool {
 		var h *command.Hold
@@ -279,13 +280,13 @@ func (v *View) Holds(tenant, after string, limit int) (all []*command.Hold, err 
 // Hold returns the hold on a person or session. For a session without its own hold, it returns the hold on
 // its person.
 func (v *View) Hold(tenant, id string) (*command.Hold, error) {
-	u, object, err := resolveHoldTarget(v, tenant, id)
+	u, object, err := ResolveHoldTarget(v, tenant, id)
 	if err != nil {
 		return nil, err
 	}
-	h, err := db.Load[command.Hold](v, table.Holds, table.Key(tenant, personID(u), object))
+	h, err := db.Load[command.Hold](v, table.Holds, table.Key(tenant, PersonID(u), object))
 	if errors.Is(err, ErrNotFound) {
-		h, err = db.Load[command.Hold](v, table.Holds, table.Key(tenant, personID(u), personID(u)))
+		h, err = db.Load[command.Hold](v, table.Holds, table.Key(tenant, PersonID(u), PersonID(u)))
 	}
 	return h, err
 }
@@ -296,8 +297,8 @@ func (c *checker) checkHolds(tenant string) error {
 		if ok, err := c.Decode(table.Holds, k, b, h); !ok {
 			return err
 		}
-		u, object, err := resolveHoldTarget(c, tenant, h.Object)
-		ok := err == nil && u.ErasedNs == 0 && string(table.Key(h.Tenant, personID(u), object)) == string(k) &&
+		u, object, err := ResolveHoldTarget(c, tenant, h.Object)
+		ok := err == nil && u.ErasedNs == 0 && string(table.Key(h.Tenant, PersonID(u), object)) == string(k) &&
 			(h.UntilNs == 0 || c.Get(table.Deadlines, holdDeadlineKey(h)) != nil)
 		return c.Expect(ok, "hold", table.DescribeRow(table.Holds, k), "the hold's subject is missing or erased, or the hold has no expiry deadline")
 	})

@@ -22,7 +22,7 @@ func rescheduleDeadlineKey(tenant, subject string) []byte {
 
 // rescheduleDeletions restores the deadlines of a person's data, so that overdue deletions run.
 func (a *applier) rescheduleDeletions(u *command.Subject) error {
-	return a.resumeRescheduling(u.Tenant, personID(u), nil)
+	return a.resumeRescheduling(u.Tenant, PersonID(u), nil)
 }
 
 // resumeRescheduling visits the sessions of a person's first subject and then those of the linked ones,
@@ -94,5 +94,5 @@ func (a *applier) restoreDeadlines(s *command.Session) error {
 // just ended.
 func mayLackDeadline(r db.Reader, u *command.Subject, session string) bool {
 	return u != nil && (isSessionHeld(r, u, session) ||
-		r.Get(table.Deadlines, rescheduleDeadlineKey(u.Tenant, personID(u))) != nil || r.Get(table.Deadlines, rescheduleDeadlineKey(u.Tenant, u.Id)) != nil)
+		r.Get(table.Deadlines, rescheduleDeadlineKey(u.Tenant, PersonID(u))) != nil || r.Get(table.Deadlines, rescheduleDeadlineKey(u.Tenant, u.Id)) != nil)
 }

@@ -30,7 +30,7 @@ func (v *View) PrimarySubject(u *command.Subject) (first *command.Subject, held 
 	if u.Person != "" {
 		first, err = v.Subject(u.Tenant, u.Person)
 	}
-	v.Scan(table.Holds, append(table.Key(u.Tenant, personID(u)), 0), nil, func(_, _ []byte) bool { held = true; return false })
+	v.Scan(table.Holds, append(table.Key(u.Tenant, PersonID(u)), 0), nil, func(_, _ []byte) bool { held = true; return false })
 	return first, held || isHeldWithVictim(v, u), err
 }
 
@@ -92,7 +92,7 @@ func (v *View) expiringSubject(u *command.Subject, p *command.Periods, until int
 
 // PersonHolds returns the holds on the person whom a subject belongs to, and on that person's sessions.
 func (v *View) PersonHolds(u *command.Subject) (all []*command.Hold, err error) {
-	v.Scan(table.Holds, append(table.Key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
+	v.Scan(table.Holds, append(table.Key(u.Tenant, PersonID(u)), 0), nil, func(k, _ []byte) bool {
 		var h *command.Hold
 		h, err = db.Load[command.Hold](v, table.Holds, k)
 		all = append(all, h)

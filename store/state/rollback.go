@@ -74,12 +74,12 @@ func (a *applier) reapply(p *command.Reapply) error {
 	case p.RemoveWebhook != "":
 		return outbox.RemoveWebhook(&a.Context, &command.RemoveWebhook{Webhook: p.RemoveWebhook})
 	case p.Periods != nil:
-		_, err := a.keepLongerPeriods(p.Periods)
+		_, err := a.KeepLongerPeriods(p.Periods)
 		return err
 	case p.Unlink != "":
 		return a.unlinkSubject(&command.UnlinkSubject{Subject: p.Unlink})
 	case p.Unblock != "":
-		return a.unblockFace(&command.Unblock{Blocked: p.Unblock})
+		return a.UnblockFace(&command.Unblock{Blocked: p.Unblock})
 	case p.Erase != "":
 		return a.reapplyErasure(p.Erase, p.Outlived)
 	case p.Detach != "", p.Reopen != "":
@@ -87,7 +87,7 @@ func (a *applier) reapply(p *command.Reapply) error {
 	case p.Hold != nil:
 		return a.reapplyHold(p.Hold)
 	case p.Relationship != nil:
-		return a.setRelationship(p.Relationship)
+		return a.SetRelationship(p.Relationship)
 	}
 	if _, err := a.loadLivePerson(p.WithdrawConsent); err != nil {
 		return err
@@ -127,11 +127,11 @@ func (a *applier) replaceClient(c *command.Client) error {
 	if err != nil {
 		return err
 	}
-	a.unindexKeys(old)
+	a.UnindexKeys(old)
 	if c.RevokedNs == 0 {
-		a.indexKeys(c)
+		a.IndexKeys(c)
 	} else if len(c.Certificate) > 0 {
-		a.Del(table.Credentials, table.Key(byCertificate, string(c.Certificate)))
+		a.Del(table.Credentials, table.Key(ByCertificate, string(c.Certificate)))
 	}
 	return errors.Join(a.Store(table.Clients, table.Key(c.Tenant, c.Id), c), a.dropLapsedProposals())
 }
@@ -147,8 +147,8 @@ func (a *applier) replaceUser(u *command.User) error {
 	}
 	u.Revision = a.serial(a.Tenant)
 	return cmp.Or(
-		a.updateNameIndex(u.Id, old.GetLogin(), u.Login),
-		a.updateNameIndex(u.Id, old.GetExternal(), u.External),
+		a.UpdateNameIndex(u.Id, old.GetLogin(), u.Login),
+		a.UpdateNameIndex(u.Id, old.GetExternal(), u.External),
 		a.endUserLogins(u.Id, nil),
 		a.Store(table.Users, table.Key(u.Tenant, u.Id), u),
 		a.dropLapsedProposals())
@@ -160,14 +160,14 @@ func (a *applier) reapplyErasure(subject string, outlived bool) error {
 	if err != nil {
 		return err
 	}
-	objects, _ := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, personID(u)), 0), "", math.MaxInt)
+	objects, _ := a.keySuffixes(table.Holds, append(table.Key(a.Tenant, PersonID(u)), 0), "", math.MaxInt)
 	for _, object := range objects {
-		k := table.Key(a.Tenant, personID(u), object)
+		k := table.Key(a.Tenant, PersonID(u), object)
 		h, err := db.Load[command.Hold](a, table.Holds, k)
 		if err != nil {
 			return err
 		}
-		a.cancelHoldDeadline(h)
+		a.CancelHoldDeadline(h)
 		a.Del(table.Holds, k)
 		if err := a.logHoldEnd(u, object, a.DeriveEventID(0), RollbackReason); err != nil {
 			return err
@@ -184,7 +184,7 @@ func (a *applier) reapplyCorrection(p *command.Reapply) error {
 	case s == nil:
 		return cmp.Or(err, rule.Refuse(NoSession))
 	case p.Detach != "":
-		return a.repeatDetachment(s)
+		return a.RepeatDetachment(s)
 	case !IsCleared(s):
 		return rule.Refuse(SessionClosed)
 	}
@@ -194,7 +194,7 @@ func (a *applier) reapplyCorrection(p *command.Reapply) error {
 
 func (a *applier) reapplyHold(h *command.Hold) error {
 	h.Tenant = a.Tenant
-	placed, err := a.keepLongerHold(h, h.Object)
+	placed, err := a.KeepLongerHold(h, h.Object)
 	if errors.Is(err, ErrNotFound) {
 		return rule.Refuse(NoSubject)
 	}
@@ -219,4 +219,76 @@ func (s *State) HasForked() (bool, error) {
 		}
 	}
 	return false, err
+}
+
+// RepeatDetachment detaches a session that two people have detached in another history.
+func (a *applier) RepeatDetachment(s *command.Session) error {
+	records, err1 := a.takeRecords(s)
+	_, err2 := a.takeJudgements(s.Subject, records, nil)
+	return errors.Join(err1, err2, a.detach(s))
+}
+
+// KeepLongerHold puts a hold of another history on a subject or session, unless that has a longer one.
+func (a *applier) KeepLongerHold(now *command.Hold, id string) (placed bool, err error) {
+	u, object, err := ResolveHoldTarget(a, now.Tenant, id)
+	if err != nil || !IsLivePerson(a, u) {
+		return false, err
+	}
+	k := table.Key(now.Tenant, PersonID(u), object)
+	then, err := db.LoadOptional[command.Hold](a, table.Holds, k)
+	if err != nil || then != nil && !HoldEndsLater(now, then) {
+		return false, err
+	}
+	if then != nil {
+		a.CancelHoldDeadline(then)
+	}
+	if a.Get(table.Subjects, table.Key(now.Tenant, now.Subject)) == nil { // the reason was sealed under the missing subject's key
+		now.Subject, now.Reason = u.Id, nil
+	}
+	if now.Object = object; now.UntilNs != 0 {
+		a.Put(table.Deadlines, holdDeadlineKey(now), nil)
+	}
+	return true, a.Store(table.Holds, k, now)
+}
+
+// HoldEndsLater reports whether one hold ends after another.
+func HoldEndsLater(one, other *command.Hold) bool {
+	return other.UntilNs != 0 && (one.UntilNs == 0 || one.UntilNs > other.UntilNs)
+}
+
+// NarrowClient gives c the limits that the same client has in another history.
+func NarrowClient(c, now *command.Client) {
+	c.MinApiVersion = max(c.MinApiVersion, now.MinApiVersion)
+	if now.OwnBranch {
+		c.Branch, c.OwnBranch = now.Branch, true
+	}
+}
+
+// KeepLongerPeriods extends the retention periods to those of another history, and drops a proposal. It returns the new periods.
+func (a *applier) KeepLongerPeriods(n *command.Periods) (*command.Periods, error) {
+	r, err := db.LoadOptional[command.Retention](a, table.Retentions, table.Key(a.Tenant))
+	if r == nil {
+		return nil, err
+	}
+	a.Del(table.Deadlines, periodsDeadlineKey(a.Tenant, r))
+	clearProposal(r)
+	if p := r.Periods; ExtendsAnyPeriod(n, p) {
+		r.Periods = longerPeriods(p, n)
+	}
+	return r.Periods, a.Store(table.Retentions, table.Key(a.Tenant), r)
+}
+
+// ExtendsAnyPeriod reports whether n has a period that is longer than in p.
+func ExtendsAnyPeriod(n, p *command.Periods) bool {
+	return p != nil && n != nil && (n.Pictures > p.Pictures || n.Templates > p.Templates || n.Results > p.Results ||
+		RecordingMonths(n) > RecordingMonths(p))
+}
+
+// IsLivePerson reports whether a subject is a person whose erasure has not begun.
+func IsLivePerson(r db.Reader, u *command.Subject) bool {
+	if u.ErasedNs == 0 && u.Person != "" {
+		first, _ := db.Load[command.Subject](r, table.Subjects, table.Key(u.Tenant, u.Person)) // the next use of the row reports the error
+		return first.GetErasedNs() == 0
+	}
+	return IsPerson(u) && u.ErasedNs == 0
 }

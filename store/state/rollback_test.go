@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/audit/sample"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/rollback"
 	"gatehouse/store/testtier"
 )
 
@@ -37,7 +38,7 @@ func (w *world) reapplyFrom(lost *world) (changes int) {
 	var epoch uint64
 	w.view(func(v *state.View) { epoch = v.Epoch() })
 	w.ok(w.command(command.Type_NOTE_ROLLBACK, "", &command.Rollback{Epoch: epoch}))
-	must(w.t, w.s.ForEachLostChange(lost.s, w.rollback(), func(l state.LostChange) error {
+	must(w.t, rollback.ForEachLostChange(w.s, lost.s, w.rollback(), func(l rollback.LostChange) error {
 		c := w.command(command.Type_REAPPLY, l.Tenant, l.Payload)
 		l.Event.Id = c.Events[0].Id
 		c.Events = []*command.Event{l.Event}

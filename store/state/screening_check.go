@@ -14,7 +14,7 @@ func (c *checker) checkLists(tenant string) error {
 		if ok, err := c.Decode(table.Lists, k, v, l); !ok {
 			return err
 		}
-		for _, one := range listVersions(l) {
+		for _, one := range ListVersions(l) {
 			u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, one.Subject)
 			if err := c.Expect(u != nil && u.ErasedNs == 0 && u.List == l.Name, "list", table.DescribeRow(table.Lists, k),
 				"the subject of list version %s is missing or belongs to another list", one.Id); err != nil {
@@ -26,14 +26,14 @@ func (c *checker) checkLists(tenant string) error {
 			what string
 		}{
 			{string(table.Key(l.Tenant, l.Name)) == string(k), "the list's key does not match its content"},
-			{len(listVersions(l)) > 0, "the list has no version"},
+			{len(ListVersions(l)) > 0, "the list has no version"},
 			{l.Undo == nil || l.Active != nil, "an undo is proposed, but no version is active"},
 		} {
 			if err := c.Expect(e.ok, "list", table.DescribeRow(table.Lists, k), "%s", e.what); err != nil {
 				return err
 			}
 		}
-		for _, f := range listFiles(l) {
+		for _, f := range ListFiles(l) {
 			if err := c.Expect(string(c.Get(table.Blobs, table.Key(f.Blob))) == string(k), "list", table.DescribeRow(table.Lists, k),
 				"the file %s is unknown or belongs to another owner", f.Blob); err != nil {
 				return err
@@ -51,14 +51,15 @@ func (c *checker) checkLists(tenant string) error {
 	})
 }
 
-// listVersions returns the pending, active and previous versions of a list, if they exist.
-func listVersions(l *command.List) []*command.ListVersion {
+// ListVersions returns the pending, active and previous versions of a list, if they exist.
+func ListVersions(l *command.List) []*command.ListVersion {
 	all := []*command.ListVersion{l.GetWaiting(), l.GetActive(), l.GetBefore()}
 	return slices.DeleteFunc(all, func(v *command.ListVersion) bool { return v == nil })
 }
 
-func listFiles(l *command.List) (all []*command.ListFile) {
-	for _, v := range listVersions(l) {
+// ListFiles returns the files of all versions of a list.
+func ListFiles(l *command.List) (all []*command.ListFile) {
+	for _, v := range ListVersions(l) {
 		all = append(all, v.Files...)
 	}
 	return all

@@ -40,9 +40,9 @@ func (v *View) Clearance(tenant, subject, sameAs string, delisted []*command.Ent
 }
 
 func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*command.EntryRef) (*Clearance, error) {
-	person := linkedSubjects(r, tenant, subject)
+	person := LinkedSubjects(r, tenant, subject)
 	if sameAs != "" && !slices.Contains(person, sameAs) {
-		person = append(person, linkedSubjects(r, tenant, sameAs)...)
+		person = append(person, LinkedSubjects(r, tenant, sameAs)...)
 	}
 	all, err := loadJudgements(r, tenant, person)
 	if err != nil {
@@ -204,7 +204,7 @@ func (a *applier) revokeAcceptance(c *command.Case) error {
 	if !a.IsVersionActive(sinceScreeningHistory) {
 		return nil
 	}
-	all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, c.Subject))
+	all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, c.Subject))
 	if err != nil {
 		return err
 	}

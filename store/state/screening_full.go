@@ -148,7 +148,7 @@ func (a *applier) advanceRescreening(p *command.AdvanceRescreening) error {
 		f.FinishedNs, f.PausedNs, f.Open = a.ProposedAtNs, 0, nil
 		for _, l := range all {
 			l.Matcher = max(l.Matcher, f.Matcher)
-			err = errors.Join(err, a.saveList(l))
+			err = errors.Join(err, a.SaveList(l))
 		}
 	case f.PausedNs != 0, p.Start && (f.StartedNs != 0 || a.ProposedAtNs < f.StartsNs), !p.Start && f.StartedNs == 0:
 		return rule.Refuse(RescreeningChanged)

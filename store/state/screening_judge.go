@@ -93,7 +93,7 @@ func (all Judgements) IsPEP() bool {
 
 // Judgements returns the judgements of a person, under all of their subjects.
 func (v *View) Judgements(tenant, subject string) (Judgements, error) {
-	return loadJudgements(v, tenant, linkedSubjects(v, tenant, subject))
+	return loadJudgements(v, tenant, LinkedSubjects(v, tenant, subject))
 }
 
 // judgeHits records one judgement on several hits of a case that the actor has claimed.
@@ -141,7 +141,7 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 // a true match only once a second person agrees, even if the entry has changed. If second is set, a new false
 // positive needs two people to approve the case.
 func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, second bool) error {
-	all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, c.Subject))
+	all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, c.Subject))
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (a *applier) recordHitVerdict(p *command.JudgeHit) error {
 	}
 	j := p.Judgement
 	if a.IsVersionActive(sinceScreeningHistory) {
-		all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, u.Id))
+		all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, u.Id))
 		if err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func (a *applier) importList(p *command.ImportList) error {
 	}
 	v.ImportedBy, v.ImportedNs, v.CheckedNs = a.Actor, a.ProposedAtNs, a.ProposedAtNs
 	v.ActivatedBy, v.ActivatedNs = nil, 0
-	a.deleteListVersion(l.Waiting)
+	a.DeleteListVersion(l.Waiting)
 	l.Waiting = nil
 	if in := l.Active; in != nil && bytes.Equal(in.Sum, v.Sum) {
 		in.CheckedNs, in.PublishedNs = a.ProposedAtNs, max(in.PublishedNs, v.PublishedNs)
@@ -77,7 +77,7 @@ func (a *applier) importList(p *command.ImportList) error {
 			a.Answer.Blobs = append(a.Answer.Blobs, f.Blob)
 		}
 		a.Answer.Id = in.Id
-		return a.saveList(l)
+		return a.SaveList(l)
 	}
 	v.Second = weakensList(l.Active, v) || l.Active != nil && (v.Removed*10 > l.Active.Entries || v.PublishedNs > 0 && v.PublishedNs < l.Active.PublishedNs)
 	if a.IsVersionActive(sinceFourEyes) && isExcessiveLoss(totalLoss(l, importLoss(l, v))) {
@@ -96,7 +96,7 @@ func (a *applier) importList(p *command.ImportList) error {
 	if err := a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u); err != nil {
 		return err
 	}
-	return a.saveList(l)
+	return a.SaveList(l)
 }
 
 // loadOrCreateList returns the list with this name, or a new one.
@@ -152,12 +152,13 @@ func (a *applier) loadList(name string) (*command.List, error) {
 	return l, err
 }
 
-func (a *applier) saveList(l *command.List) error {
+// SaveList stores a list of the command's tenant.
+func (a *applier) SaveList(l *command.List) error {
 	return a.Store(table.Lists, table.Key(a.Tenant, l.Name), l)
 }
 
-// deleteListVersion deletes the files and the key of a version. v may be nil.
-func (a *applier) deleteListVersion(v *command.ListVersion) {
+// DeleteListVersion deletes the files and the key of a version. v may be nil.
+func (a *applier) DeleteListVersion(v *command.ListVersion) {
 	if v != nil {
 		a.Del(table.Subjects, table.Key(a.Tenant, v.Subject))
 	}
@@ -189,7 +190,7 @@ func (a *applier) activateList(p *command.ActivateList) error {
 	if a.IsVersionActive(sinceListHistory) {
 		rememberContent(l, l.Before)
 	}
-	a.deleteListVersion(l.Before)
+	a.DeleteListVersion(l.Before)
 	l.Before, l.Active, l.Waiting = l.Active, v, nil
 	return a.finishActivation(l)
 }
@@ -214,8 +215,8 @@ func (a *applier) finishActivation(l *command.List) error {
 		l.Active.ActivatedBy, l.Active.ActivatedNs = a.Actor, a.ProposedAtNs
 		a.Answer.Id = l.Active.Id
 	}
-	a.startRescreening(l)
-	return a.saveList(l)
+	a.StartRescreening(l)
+	return a.SaveList(l)
 }
 
 // ListApplies reports whether names are screened against a list. A tenant cannot exclude a sanctions list.
@@ -225,7 +226,7 @@ func ListApplies(l *command.List) bool {
 
 // IsOwnList reports whether all versions of a list are the bank's own, rather than sanctions lists.
 func IsOwnList(l *command.List) bool {
-	return !slices.ContainsFunc(listVersions(l), func(v *command.ListVersion) bool { return !isOwnVersion(v) })
+	return !slices.ContainsFunc(ListVersions(l), func(v *command.ListVersion) bool { return !isOwnVersion(v) })
 }
 
 func isOwnVersion(v *command.ListVersion) bool { return v.Format == "own" }
@@ -263,12 +264,12 @@ func (a *applier) applyListExclusions(without []string, alone *command.Actor) (e
 	for _, l := range changed {
 		applied := ListApplies(l)
 		if l.Without = !l.Without; ListApplies(l) != applied {
-			a.startRescreening(l)
+			a.StartRescreening(l)
 		}
 		if !a.IsVersionActive(sinceFourEyes) && applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
 			return rule.Refuse(SecondPerson)
 		}
-		err = errors.Join(err, a.saveList(l))
+		err = errors.Join(err, a.SaveList(l))
 	}
 	return err
 }
@@ -309,7 +310,7 @@ func (a *applier) proposeUndo(l *command.List) error {
 	a.Events[0].Action = string(audit.ConfigPropose)
 	rule.AddFact(a.Events[0], "change", "undo")
 	a.Answer.Id = UndoProposed
-	return a.saveList(l)
+	return a.SaveList(l)
 }
 
 func (a *applier) hasPendingUndo(l *command.List) bool {
@@ -334,8 +335,8 @@ func (a *applier) removeList(p *command.RemoveList) error {
 	if l.Active != nil {
 		return rule.Refuse(ListInForce)
 	}
-	a.deleteListVersion(l.Waiting)
-	a.deleteListVersion(l.Before)
+	a.DeleteListVersion(l.Waiting)
+	a.DeleteListVersion(l.Before)
 	a.Del(table.Lists, table.Key(a.Tenant, l.Name))
 	a.Answer.Id = l.Name
 	return nil

@@ -157,7 +157,7 @@ func loadScreeningHistory(r db.Scanner, tenant string, of []string) (all []*comm
 // ScreeningHistory returns the records of a person under all of their subjects. It includes the judgements that
 // were stored without a record, before version 5.
 func (v *View) ScreeningHistory(tenant, subject string) ([]*command.ScreeningRecord, error) {
-	person := linkedSubjects(v, tenant, subject)
+	person := LinkedSubjects(v, tenant, subject)
 	stored, err := loadJudgements(v, tenant, person)
 	if err != nil {
 		return nil, err

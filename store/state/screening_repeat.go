@@ -54,7 +54,7 @@ func (a *applier) recordRescreening(p *command.RepeatScreening) error {
 	}
 	a.advanceRun(l, run, p)
 	a.Answer.Id = p.Version
-	return a.saveList(l)
+	return a.SaveList(l)
 }
 
 // checkScreenedVersions refuses a name that was screened before a list changed. Rescreening skips sessions in
@@ -79,8 +79,8 @@ func raisedHitKey(tenant string, h *command.Raised) []byte {
 	return table.Key(tenant, h.Session, h.List, h.Entry)
 }
 
-// loadRaisedHits returns the hits that rescreening has raised for a session.
-func loadRaisedHits(r db.Scanner, tenant, session string) (all []*command.Raised, err error) {
+// LoadRaisedHits returns the hits that rescreening has raised for a session.
+func LoadRaisedHits(r db.Scanner, tenant, session string) (all []*command.Raised, err error) {
 	r.Scan(table.RaisedHits, append(table.Key(tenant, session), 0), nil, func(k, v []byte) bool {
 		h := &command.Raised{}
 		if err = proto.Unmarshal(v, h); err != nil {
@@ -130,7 +130,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if err := a.recordRaisedHit(s, RecordMonitoringAlert, h); err != nil {
 		return false, err
 	}
-	if hasUndecidedCase(s) {
+	if HasUndecidedCase(s) {
 		if err := a.addReason(s.Id, reason, triage); err != nil {
 			return false, err
 		}
@@ -167,7 +167,7 @@ func (a *applier) isRaisedAgain(s *command.Session, h *command.Raised) (bool, er
 	if !a.IsVersionActive(sinceScreeningHistory) || !IsCleared(s) {
 		return false, nil
 	}
-	all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, s.Subject))
+	all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, s.Subject))
 	j := prevailing(all, h.List, h.Entry)
 	return string(j.GetSum()) != string(h.Sum) || j.GetSame() && j.GetAcceptedIn() == "", err
 }
@@ -287,7 +287,7 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 
 // remainingHits returns the raised hits of a session, without those that this entry has deleted.
 func (a *applier) remainingHits(session string) ([]*command.Raised, error) {
-	all, err := loadRaisedHits(a, a.Tenant, session)
+	all, err := LoadRaisedHits(a, a.Tenant, session)
 	return slices.DeleteFunc(all, func(h *command.Raised) bool { return a.Get(table.RaisedHits, raisedHitKey(a.Tenant, h)) == nil }), err
 }
 

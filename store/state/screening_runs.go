@@ -49,8 +49,8 @@ func HasPassed(r *command.Repeat, session string) bool {
 	return r.Milder && session <= r.After && !slices.Contains(r.Skipped, session)
 }
 
-// startRescreening starts to screen everybody against the changes in a list.
-func (a *applier) startRescreening(l *command.List) {
+// StartRescreening starts to screen everybody against the changes in a list.
+func (a *applier) StartRescreening(l *command.List) {
 	r := &command.Repeat{StartedNs: a.ProposedAtNs}
 	if a.IsVersionActive(sinceFullRescreening) { // the time identifies the run
 		r.StartedNs = max(r.StartedNs, l.Repeat.GetStartedNs()+1)

@@ -28,7 +28,7 @@ func (v *View) Identity(tenant, session string) (*command.Identity, error) {
 
 // RaisedHits returns the screening hits that were found after a session was decided.
 func (v *View) RaisedHits(tenant, session string) ([]*command.Raised, error) {
-	return loadRaisedHits(v, tenant, session)
+	return LoadRaisedHits(v, tenant, session)
 }
 
 // AllRaisedHits returns up to limit hits of a tenant that follow after. If after is nil, it starts at the

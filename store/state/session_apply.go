@@ -106,7 +106,7 @@ func (a *applier) createSession(p *command.CreateSession) error {
 		return err
 	}
 	a.Answer.Id = s.Id
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 // initialSession returns a copy of s with only the fields that a new session may have.
@@ -140,7 +140,8 @@ func (a *applier) loadSession(id string) (*command.Session, error) {
 
 func isCollecting(s *command.Session) bool { return s.State == Created || s.State == Collecting }
 
-func (a *applier) saveSession(s *command.Session) error {
+// SaveSession stores a session with a new revision, and updates the rows that follow from its state.
+func (a *applier) SaveSession(s *command.Session) error {
 	s.Revision = a.serial(s.Tenant)
 	if !isCollecting(s) {
 		dropRunningChallenge(s)
@@ -243,7 +244,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		s.Failure = ""
 	}
 	a.Answer.Id, a.Answer.Sessions = e.Id, append(a.Answer.Sessions, s.Id) // wakes the session's watchers on every node
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 // deleteEvidence releases the blob of a piece of evidence. The proposer removes the file.
@@ -287,7 +288,7 @@ func (a *applier) submitSession(p *command.Submit) error {
 	s.Failure = ""
 	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
 	a.Put(table.Jobs, table.Key(a.Tenant, s.Id), nil)
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 // loadRunningJob returns a submitted session, provided that n is its current attempt.
@@ -337,7 +338,7 @@ func (a *applier) retryJob(p *command.Retry) error {
 		return a.finishSession(s, Failed)
 	}
 	s.Attempt, s.Node = s.Attempt+1, p.Node
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 func (a *applier) completeJob(p *command.Complete) error {
@@ -492,5 +493,5 @@ func (a *applier) reassignJob(p *command.Reassign) error {
 		return err
 	}
 	s.Attempt, s.Node = s.Attempt+1, p.Node
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }

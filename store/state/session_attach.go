@@ -60,7 +60,7 @@ func (a *applier) attach(p *command.Attach) error {
 	if err != nil {
 		return err
 	}
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 func (a *applier) addAttachment(s *command.Session, e *command.Evidence, parts []*command.Evidence) error {

@@ -68,7 +68,7 @@ func (a *applier) advanceChallenge(p *command.AdvanceChallenge) error {
 	}
 	s.Challenge, s.State = next, Collecting
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 // keepChallengeFrame puts a frame into its slot. The first slot starts a try, and displaces the frames of earlier ones.
@@ -147,5 +147,5 @@ func (a *applier) attendSession(p *command.Attend) error {
 	}
 	s.Attended = true
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }

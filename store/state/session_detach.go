@@ -189,11 +189,11 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 		}
 	}
 	rule.AddFact(a.Events[0], "alerts_kept_in", successor.Id)
-	return a.raiseOnce(successor.Id, p.Successor.Raised)
+	return a.RaiseOnce(successor.Id, p.Successor.Raised)
 }
 
-// raiseOnce raises the alerts that a monitoring record has taken over, and ends its monitoring.
-func (a *applier) raiseOnce(session string, alerts []*command.Raised) error {
+// RaiseOnce raises the alerts that a monitoring record has taken over, and ends its monitoring.
+func (a *applier) RaiseOnce(session string, alerts []*command.Raised) error {
 	if err := a.raiseAll(session, alerts); err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func (a *applier) raiseAll(session string, alerts []*command.Raised) error {
 
 // passOnFinding gives the successor of a detached session its finding, and the face and documents that findings are attached to.
 func (a *applier) passOnFinding(s, successor *command.Session, p *command.DetachSession) error {
-	f, err := db.LoadOptional[command.Finding](a, table.Findings, findingKey(s))
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
 	if err != nil || s.Marks == nil {
 		return err
 	}
@@ -230,12 +230,12 @@ func (a *applier) passOnFinding(s, successor *command.Session, p *command.Detach
 	if ShowsPresenter(s, f) {
 		marks.Live, marks.Unproven = ProvesPresenter(s), !ProvesPresenter(s)
 	}
-	return a.inherit(successor, marks, f, p.Template)
+	return a.Inherit(successor, marks, f, p.Template)
 }
 
-// inherit stores what a successor takes over. f and t may be nil.
-func (a *applier) inherit(successor *command.Session, m *command.Marks, f *command.Finding, t *command.Template) error {
-	err := cmp.Or(a.mark(successor, m), a.rule(successor, func(r *Ruling) { r.Finding = f }), a.saveSession(successor))
+// Inherit stores what a successor takes over. f and t may be nil.
+func (a *applier) Inherit(successor *command.Session, m *command.Marks, f *command.Finding, t *command.Template) error {
+	err := cmp.Or(a.mark(successor, m), a.rule(successor, func(r *Ruling) { r.Finding = f }), a.SaveSession(successor))
 	if err != nil || t == nil {
 		return err
 	}
@@ -298,13 +298,13 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 	})
 	return s, errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u),
 		a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}),
-		a.saveSession(s))
+		a.SaveSession(s))
 }
 
 // takeJudgements returns a person's judgements on the entries of some records and hits. It deletes them, unless the
 // person's remaining history has the entry too.
 func (a *applier) takeJudgements(subject string, moved []*command.ScreeningRecord, raised []*command.Raised) ([]Judged, error) {
-	person := linkedSubjects(a, a.Tenant, subject)
+	person := LinkedSubjects(a, a.Tenant, subject)
 	all, err1 := loadJudgements(a, a.Tenant, person)
 	kept, err2 := loadScreeningHistory(a, a.Tenant, person)
 	all = slices.DeleteFunc(all, func(j Judged) bool {

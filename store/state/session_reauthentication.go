@@ -18,12 +18,12 @@ const DefaultMaxReauthentications = 5
 // FaceSession returns the session whose face a person is re-authenticated against. Error: ErrNotFound.
 func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
 	from, err := findFaceSession(v, tenant, subject)
-	if err != nil || keepsRecords(v, tenant) {
+	if err != nil || KeepsRecords(v, tenant) {
 		return from, err
 	}
 
 	// The state cannot refuse a retired face yet, but no new session gets one.
-	record, err := loadRecord(v, tenant, subject)
+	record, err := LoadRecord(v, tenant, subject)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (v *View) FaceSession(tenant, subject string) (*command.Session, error) {
 }
 
 func findFaceSession(r db.Scanner, tenant, subject string) (*command.Session, error) {
-	if !keepsRecords(r, tenant) {
+	if !KeepsRecords(r, tenant) {
 		return findNewestApprovedFace(r, tenant, subject)
 	}
 	return findVouchedFace(r, tenant, subject, "")
@@ -43,7 +43,7 @@ func findFaceSession(r db.Scanner, tenant, subject string) (*command.Session, er
 // findVouchedFace returns the newest session that has the template of the face on file, and whose approval stands. If only is not
 // empty, no other session counts. Error: ErrNotFound.
 func findVouchedFace(r db.Scanner, tenant, subject, only string) (*command.Session, error) {
-	record, err := loadRecord(r, tenant, subject)
+	record, err := LoadRecord(r, tenant, subject)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (a *applier) requireApprovedFace(s *command.Session) (err error) {
 	}
 
 	var from *command.Session
-	if keepsRecords(a, s.Tenant) {
+	if KeepsRecords(a, s.Tenant) {
 		from, err = findVouchedFace(a, s.Tenant, s.Subject, s.FaceSession)
 	} else {
 		from, err = findApprovedFace(a, s)
@@ -216,5 +216,5 @@ func (a *applier) unlockSubject(p *command.UnlockSubject) error {
 // re-authentication, so only an approved one shows that the customer is still there, and not against the bank's word.
 // One with an undecided case counts until the decision.
 func extendsRetention(s *command.Session, person *command.Subject) bool {
-	return !IsReauthentication(s) || hasUndecidedCase(s) || s.State == Approved && person.Relationship != RelationshipEnded
+	return !IsReauthentication(s) || HasUndecidedCase(s) || s.State == Approved && person.Relationship != RelationshipEnded
 }

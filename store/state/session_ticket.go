@@ -97,7 +97,7 @@ func (a *applier) saveTicket(s *command.Session, wasNs int64) error {
 		e.Subject = s.Subject
 	}
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
-	return a.saveSession(s)
+	return a.SaveSession(s)
 }
 
 // issueLink replaces a session's link. A link from the bank also ends the holder's token and their challenge, because the

@@ -44,7 +44,7 @@ func (a *applier) eraseSubject(p *command.EraseSubject) error {
 // person.
 func (a *applier) erasePerson(u *command.Subject, e *command.Event) error {
 	a.linked = 0
-	if err := a.eraseSubjectData(u); err != nil {
+	if err := a.EraseSubjectData(u); err != nil {
 		return err
 	}
 	if u.Person != "" {
@@ -69,12 +69,12 @@ func (a *applier) eraseLinkedSubject(tenant, id string, outlived bool) error {
 	}
 	a.linked++
 	u.Outlived = outlived
-	return a.eraseSubjectData(u)
+	return a.EraseSubjectData(u)
 }
 
-// eraseSubjectData makes the subject's rows inaccessible at once and deletes its key. Data sealed under that
+// EraseSubjectData makes the subject's rows inaccessible at once and deletes its key. Data sealed under that
 // key becomes unrecoverable when the erasure key's epoch ends.
-func (a *applier) eraseSubjectData(u *command.Subject) error {
+func (a *applier) EraseSubjectData(u *command.Subject) error {
 	for _, index := range referencesOf(u) {
 		a.Del(table.References, table.Key(u.Tenant, string(index)))
 		if err := a.rememberErasedReference(&command.Subject{Tenant: u.Tenant, Reference: index}); err != nil {
@@ -162,7 +162,7 @@ func (v *View) IsErasureInProgress(u *command.Subject) bool {
 	row := func(id string) bool {
 		return v.Get(table.Deadlines, erasureDeadlineKey(&command.Subject{Tenant: u.Tenant, Id: id, ErasedNs: u.ErasedNs})) != nil
 	}
-	return row(u.Id) || row(personID(u))
+	return row(u.Id) || row(PersonID(u))
 }
 
 // keySuffixes returns the suffixes of up to most keys under prefix that sort after the suffix after, and
@@ -190,7 +190,7 @@ func (a *applier) eraseSession(u *command.Subject, id string) error {
 		return err
 	}
 	if u.Outlived {
-		return a.saveSession(s) // no webhook event: the bank knows its periods, and these would displace other events
+		return a.SaveSession(s) // no webhook event: the bank knows its periods, and these would displace other events
 	}
 	return a.saveAndNotify(s)
 }
@@ -218,7 +218,7 @@ func (a *applier) deleteSessionData(s *command.Session) error {
 	if k := table.Key(s.Tenant, s.Id); a.Get(table.Identities, k) != nil { // the previous release writes nothing here
 		a.Del(table.Identities, k)
 	}
-	hits, err := loadRaisedHits(a, s.Tenant, s.Id)
+	hits, err := LoadRaisedHits(a, s.Tenant, s.Id)
 	if err != nil {
 		return err
 	}

@@ -29,10 +29,10 @@ func (a *applier) linkSubject(subject, other string) error {
 	if a.Corrected && a.isErased(u) { // an incremental erasure has not reached its session yet
 		return rule.Refuse(SubjectErased)
 	}
-	if subject == other || u.Person != "" || len(linkedSubjects(a, a.Tenant, subject)) > 1 { // a new subject cannot have links yet
+	if subject == other || u.Person != "" || len(LinkedSubjects(a, a.Tenant, subject)) > 1 { // a new subject cannot have links yet
 		return rule.Refuse(Malformed)
 	}
-	u.Person = personID(first)
+	u.Person = PersonID(first)
 	a.Put(table.Links, table.Key(a.Tenant, u.Person, subject), nil)
 	if err := a.moveHolds(subject, u.Person); err != nil {
 		return err
@@ -71,12 +71,12 @@ func (a *applier) unlink(u *command.Subject, e *command.Event) error {
 	rule.AddFact(e, "from", first.Id)
 	a.noteCorrection(u, NoteUnlinked, first.Id)
 	a.noteCorrection(first, NoteUnlinked, u.Id)
-	return errors.Join(a.separate(u, first), a.notifyOfSubject(u.Id, EventUnlinked, nil))
+	return errors.Join(a.Separate(u, first), a.notifyOfSubject(u.Id, EventUnlinked, nil))
 }
 
-// separate makes a linked subject a person of its own. Nobody knows whom of the two a hold on the person, an active
+// Separate makes a linked subject a person of its own. Nobody knows whom of the two a hold on the person, an active
 // relationship or a true match was meant for, so both keep it.
-func (a *applier) separate(u, first *command.Subject) error {
+func (a *applier) Separate(u, first *command.Subject) error {
 	t, err := a.LoadTenant()
 	if err != nil {
 		return err
@@ -110,9 +110,9 @@ func (a *applier) separate(u, first *command.Subject) error {
 // shareJudgements gives a person the judgements that were stored with another one while they were linked, if they have
 // an alert of their own on the entry.
 func (a *applier) shareJudgements(from, to string) error {
-	theirs, err1 := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, from))
-	own, err2 := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, to))
-	history, err3 := loadScreeningHistory(a, a.Tenant, linkedSubjects(a, a.Tenant, to))
+	theirs, err1 := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, from))
+	own, err2 := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, to))
+	history, err3 := loadScreeningHistory(a, a.Tenant, LinkedSubjects(a, a.Tenant, to))
 	err := errors.Join(err1, err2, err3)
 	for _, j := range theirs {
 		if err == nil && mentions(history, j) && prevailing(own, j.List, j.Entry).Judgement == nil {
@@ -122,11 +122,11 @@ func (a *applier) shareJudgements(from, to string) error {
 	return err
 }
 
-// personID returns the id of the first subject of u's person.
-func personID(u *command.Subject) string { return cmp.Or(u.Person, u.Id) }
+// PersonID returns the id of the first subject of u's person.
+func PersonID(u *command.Subject) string { return cmp.Or(u.Person, u.Id) }
 
-// linkedSubjects returns a subject, followed by all other subjects of the same person.
-func linkedSubjects(r db.Scanner, tenant, subject string) []string {
+// LinkedSubjects returns a subject, followed by all other subjects of the same person.
+func LinkedSubjects(r db.Scanner, tenant, subject string) []string {
 	all, first := []string{subject}, subject
 	if u, err := db.Load[command.Subject](r, table.Subjects, table.Key(tenant, subject)); err == nil && u.Person != "" {
 		first = u.Person
@@ -144,7 +144,7 @@ func linkedSubjects(r db.Scanner, tenant, subject string) []string {
 
 // LinkedSubjects returns the other subjects of the same person.
 func (v *View) LinkedSubjects(tenant, subject string) []string {
-	return linkedSubjects(v, tenant, subject)[1:]
+	return LinkedSubjects(v, tenant, subject)[1:]
 }
 
 func (c *checker) checkLinks(tenant string) error {
@@ -163,7 +163,7 @@ func (c *checker) checkLinks(tenant string) error {
 
 // SessionsOfPerson returns the sessions of a subject and of those linked to it, the newest first.
 func (v *View) SessionsOfPerson(tenant, subject string) (all []*command.Session, err error) {
-	for _, id := range slices.Backward(slices.Sorted(slices.Values(sessionsOfPerson(v, tenant, subject)))) {
+	for _, id := range slices.Backward(slices.Sorted(slices.Values(SessionsOfPerson(v, tenant, subject)))) {
 		s, err := v.Session(tenant, id)
 		if err != nil {
 			return nil, err

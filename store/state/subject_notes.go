@@ -71,7 +71,7 @@ func (a *applier) noteCorrection(u *command.Subject, action, object string) {
 // on file. Screening, holds, the blocklist and the duplicate search rest on the law, and go on.
 func (a *applier) withdrawConsent(subject string) error {
 	defer func(id string) { a.Answer.Id = id }(a.Answer.Id)
-	for _, id := range linkedSubjects(a, a.Tenant, subject) {
+	for _, id := range LinkedSubjects(a, a.Tenant, subject) {
 		u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, id))
 		if err != nil {
 			return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, id), err)
@@ -79,7 +79,7 @@ func (a *applier) withdrawConsent(subject string) error {
 		u.ConsentWithdrawnNs = a.MonotonicTime()
 		if a.IsVersionActive(sinceClock) {
 			u.ConsentWithdrawnThrough = "ses_" // sorts before every session
-			eachRecentID(a, table.SessionsBySubject, table.Key(a.Tenant, id), func(newest string) (skipped, more bool) {
+			EachRecentID(a, table.SessionsBySubject, table.Key(a.Tenant, id), func(newest string) (skipped, more bool) {
 				u.ConsentWithdrawnThrough = newest
 				return false, false
 			})
@@ -107,7 +107,7 @@ func (a *applier) withdrawConsent(subject string) error {
 
 // recentSessionsOfPerson returns as many of a person's sessions as one entry may change, the newest first.
 func recentSessionsOfPerson(r db.Scanner, tenant, subject string) []string {
-	ids := sessionsOfPerson(r, tenant, subject)
+	ids := SessionsOfPerson(r, tenant, subject)
 	slices.Sort(ids)
 	slices.Reverse(ids)
 	return ids[:min(len(ids), maxFollowers)]

@@ -9,8 +9,8 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// setRelationship records whether a person is an active or a former customer of the bank.
-func (a *applier) setRelationship(p *command.SetRelationship) error {
+// SetRelationship records whether a person is an active or a former customer of the bank.
+func (a *applier) SetRelationship(p *command.SetRelationship) error {
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, p.Subject))
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):

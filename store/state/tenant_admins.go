@@ -21,14 +21,14 @@ func (a *applier) keepTenantAdmin(change func() error) error {
 	if !a.IsVersionActive(sinceLastTenantAdmin) {
 		return change()
 	}
-	had, err := a.hasTenantAdmin()
+	had, err := a.HasTenantAdmin()
 	if err != nil {
 		return err
 	}
 	if err := change(); err != nil || !had {
 		return err
 	}
-	if has, err := a.hasTenantAdmin(); err != nil || has {
+	if has, err := a.HasTenantAdmin(); err != nil || has {
 		return err
 	}
 	t, err := a.LoadTenant()
@@ -38,7 +38,8 @@ func (a *applier) keepTenantAdmin(change func() error) error {
 	return rule.Refuse(LastTenantAdmin)
 }
 
-func (a *applier) hasTenantAdmin() (bool, error) {
+// HasTenantAdmin reports whether the command's tenant has an administrator.
+func (a *applier) HasTenantAdmin() (bool, error) {
 	t, err := a.LoadTenant()
 	if err != nil {
 		return false, err

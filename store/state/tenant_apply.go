@@ -21,10 +21,11 @@ const PlatformAdmin = "platform_admin"
 // Kinds of credential.
 const (
 	byKey         = "key"
-	byCertificate = "certificate"
+	ByCertificate = "certificate"
 )
 
-func (a *applier) bootstrapCluster(p *command.Found) error {
+// BootstrapCluster writes the first rows of a cluster.
+func (a *applier) BootstrapCluster(p *command.Found) error {
 	if a.Get(table.Meta, table.MetaFound) != nil {
 		return rule.Refuse(Exists)
 	}
@@ -89,7 +90,7 @@ func (a *applier) addTenant(p *command.CreateTenant) error { return a.createTena
 
 // createTenant creates a tenant and its first client.
 func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
-	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) || t.HsmKey != nil { // the id must also be a valid log name
+	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !IsValidTestKind(t.GetTest()) || t.HsmKey != nil { // the id must also be a valid log name
 		return rule.Refuse(Malformed)
 	}
 	if t.Id == audit.System || a.Get(table.Tenants, table.Key(t.Id)) != nil || rule.IsImporting(a, t.Id) {
@@ -107,7 +108,7 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if a.IsVersionActive(sinceRecords) {
 		a.Put(table.Meta, table.RecordingKey(t.Id), nil)
 	}
-	if err := a.createClient(t.Id, admin); err != nil {
+	if err := a.CreateClient(t.Id, admin); err != nil {
 		return err
 	}
 	a.Answer.Id = t.Id
@@ -115,14 +116,14 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 }
 
 func (a *applier) addClient(p *command.CreateClient) error {
-	if err := a.createClient(a.Tenant, p.Client); err != nil || p.Client.EmergencySecretNs == 0 {
+	if err := a.CreateClient(a.Tenant, p.Client); err != nil || p.Client.EmergencySecretNs == 0 {
 		return err
 	}
 	return a.noteEmergency()
 }
 
-// createClient creates a client, which must belong to the given tenant.
-func (a *applier) createClient(tenant string, c *command.Client) error {
+// CreateClient creates a client, which must belong to the given tenant.
+func (a *applier) CreateClient(tenant string, c *command.Client) error {
 	if c.GetTenant() != tenant || !rule.IsValidName(c.GetId()) || !rule.IsHashOrEmpty(c.Key) || !rule.IsHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch, c.OwnBranch) {
 		return rule.Refuse(Malformed)
 	}
@@ -133,14 +134,14 @@ func (a *applier) createClient(tenant string, c *command.Client) error {
 	if a.Get(table.Clients, k) != nil {
 		return rule.Refuse(Exists)
 	}
-	for kind, hash := range map[string][]byte{byKey: c.Key, byCertificate: c.Certificate} {
+	for kind, hash := range map[string][]byte{byKey: c.Key, ByCertificate: c.Certificate} {
 		if len(hash) > 0 && a.Get(table.Credentials, table.Key(kind, string(hash))) != nil {
 			return rule.Refuse(Exists)
 		}
 	}
-	a.indexKeys(c)
+	a.IndexKeys(c)
 	if len(c.Certificate) > 0 {
-		a.Put(table.Credentials, table.Key(byCertificate, string(c.Certificate)), k)
+		a.Put(table.Credentials, table.Key(ByCertificate, string(c.Certificate)), k)
 	}
 	if by := a.actorAsIssuer(); by != nil { // a restore has no actor, and keeps the recorded issuer
 		c.Issuer = by
@@ -186,9 +187,9 @@ func (a *applier) markRevoked(p *command.RevokeClient) error {
 		}
 	}
 	c.RevokedNs = max(a.ProposedAtNs, 1)
-	a.unindexKeys(c)
+	a.UnindexKeys(c)
 	if len(c.Certificate) > 0 {
-		a.Del(table.Credentials, table.Key(byCertificate, string(c.Certificate)))
+		a.Del(table.Credentials, table.Key(ByCertificate, string(c.Certificate)))
 	}
 	a.Answer.Id = c.Id
 	if err := a.Store(table.Clients, table.Key(c.Tenant, c.Id), c); err != nil {

@@ -68,7 +68,7 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 	if ExportRequest(open) != nil {
 		return "", rule.Refuse(ExportOpen)
 	}
-	r, err := loadRetention(a, t.Id)
+	r, err := LoadRetention(a, t.Id)
 	if err != nil || blockingPeriods(t, r) == nil {
 		return "", err
 	}
@@ -100,7 +100,7 @@ func blockingPeriods(t *command.Tenant, r *command.Retention) *command.Periods {
 
 // buryTenant replaces a tenant's row by its tombstone, after which TICKs and the key rotation do the rest.
 func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error {
-	d.AtNs, d.Table = a.ProposedAtNs, purgeOrder()[0].Name()
+	d.AtNs, d.Table = a.ProposedAtNs, PurgeOrder()[0].Name()
 	a.Del(table.Retentions, table.Key(t.Id)) // it would schedule new deadlines
 	a.Del(table.Quotas, table.Key(t.Id))     // it reserves workers
 	a.Answer.Id = t.Id                       // notifies the galleries on all nodes
@@ -155,7 +155,7 @@ func (a *applier) continueTenantDeletions() error {
 func (a *applier) continuePurge(t *command.Tenant) error {
 	d := t.Deletion
 	var err error
-	if d.Table, d.From, err = a.purgeTenantRows(t.Id, d.Table, d.From); err != nil {
+	if d.Table, d.From, err = a.PurgeTenantRows(t.Id, d.Table, d.From); err != nil {
 		return err
 	}
 	if d.Table == "" {
@@ -183,10 +183,10 @@ func (a *applier) finishTenantDeletion(tenant string) error {
 	return a.Store(table.Tenants, table.Key(tenant), t)
 }
 
-// purgeOrder returns the tables from which a deleted tenant's rows are removed. Its own row, its audit logs and its
+// PurgeOrder returns the tables from which a deleted tenant's rows are removed. Its own row, its audit logs and its
 // pending erasures stay. The tables that are read across all tenants come first, before the rows that they refer to.
 // Deadlines come last, because an erasure counts as unfinished while it has one.
-func purgeOrder() []table.Table {
+func PurgeOrder() []table.Table {
 	all := []table.Table{table.Credentials, table.Jobs, table.SimulatedReviews, table.Outbox, table.AbandonedEvents, table.Webhooks, table.Logins, table.Blobs}
 	for _, t := range table.OfTenants() {
 		if t != table.Tenants && t != table.Erasures && t != table.Deadlines && t.Ownership() != table.OwnedByLog && !slices.Contains(all, t) {
@@ -199,10 +199,10 @@ func purgeOrder() []table.Table {
 // rowsPerBlob is what a blob costs of an entry's row budget, because each node must also remove its file.
 const rowsPerBlob = 4
 
-// purgeTenantRows deletes a tenant's rows in purgeOrder within the entry's row budget, starting in the named table at
+// PurgeTenantRows deletes a tenant's rows in PurgeOrder within the entry's row budget, starting in the named table at
 // the key from. It returns where to go on, or "" at the end.
-func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []byte, error) {
-	order := purgeOrder()
+func (a *applier) PurgeTenantRows(tenant, name string, from []byte) (string, []byte, error) {
+	order := PurgeOrder()
 	if rule.IsImporting(a, tenant) {
 		order = importPurgeOrder()
 	}

@@ -1,9 +1,7 @@
 package state
 
 import (
-	"bytes"
 	"errors"
-	"slices"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
@@ -39,7 +37,7 @@ type DeletionBlockers struct {
 // CountDeletionBlockers adds a bounded number of a tenant's subjects after the given id to b. next is the cursor for
 // the next call, or empty at the end.
 func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *DeletionBlockers) (next string, err error) {
-	r, err := loadRetention(v, t.Id)
+	r, err := LoadRetention(v, t.Id)
 	if err != nil {
 		return "", err
 	}
@@ -81,53 +79,6 @@ func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *Deletio
 	return next, nil
 }
 
-// dropDeletedTenants removes from the restored state all that is left of the tenants that were deleted later. It runs
-// before the other steps of the merge, which then need not know of them.
-func (m *restoreMerger) dropDeletedTenants() error {
-	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
-		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
-		if err != nil {
-			return err
-		}
-		if now.Deletion == nil {
-			m.reportTenantStatus(then, now)
-			return nil
-		}
-		if !bytes.Equal(m.rows.Get(table.Tenants, k), m.newestRows.Get(table.Tenants, k)) {
-			m.report.add(tenantDeleted, now.Id, "", "The tenant stays deleted.")
-		}
-		for name, from := purgeOrder()[0].Name(), []byte(nil); name != ""; {
-			a := m.newApplier("")
-			a.rowBudget = maxDeletedRows
-			a.Put(table.Tenants, k, m.newestRows.Get(table.Tenants, k))
-			if name, from, err = a.purgeTenantRows(now.Id, name, from); err != nil {
-				return err
-			}
-			if err := m.flushWrites(&a.Tx); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// reportTenantStatus reports that a tenant keeps its newest status. then is nil if it was created later.
-func (m *restoreMerger) reportTenantStatus(then, now *command.Tenant) {
-	switch {
-	case then.GetSuspendedNs() == now.SuspendedNs:
-	case now.SuspendedNs != 0:
-		m.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended later, and stays suspended.")
-	default:
-		m.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended at that time, and stays resumed.")
-	}
-	same := func(a, b *command.TenantRequest) bool {
-		return a.Id == b.Id && a.ApprovedNs == b.ApprovedNs && a.Checked == b.Checked
-	}
-	if !slices.EqualFunc(then.GetRequests(), now.Requests, same) {
-		m.report.add(tenantKept, now.Id, "requests", "The requests to export or delete the tenant are the newest ones.")
-	}
-}
-
 // findDeletedTenants notes the tombstones for isLeftOver.
 func (c *checker) findDeletedTenants() {
 	c.Deleted = map[string]*command.TenantDeletion{}
@@ -148,7 +99,7 @@ func (c *checker) checkDeletedTenant(id string) error {
 		c.Expect(len(t.Key)+len(t.Connectors)+len(t.Requests) == 0, "tenant", at, "the tenant is deleted but still has a key, secrets or requests"),
 		c.Expect((d.Table == "" && d.FinalNs == 0) == (c.Get(table.Erasures, tenantErasureKey(t)) != nil), "tenant", at,
 			"the destruction of the deleted tenant's keys is not queued, or queued at the wrong time"))
-	for _, of := range purgeOrder() {
+	for _, of := range PurgeOrder() {
 		if of.Name() == d.Table || err != nil {
 			break
 		}

@@ -127,7 +127,7 @@ func (a *applier) nameLinkedSubjects(u *command.Subject, e *command.Event) {
 	if !a.IsVersionActive(rule.SinceTenantLife) {
 		return
 	}
-	first := personID(u)
+	first := PersonID(u)
 	all, _ := a.keySuffixes(table.Links, table.Key(u.Tenant, first, ""), "", maxNamedLinks)
 	all = slices.DeleteFunc(slices.Insert(all, 0, first), func(id string) bool { return id == u.Id })
 	rule.AddFact(e, "linked_subjects", strings.Join(all[:min(len(all), maxNamedLinks)], " "))

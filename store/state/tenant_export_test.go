@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/transfer"
 )
 
 // startExport returns the command that starts a download of ten_a as it is now.
@@ -136,7 +137,7 @@ func TestExportRowsAreCompleteAndConsistent(t *testing.T) {
 
 	got, keyed := map[string]bool{}, 0
 	must(t, snapshot.Read(func(v *state.View) error {
-		return v.ExportRows("ten_a", func(r state.ExportedRow) error {
+		return transfer.ExportRows(v, "ten_a", func(r transfer.ExportedRow) error {
 			if got[r.Table+" "+string(r.Key)] = true; r.Subject != nil {
 				keyed++
 			}

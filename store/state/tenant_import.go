@@ -38,7 +38,8 @@ const (
 	maxImports = 8
 )
 
-func loadImports(r db.Scanner) (all []*command.TenantImport, err error) {
+// LoadImports returns the unfinished imports of tenants.
+func LoadImports(r db.Scanner) (all []*command.TenantImport, err error) {
 	r.Scan(table.Meta, table.TenantPrefix(table.MetaImport), nil, func(k, _ []byte) bool {
 		var one *command.TenantImport
 		if one, err = db.Load[command.TenantImport](r, table.Meta, k); err == nil {
@@ -61,7 +62,7 @@ func (v *View) SupportsImport() bool { return v.Version() >= sinceImport }
 func (v *View) SupportsPackTakeover() bool { return v.Version() >= sincePackTakeover }
 
 // Imports returns the imports that are unfinished or are being undone.
-func (v *View) Imports() ([]*command.TenantImport, error) { return loadImports(v) }
+func (v *View) Imports() ([]*command.TenantImport, error) { return LoadImports(v) }
 
 // HasImports reports whether Imports would return any.
 func (v *View) HasImports() bool { return hasImports(v) }
@@ -80,7 +81,7 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 	if err := a.checkImportable(p.Tenant, p.Name); err != nil {
 		return err
 	}
-	all, err := loadImports(a)
+	all, err := LoadImports(a)
 	if err != nil {
 		return err
 	}
@@ -108,8 +109,8 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 // checkTakeover refuses the command unless the cluster can take over an import's pack, and returns the cluster's packs. Without
 // faces there is nothing to migrate, so a new cluster can import what an earlier release has exported.
 func (a *applier) checkTakeover(is *command.TenantImport) (*command.Models, error) {
-	m, err1 := loadModels(a)
-	all, err2 := loadImports(a)
+	m, err1 := LoadModels(a)
+	all, err2 := LoadImports(a)
 	if err := errors.Join(err1, err2); err != nil || SamePack(is.Pack, m.Active) {
 		return m, err
 	}
@@ -152,7 +153,7 @@ func (a *applier) checkImportable(tenant, name string) error {
 		taken = taken || t.Name == name && t.Deletion == nil
 		return nil
 	})
-	models, err1 := loadModels(a)
+	models, err1 := LoadModels(a)
 	migration, err2 := loadMigration(a)
 	switch err := errors.Join(err, err1, err2); {
 	case err != nil:
@@ -199,7 +200,7 @@ func (a *applier) importRows(p *command.ImportRows) error {
 		}
 		value := append(is.Partial, row.Value...)
 		is.Partial = nil
-		serial, err := checkImportedRow(p.Tenant, t, row.Key, value)
+		serial, err := CheckImportedRow(p.Tenant, t, row.Key, value)
 		if err != nil {
 			return rule.Refuse(Malformed)
 		}
@@ -278,7 +279,7 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 		return err
 	}
 	from := t.Imported
-	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests)+len(t.Exports) > 0 ||
+	if len(t.Key) == 0 || !IsValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests)+len(t.Exports) > 0 ||
 		t.HsmKey != nil || from == nil || len(from.Logs) > MaxImportedLogs || slices.ContainsFunc(from.Logs, eventlog.HasKeyOfOtherLog) ||
 		!bytes.Equal(is.Digest, p.Digest) {
 		return rule.Refuse(Malformed)

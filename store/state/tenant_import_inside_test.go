@@ -12,15 +12,15 @@ func RowTenant(name, k, v string) string {
 	return table.RowTenant(t, []byte(k), []byte(v))
 }
 
-// StaysBehind reports whether an import leaves a row out on purpose.
-func StaysBehind(name, k string) bool {
+// IsLeftBehind is StaysBehind for the named table.
+func IsLeftBehind(name, k string) bool {
 	t, _ := table.ByName(name)
-	return staysBehind(t, []byte(k))
+	return StaysBehind(t, []byte(k))
 }
 
 func TestImportKnowsEveryTable(t *testing.T) {
 	for _, of := range table.OfTenants() {
-		if _, known := importedShape(of); !known && of != table.Tenants && !staysBehind(of, nil) {
+		if _, known := importedShape(of); !known && of != table.Tenants && !StaysBehind(of, nil) {
 			t.Errorf("an import neither accepts the table %s nor leaves it behind: see importedShape", of.Name())
 		}
 	}

@@ -83,9 +83,9 @@ var importedMessages = map[table.Table]rowShape{
 	table.Persons:          {2, &command.Person{}},
 }
 
-// staysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
+// StaysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
 // destruction of its keys, what its galleries have to catch up on, its model migrations, and who is signed in there.
-func staysBehind(t table.Table, k []byte) bool {
+func StaysBehind(t table.Table, k []byte) bool {
 	switch t {
 	case table.Shards, table.Erasures, table.Removals, table.Logins, table.SigninBackoffs, table.Replays, table.ReplaysByTime:
 		return true
@@ -99,10 +99,10 @@ func staysBehind(t table.Table, k []byte) bool {
 	return false
 }
 
-// checkImportedRow checks a foreign row on its own, and returns the highest serial in it. Check compares the rows with
+// CheckImportedRow checks a foreign row on its own, and returns the highest serial in it. Check compares the rows with
 // each other.
-func checkImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64, err error) {
-	m, err := decodeImportedRow(tenant, t, k, v)
+func CheckImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64, err error) {
+	m, err := DecodeImportedRow(tenant, t, k, v)
 	if err != nil {
 		return 0, err
 	}
@@ -110,7 +110,7 @@ func checkImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64,
 		return 0, errors.New("it names an audit log of this cluster")
 	}
 	if m != nil {
-		if err := checkImportedMessage(tenant, m.ProtoReflect()); err != nil {
+		if err := CheckImportedMessage(tenant, m.ProtoReflect()); err != nil {
 			return 0, err
 		}
 	}
@@ -120,11 +120,11 @@ func checkImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64,
 	return serial, nil
 }
 
-// decodeImportedRow checks the owner and the form of a foreign row. It returns nil if the value is not a message.
-func decodeImportedRow(tenant string, t table.Table, k, v []byte) (proto.Message, error) {
+// DecodeImportedRow checks the owner and the form of a foreign row. It returns nil if the value is not a message.
+func DecodeImportedRow(tenant string, t table.Table, k, v []byte) (proto.Message, error) {
 	shape, ok := importedShape(t)
 	switch {
-	case !ok || staysBehind(t, k):
+	case !ok || StaysBehind(t, k):
 		return nil, errors.New("such rows cannot be imported")
 	case len(k) > maxImportedKey || len(v) > table.MaxValue:
 		return nil, errors.New("it is too long")
@@ -151,7 +151,7 @@ func isWellFormedRow(t table.Table, parts int, k, v []byte) bool {
 	case table.Deadlines:
 		return len(k) > 8 && bytes.Count(k[8:], []byte{0}) >= 2
 	case table.Credentials:
-		return (table.FirstPart(k) == byKey || table.FirstPart(k) == byCertificate) && len(all) == 2 && len(last) == sha256.Size
+		return (table.FirstPart(k) == byKey || table.FirstPart(k) == ByCertificate) && len(all) == 2 && len(last) == sha256.Size
 	case table.Hashes:
 		return len(all) == 2 && len(last) == 8 && len(v) == tlog.HashSize
 	case table.Sharers:
@@ -164,9 +164,9 @@ func isWellFormedRow(t table.Table, parts int, k, v []byte) bool {
 	return len(all) == parts && len(last) > 0 && (parts > 1 || rule.IsValidName(string(k)))
 }
 
-// checkImportedMessage checks a message and those within it. It goes by the names of the fields, so that it also covers
+// CheckImportedMessage checks a message and those within it. It goes by the names of the fields, so that it also covers
 // the fields that later releases add.
-func checkImportedMessage(tenant string, m protoreflect.Message) (err error) {
+func CheckImportedMessage(tenant string, m protoreflect.Message) (err error) {
 	if len(m.GetUnknown()) > 0 {
 		return errors.New("it has a field of a newer release")
 	}
@@ -190,7 +190,7 @@ func checkImportedMessage(tenant string, m protoreflect.Message) (err error) {
 func checkImportedValue(tenant string, f protoreflect.FieldDescriptor, v protoreflect.Value) error {
 	switch {
 	case f.Message() != nil:
-		return checkImportedMessage(tenant, v.Message())
+		return CheckImportedMessage(tenant, v.Message())
 	case f.Name() == "tenant" && v.String() != tenant:
 		return errors.New("it names another tenant")
 	case (f.Name() == "role" || f.Name() == "roles") && v.String() == PlatformAdmin:

@@ -24,6 +24,8 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/restore"
+	"gatehouse/store/state/transfer"
 	"gatehouse/store/testtier"
 )
 
@@ -54,7 +56,7 @@ func target(t testing.TB) *world {
 }
 
 // importRows begins or continues an import, and returns the first refusal.
-func (w *world) importRows(g *state.Staging) (refusal string) {
+func (w *world) importRows(g *transfer.Staging) (refusal string) {
 	w.ok(w.beginImport("file"))
 	_ = g.Commands(w.unfinished(), func(p *command.ImportRows) error {
 		if refusal = w.do(w.command(command.Type_IMPORT_ROWS, "", p)).Refusal; refusal != "" {
@@ -185,7 +187,7 @@ func TestImportChangesThePackOnlyWithoutFaces(t *testing.T) {
 	}
 }
 
-func (w *world) wantConflict(g *state.Staging, want state.ImportConflict) {
+func (w *world) wantConflict(g *transfer.Staging, want transfer.ImportConflict) {
 	w.t.Helper()
 	w.view(func(v *state.View) {
 		if got, err := g.FindConflict(v); err != nil || got == nil || *got != want {
@@ -200,9 +202,9 @@ func TestImportTakesNothingFromOtherTenants(t *testing.T) {
 	must(t, err)
 	sameKey, sameID := client("ten_b", "cli_other"), client("ten_b", "cli_admin")
 	sameKey.Key = hash("key of ten_acli_admin")
-	for c, want := range map[*command.Client]state.ImportConflict{
-		sameKey: {Kind: state.ConflictKey, Item: "cli_admin", Tenant: "ten_b", Holder: "cli_other"},
-		sameID:  {Kind: state.ConflictPrincipal, Item: "cli_admin", Tenant: "ten_b"},
+	for c, want := range map[*command.Client]transfer.ImportConflict{
+		sameKey: {Kind: transfer.ConflictKey, Item: "cli_admin", Tenant: "ten_b", Holder: "cli_other"},
+		sameID:  {Kind: transfer.ConflictPrincipal, Item: "cli_admin", Tenant: "ten_b"},
 	} {
 		w := target(t)
 		w.ok(w.command(command.Type_CREATE_CLIENT, "ten_b", &command.CreateClient{Client: c}))
@@ -221,7 +223,7 @@ func TestImportTakesNothingFromOtherTenants(t *testing.T) {
 	must(t, err)
 	w.importRows(g)
 	w.wantRefusal(w.command(command.Type_FINISH_IMPORT, "", g.Finish(w.unfinished(), []byte("wrapped"))), state.CredentialTaken)
-	w.wantConflict(g, state.ImportConflict{Kind: state.ConflictTokenIssuer, Item: issuer.Issuer, Tenant: "ten_b"})
+	w.wantConflict(g, transfer.ImportConflict{Kind: transfer.ConflictTokenIssuer, Item: issuer.Issuer, Tenant: "ten_b"})
 
 	w = target(t)
 	w.ok(w.beginImport("file"))
@@ -292,7 +294,7 @@ func TestRestoreToBeforeTheEndOfAnImport(t *testing.T) {
 		must(t, err)
 		t.Cleanup(func() { then.Close() })
 		report := inherit(t, then, w.s)
-		if !slices.ContainsFunc(report, func(n state.RestoreNote) bool {
+		if !slices.ContainsFunc(report, func(n restore.Note) bool {
 			return n.Tenant == "ten_a" && strings.Contains(n.Text, "imported later")
 		}) {
 			t.Errorf("no warning: %v", report)
@@ -347,7 +349,7 @@ func TestStagingRefusesBadRows(t *testing.T) {
 		x := from.export()
 		spoil(x)
 		_, err := x.stage(t, "clu_b")
-		assert.ErrorIs(t, err, state.ErrNotImportable, want)
+		assert.ErrorIs(t, err, transfer.ErrNotImportable, want)
 		assert.ErrorContains(t, err, want)
 	}
 }
@@ -413,7 +415,7 @@ func FuzzImportedRow(f *testing.F) {
 		changed.rows = slices.Clone(x.rows)
 		n %= uint(len(x.rows))
 		changed.rows[n] = &command.ImportedRow{Table: x.rows[n].Table, Key: k, Value: v}
-		if _, err := changed.stage(t, "clu_b"); errors.Is(err, state.ErrNotImportable) {
+		if _, err := changed.stage(t, "clu_b"); errors.Is(err, transfer.ErrNotImportable) {
 			return
 		}
 		w := target(t)

@@ -148,7 +148,7 @@ func (a *applier) backfillUsage() error {
 			}
 			tenant, sum = of, 0
 		}
-		sum += storedBytes(s.Evidence) + storedBytes(c.GetEarlier())
+		sum += StoredBytes(s.Evidence) + StoredBytes(c.GetEarlier())
 		return false, nil
 	})
 	if err != nil {
@@ -157,7 +157,8 @@ func (a *applier) backfillUsage() error {
 	return a.addUsage(tenant, sum)
 }
 
-func storedBytes(all []*command.Evidence) (sum int64) {
+// StoredBytes returns the bytes that evidence takes in the blob store.
+func StoredBytes(all []*command.Evidence) (sum int64) {
 	for _, e := range all {
 		sum += e.Stored
 	}
@@ -187,10 +188,10 @@ func (c *checker) checkUsage(tenant string) error {
 	sum := int64(0)
 	c.Scan(table.Sessions, table.TenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		if s, err := db.Load[command.Session](c, table.Sessions, k); err == nil {
-			sum += storedBytes(s.Evidence)
+			sum += StoredBytes(s.Evidence)
 		}
 		if of, err := db.Load[command.Case](c, table.Cases, k); err == nil {
-			sum += storedBytes(of.Earlier)
+			sum += StoredBytes(of.Earlier)
 		}
 		return true
 	})

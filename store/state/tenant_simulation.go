@@ -24,7 +24,8 @@ const (
 	LoadTestTenant = "load"      // runs real verifications, and keeps data only for LoadTestRetention
 )
 
-func isValidTestKind(s string) bool { return s == "" || s == SpecimenTenant || s == LoadTestTenant }
+// IsValidTestKind reports whether s names a kind of test tenant, or is empty.
+func IsValidTestKind(s string) bool { return s == "" || s == SpecimenTenant || s == LoadTestTenant }
 
 // LoadTestRetention is how long a load test's data is kept: a day, so that last night's run can be examined.
 const LoadTestRetention = 24 * time.Hour

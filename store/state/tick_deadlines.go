@@ -140,7 +140,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 			return nil
 		}
 	}
-	if kind == deadlineFace && a.Corrected && (hasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
+	if kind == deadlineFace && a.Corrected && (HasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
 		return nil
 	}
 	e := &command.Event{Id: a.DeriveEventID(n), ObjectType: "session", ObjectId: s.Id, Subject: s.Subject, Result: string(audit.OK)}
@@ -196,7 +196,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 		return nil
 	}
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
-	if err := a.saveSession(s); err != nil {
+	if err := a.SaveSession(s); err != nil {
 		return err
 	}
 	_, err := eventlog.Append(&a.Context, s.Tenant, e)

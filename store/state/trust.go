@@ -7,18 +7,15 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"gatehouse/store/command"
-	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 // A version of a trust store is kept like one of a screening list: as a blob, under the key of a subject of its own.
 
-// trustOwner stands for the list's name in the rows of that blob and subject. No list can have this name.
-const trustOwner = "/trust"
+// TrustOwner stands for the list's name in the rows of that blob and subject. No list can have this name.
+const TrustOwner = "/trust"
 
 // proposeTrust makes a version pending. Its proposer may replace it, but nobody else, so that a colleague's
 // CRL is never dropped unnoticed.
@@ -69,10 +66,10 @@ func (a *applier) checkTrustVersion(p *command.ProposeTrust) error {
 // replaceTrustVersion puts a new version into one of the tenant's places for them.
 func (a *applier) replaceTrustVersion(t *command.Tenant, place **command.TrustVersion, p *command.ProposeTrust) error {
 	v, u := p.Version, p.Subject
-	a.deleteTrustVersion(*place)
+	a.DeleteTrustVersion(*place)
 	v.Subject, v.By, v.AtNs, v.ApprovedBy, v.ApprovedNs = u.Id, a.Actor, a.ProposedAtNs, nil, 0
-	*place, u.List = v, trustOwner
-	a.Put(table.Blobs, table.Key(v.Blob), table.Key(a.Tenant, trustOwner))
+	*place, u.List = v, TrustOwner
+	a.Put(table.Blobs, table.Key(v.Blob), table.Key(a.Tenant, TrustOwner))
 	a.Answer.Id, a.Answer.Named = v.Id, append(a.Answer.Named, v.Blob)
 	return errors.Join(a.Store(table.Subjects, table.Key(a.Tenant, u.Id), u), a.Store(table.Tenants, table.Key(a.Tenant), t))
 }
@@ -98,14 +95,14 @@ func (a *applier) settleTrust(p *command.SettleTrust) error {
 		v.ApprovedBy, v.ApprovedNs = a.Actor, a.ProposedAtNs
 		dropped, t.Trust = t.Trust, v
 	}
-	a.deleteTrustVersion(dropped)
+	a.DeleteTrustVersion(dropped)
 	rule.AddFact(a.Events[0], "proposed_by", v.By.GetId())
 	t.TrustWaiting, a.Answer.Id = nil, v.Id
 	return a.Store(table.Tenants, table.Key(a.Tenant), t)
 }
 
-// deleteTrustVersion deletes the blob and the key of a version. v may be nil.
-func (a *applier) deleteTrustVersion(v *command.TrustVersion) {
+// DeleteTrustVersion deletes the blob and the key of a version. v may be nil.
+func (a *applier) DeleteTrustVersion(v *command.TrustVersion) {
 	if v != nil {
 		a.Del(table.Subjects, table.Key(a.Tenant, v.Subject))
 		a.Del(table.Blobs, table.Key(v.Blob))
@@ -140,58 +137,12 @@ func (v *View) DescribeStaleTrust(ns int64) (string, error) {
 	return strings.Join(found, "; "), err
 }
 
-// mergeTrust keeps the newest trust stores, so that a restore neither brings back a removed CSCA nor drops a CRL.
-// It must run before mergeClients copies the newest tenant rows, which name the versions.
-func (m *restoreMerger) mergeTrust() error {
-	return db.EachRow(m.newestRows, table.Tenants, func(k []byte, now *command.Tenant) error {
-		then, err := db.LoadOptional[command.Tenant](m.rows, table.Tenants, k)
-		if err != nil || len(TrustVersions(then))+len(TrustVersions(now)) == 0 {
-			return err
-		}
-		if !proto.Equal(then.GetTrust(), now.Trust) || !proto.Equal(then.GetTrustWaiting(), now.TrustWaiting) {
-			m.report.add(trustKept, now.Id, "", "The trust store is the newest one.")
-		}
-		if !proto.Equal(then.GetStatusLists(), now.StatusLists) {
-			m.report.add(trustKept, now.Id, "", "The wallets' status lists are the newest ones.")
-		}
-		a := m.newApplier(now.Id)
-		for _, v := range TrustVersions(then) {
-			a.deleteTrustVersion(v)
-		}
-		for _, v := range TrustVersions(now) {
-			a.Put(table.Subjects, table.Key(now.Id, v.Subject), m.newestRows.Get(table.Subjects, table.Key(now.Id, v.Subject)))
-			a.Put(table.Blobs, table.Key(v.Blob), table.Key(now.Id, trustOwner))
-			if old := m.rows.Get(table.Subjects, table.Key(now.Id, v.Subject)); old != nil &&
-				!slices.Equal(old, a.Get(table.Subjects, table.Key(now.Id, v.Subject))) {
-				m.reportKeys()
-			}
-		}
-		return m.flushWrites(&a.Tx)
-	})
-}
-
-// dropTrustProposals drops the pending versions. Their proposer may be gone from the restored state, and with it
-// what the four-eyes check knows about who issued the credential.
-func (m *restoreMerger) dropTrustProposals() error {
-	return m.eachRestoredRow(table.Tenants, func(k, _ []byte) error {
-		t, err := db.Load[command.Tenant](m.rows, table.Tenants, k)
-		if err != nil || t.TrustWaiting == nil {
-			return err
-		}
-		m.report.add(trustGone, t.Id, "", "The pending change of the trust store is dropped. Propose it again.")
-		a := m.newApplier(t.Id)
-		a.deleteTrustVersion(t.TrustWaiting)
-		t.TrustWaiting = nil
-		return errors.Join(a.Store(table.Tenants, k, t), m.flushWrites(&a.Tx))
-	})
-}
-
 // checkTrust checks that each version of the trust store has its key and its blob.
 func (c *checker) checkTrust(tenant string) error {
 	at := table.DescribeRow(table.Tenants, table.Key(tenant))
 	for _, v := range TrustVersions(rule.LoadOrNil[command.Tenant](c, table.Tenants, tenant)) {
 		u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, v.Subject)
-		err := c.Expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.Get(table.Blobs, table.Key(v.Blob))) == string(table.Key(tenant, trustOwner)),
+		err := c.Expect(u.GetList() == TrustOwner && u.ErasedNs == 0 && string(c.Get(table.Blobs, table.Key(v.Blob))) == string(table.Key(tenant, TrustOwner)),
 			"trust store", at, "the subject or the file of version %s is missing or belongs to another owner", v.Id)
 		if err == nil && c.blob != nil {
 			damage := c.blob(v.Blob)

@@ -70,7 +70,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		return rule.Refuse(UserChanged)
 	}
 	for _, name := range []struct{ old, new []byte }{{old.GetLogin(), u.Login}, {old.GetExternal(), u.External}} {
-		if err := a.updateNameIndex(u.Id, name.old, name.new); err != nil {
+		if err := a.UpdateNameIndex(u.Id, name.old, name.new); err != nil {
 			return err
 		}
 	}
@@ -96,7 +96,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	u.Revision = a.serial(a.Tenant)
 	a.Answer.Id = u.Id
 	u.LapsedNs, u.SignedOutNs, u.DeletedNs = old.GetLapsedNs(), old.GetSignedOutNs(), 0
-	if !a.IsVersionActive(sinceProposalLife) || !losesAuthority(old, u) {
+	if !a.IsVersionActive(sinceProposalLife) || !LosesAuthority(old, u) {
 		return a.Store(table.Users, k, u)
 	}
 	u.LapsedNs = a.MonotonicTime()
@@ -107,14 +107,14 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	return a.keepTenantAdmin(save)
 }
 
-// losesAuthority reports whether a change disables a user or takes a role away. old is nil for a new user.
-func losesAuthority(old, u *command.User) bool {
+// LosesAuthority reports whether a change disables a user or takes a role away. old is nil for a new user.
+func LosesAuthority(old, u *command.User) bool {
 	return old != nil && (old.DisabledNs == 0 && u.DisabledNs != 0 ||
 		slices.ContainsFunc(old.Roles, func(r string) bool { return !slices.Contains(u.Roles, r) }))
 }
 
-// updateNameIndex moves a user from one blind index to another. Either may be empty.
-func (a *applier) updateNameIndex(user string, old, now []byte) error {
+// UpdateNameIndex moves a user from one blind index to another. Either may be empty.
+func (a *applier) UpdateNameIndex(user string, old, now []byte) error {
 	if bytes.Equal(old, now) {
 		return nil
 	}
@@ -169,7 +169,7 @@ func (a *applier) evictOldestLogin(user string) error {
 		return err
 	}
 	oldest := slices.MinFunc(all, func(x, y loginRow) int { return int(x.CreatedNs - y.CreatedNs) })
-	a.endLogin(oldest)
+	a.EndLogin(oldest.key, oldest.Login)
 	return nil
 }
 
@@ -197,9 +197,10 @@ func loginDeadlineKey(row []byte, l *command.Login) []byte {
 	return table.Key(table.Uint64Key(uint64(l.DueNs))+deadlineLogin, string(row))
 }
 
-func (a *applier) endLogin(l loginRow) {
-	a.Del(table.Logins, l.key)
-	a.Del(table.Deadlines, loginDeadlineKey(l.key, l.Login))
+// EndLogin deletes the login with key k, and its deadline.
+func (a *applier) EndLogin(k []byte, l *command.Login) {
+	a.Del(table.Logins, k)
+	a.Del(table.Deadlines, loginDeadlineKey(k, l))
 }
 
 // endUserLogins ends the user's logins for which the filter meant returns true, or all logins if meant is
@@ -208,7 +209,7 @@ func (a *applier) endUserLogins(user string, meant func(*command.Login) bool) er
 	all, err := a.userLogins(user)
 	for _, l := range all {
 		if meant == nil || meant(l.Login) {
-			a.endLogin(l)
+			a.EndLogin(l.key, l.Login)
 		}
 	}
 	return err
@@ -239,7 +240,7 @@ func (a *applier) endLogins(p *command.EndLogins) error {
 		return nil
 	}
 	if err == nil {
-		a.endLogin(loginRow{k, l})
+		a.EndLogin(k, l)
 	}
 	return err
 }

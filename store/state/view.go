@@ -93,7 +93,7 @@ func (v *View) ClientByKey(hash [32]byte) (*command.Client, error) {
 // ClientByCertificate finds the client whose certificate's public key (SPKI)
 // has this SHA-256.
 func (v *View) ClientByCertificate(hash [32]byte) (*command.Client, error) {
-	return v.clientByCredential(byCertificate, hash)
+	return v.clientByCredential(ByCertificate, hash)
 }
 
 func (v *View) clientByCredential(kind string, hash [32]byte) (*command.Client, error) {

@@ -81,7 +81,7 @@ func webhookEventType(s *command.Session) string {
 
 // saveAndNotify saves a session and queues its new state for the tenant's webhooks.
 func (a *applier) saveAndNotify(s *command.Session) error {
-	if err := a.saveSession(s); err != nil {
+	if err := a.SaveSession(s); err != nil {
 		return err
 	}
 	return a.notifyWebhooks(s)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 )
 
 // Backup is a copy of a cluster's state. It has no pictures and no keys.
@@ -34,7 +35,7 @@ func (c *Cluster) Restore(b Backup) {
 	path := c.unpack(b)
 	restored, err := state.Open(path, false)
 	c.must(err)
-	_, err = restored.MergeNewest(c.Store.State)
+	_, err = restore.MergeNewest(restored, c.Store.State)
 	c.must(errors.Join(err, restored.Close()))
 	c.must(c.Store.State.Replace(path))
 }

@@ -26,6 +26,7 @@ import (
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/restore"
 )
 
 const day = 24 * time.Hour
@@ -325,7 +326,7 @@ func TestRestoreKeepsTheNewestStore(t *testing.T) {
 	now.change(Change{Files: files(now.fr.CSCA.Raw)})
 	active := now.change(Change{Files: files(must(now.fr.CRL(now.Now(), now.Now().Add(day))))}).Active
 	must(now.propose(Change{Remove: []string{All}}))
-	must(then.Store.State.MergeNewest(now.Store.State))
+	must(restore.MergeNewest(then.Store.State, now.Store.State))
 	now.Store.State = then.Store.State // with the newest keys and files, as in a restore
 	s := must(New(now.Store).Status(t.Context(), now.anna))
 	if s.Active.Id != active.Id || s.Pending != nil || len(s.Items) != 2 || now.countries() != "FR" {

@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/disk"
 	"gatehouse/store/state"
 	"gatehouse/store/state/eventlog"
+	"gatehouse/store/state/rollback"
 )
 
 // lostReadTimeout is how long one read of the lost history may hang.
@@ -67,7 +68,7 @@ func (a *Archiver) Continue(ctx context.Context, c access.Caller, acceptLoss boo
 	}
 	end := &command.StartEpoch{Epoch: lost.lastEpoch + 1}
 	if lost.State != nil {
-		if err := a.State.ForEachLostChange(lost.State, r, func(l state.LostChange) error { return a.reapply(ctx, c, l) }); err != nil {
+		if err := rollback.ForEachLostChange(a.State, lost.State, r, func(l rollback.LostChange) error { return a.reapply(ctx, c, l) }); err != nil {
 			return err
 		}
 		if end.Beyond, err = lostHeads(a.State, lost.State, epoch); err != nil {
@@ -268,7 +269,7 @@ func (a *Archiver) mayChoose(c access.Caller, r *command.Rollback, lost *lostHis
 	case err != nil:
 		return false, err
 	case lost.incomplete:
-		return state.IsEmergencySince(own, r), nil
+		return rollback.IsEmergencySince(own, r), nil
 	case lost.State == nil:
 		return true, nil
 	}
@@ -276,12 +277,12 @@ func (a *Archiver) mayChoose(c access.Caller, r *command.Rollback, lost *lostHis
 	if err != nil && !errors.Is(err, state.ErrNotFound) {
 		return false, err
 	}
-	after := state.ClientAfterRollback(own, theirs, r)
+	after := rollback.ClientAfterRollback(own, theirs, r)
 	return after.RevokedNs == 0 && (c.Authn != access.ByKey || state.KeyWorks(after, c.KeyHash, a.Now().UnixNano())), nil
 }
 
 // reapply commits a lost change in the node's name. The request's id ties its event to the administrator's choice.
-func (a *Archiver) reapply(ctx context.Context, c access.Caller, l state.LostChange) error {
+func (a *Archiver) reapply(ctx context.Context, c access.Caller, l rollback.LostChange) error {
 	l.Event.RequestId = c.Request
 	_, err := a.Propose(ctx, access.Caller{Tenant: l.Tenant}, command.Type_REAPPLY, l.Payload, nil, l.Event)
 	return err

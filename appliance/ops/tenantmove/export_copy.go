@@ -9,6 +9,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/state/transfer"
 	"gatehouse/store/tenantfile"
 )
 
@@ -19,7 +20,7 @@ type tenantCopy struct {
 	point    *command.ExportPoint
 	manifest tenantfile.Manifest
 	secrets  *keys.TenantSecrets
-	logs     []state.ExportedLog
+	logs     []transfer.ExportedLog
 	rows     *spool[tenantfile.Row]
 	blobs    *spool[blobOwner]
 }
@@ -79,7 +80,7 @@ func (e *Exporter) readTenant(ctx context.Context, v *state.View, c *tenantCopy,
 	if err := e.describeSource(v, c, t); err != nil {
 		return err
 	}
-	return v.ExportRows(t.Id, func(r state.ExportedRow) error {
+	return transfer.ExportRows(v, t.Id, func(r transfer.ExportedRow) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -99,11 +100,11 @@ func (e *Exporter) describeSource(v *state.View, c *tenantCopy, t *command.Tenan
 	c.manifest = tenantfile.Manifest{ID: c.request.Id, Created: e.Now().UTC().Truncate(time.Second), Release: e.Version, Cluster: found.Cluster,
 		Tenant: t.Id, Name: t.Name, Index: v.Index(), TimeNs: v.Time(), CommandVersion: v.Version(),
 		Pack: models.Active.GetName(), TemplateSpace: models.Active.GetModel(), MigrationStage: models.Stage, Origin: head.Origin}
-	c.logs, err = v.ExportedLogs(t.Id)
+	c.logs, err = transfer.ExportedLogs(v, t.Id)
 	return err
 }
 
-func (c *tenantCopy) addRow(key *keys.Tenant, r state.ExportedRow) (err error) {
+func (c *tenantCopy) addRow(key *keys.Tenant, r transfer.ExportedRow) (err error) {
 	row := tenantfile.Row{Table: r.Table, Key: r.Key, Value: r.Value}
 	if r.Subject != nil {
 		if row.SubjectKey, err = exportSubjectKey(key, r.Subject); err != nil {

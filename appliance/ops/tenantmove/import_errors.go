@@ -12,6 +12,7 @@ import (
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/transfer"
 	"gatehouse/store/tenantfile"
 )
 
@@ -27,7 +28,7 @@ func otherSpaceError(theirs, own string) error {
 
 // isInvalidFile reports whether sending the same file again would fail again.
 func isInvalidFile(err error) bool {
-	all := []error{tenantfile.ErrNotExport, tenantfile.ErrDamaged, tenantfile.ErrVersion, state.ErrNotImportable, blob.ErrMismatch, blob.ErrTooLarge,
+	all := []error{tenantfile.ErrNotExport, tenantfile.ErrDamaged, tenantfile.ErrVersion, transfer.ErrNotImportable, blob.ErrMismatch, blob.ErrTooLarge,
 		errOtherSpace}
 	return slices.ContainsFunc(all, func(target error) bool { return errors.Is(err, target) })
 }
@@ -71,20 +72,20 @@ const abandon = "'gatehouse tenant import-abandon'"
 
 // nameConflict replaces a refusal for errConflict, which names nothing, with one that names the item and the tenant.
 func (u *upload) nameConflict(ctx context.Context, refusal error) error {
-	var c *state.ImportConflict
+	var c *transfer.ImportConflict
 	err := u.Cluster.Read(ctx)
 	if err == nil {
-		c, err = state.Read(u.State, func(v *state.View) (*state.ImportConflict, error) { return u.staging.FindConflict(v) })
+		c, err = state.Read(u.State, func(v *state.View) (*transfer.ImportConflict, error) { return u.staging.FindConflict(v) })
 	}
 	if err != nil || c == nil {
 		return refusal
 	}
 	const again = " and import the file again, or use " + abandon
 	switch c.Kind {
-	case state.ConflictKey, state.ConflictCertificate:
+	case transfer.ConflictKey, transfer.ConflictCertificate:
 		return problem.New(problem.Exists, "the imported client %.64q has the same %s as client %s of tenant %s", c.Item, c.Kind, c.Holder, c.Tenant).
 			WithAdvice("revoke the other tenant's client" + again)
-	case state.ConflictPrincipal:
+	case transfer.ConflictPrincipal:
 		return problem.New(problem.Exists, "tenant %s also has the %s %.64q", c.Tenant, c.Kind, c.Item).
 			WithAdvice("an id cannot be changed, so use " + abandon + " and import the export into another cluster")
 	}

@@ -13,7 +13,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
+	"gatehouse/store/state/transfer"
 	"gatehouse/store/tenantfile"
 )
 
@@ -77,7 +77,7 @@ func (u *upload) addRow(tenant *keys.Tenant, row tenantfile.Row) error {
 	}
 	return scratchError(u.staging.AddRow(row.Table, row.Key, row.Value, func(subject string) ([]byte, error) {
 		if len(row.SubjectKey) == 0 || subject == "" || len(subject) > maxName {
-			return nil, fmt.Errorf("%w: subject %.64q has no key or a malformed id", state.ErrNotImportable, subject)
+			return nil, fmt.Errorf("%w: subject %.64q has no key or a malformed id", transfer.ErrNotImportable, subject)
 		}
 		_, wrapped, err := tenant.ImportSubject(subject, row.SubjectKey)
 		return wrapped, err

@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
 	"gatehouse/store/state"
+	"gatehouse/store/state/transfer"
 	"gatehouse/store/tenantfile"
 )
 
@@ -27,7 +28,7 @@ type upload struct {
 	file    *tenantfile.Reader
 	request *command.BeginImport
 	attempt *command.TenantImport // as the last BEGIN_IMPORT left it
-	staging *state.Staging
+	staging *transfer.Staging
 
 	reportedNs int64 // when reportProgress last tried
 }
@@ -64,7 +65,7 @@ func (u *upload) run(ctx context.Context) (_ *command.Tenant, err error) {
 }
 
 func (u *upload) openStaging(path string) error {
-	c := state.StagingConfig{Tenant: u.request.Tenant, Node: u.Node}
+	c := transfer.StagingConfig{Tenant: u.request.Tenant, Node: u.Node}
 	for _, l := range u.file.Manifest.Logs {
 		c.Logs, c.LogNames = append(c.Logs, &command.ImportedLog{Origin: l.Origin, Checkpoint: l.Checkpoint, Keys: l.Keys}), append(c.LogNames, l.Name)
 	}
@@ -76,7 +77,7 @@ func (u *upload) openStaging(path string) error {
 	if err != nil {
 		return err
 	}
-	u.staging, err = state.NewStaging(path, c)
+	u.staging, err = transfer.NewStaging(path, c)
 	return scratchError(err)
 }
 

@@ -103,7 +103,7 @@ const (
 	RolledBack RestoreRule = iota + 1
 	// TakenFromNewest rows stay as they are today.
 	TakenFromNewest
-	// Merged rows are chosen from both times by a step of mergeNewest, which the table's comment names.
+	// Merged rows are chosen from both times by a step of restore.MergeNewest, which the table's comment names.
 	Merged
 )
 

@@ -1,9 +1,12 @@
-package state
+// Package transfer reads a tenant's rows for an export, and checks an exported tenant in a scratch state before it becomes
+// the commands of an import. It must never write to the cluster's own state.
+package transfer
 
 import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
@@ -18,7 +21,7 @@ type ExportedRow struct {
 
 // ExportRows calls do for all rows of a tenant, by table and key. It reads some tables in full, so it belongs in the view
 // of a Snapshot.
-func (v *View) ExportRows(tenant string, do func(ExportedRow) error) (err error) {
+func ExportRows(v *state.View, tenant string, do func(ExportedRow) error) (err error) {
 	for _, t := range table.ExportOrder() {
 		db.ScanTenantRows(v, t, tenant, nil, func(k, value []byte, own bool) bool {
 			if !own {
@@ -53,7 +56,7 @@ type ExportedLog struct {
 }
 
 // ExportedLogs returns the tenant's audit logs that have events, the oldest first, including imported ones.
-func (v *View) ExportedLogs(tenant string) (all []ExportedLog, err error) {
+func ExportedLogs(v *state.View, tenant string) (all []ExportedLog, err error) {
 	t, err := v.Tenant(tenant)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package state
+package restore
 
 import (
 	"cmp"
@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// RestoreNote describes one way in which a state that was restored to an earlier time differs from what an
+// Note describes one way in which a state that was restored to an earlier time differs from what an
 // operator expects: a later change that stays, or something created later that is gone and may be needed. It
 // contains no personal data.
-type RestoreNote struct {
+type Note struct {
 	Kind   string `json:"kind"`
 	Tenant string `json:"tenant,omitempty"` // empty if the note is about the cluster itself
 	ID     string `json:"id,omitempty"`
@@ -20,7 +20,7 @@ type RestoreNote struct {
 }
 
 // String formats the item as one human-readable line.
-func (n RestoreNote) String() string {
+func (n Note) String() string {
 	if about := strings.TrimSpace(n.Tenant + " " + n.ID); about != "" {
 		return about + ": " + n.Text
 	}
@@ -134,8 +134,8 @@ const (
 	maxReportedBulk = 20
 )
 
-// A restoreReport collects the items of MergeNewest in bounded memory.
-type restoreReport map[reportGroup]*reportItems
+// A report collects the items of MergeNewest in bounded memory.
+type report map[reportGroup]*reportItems
 
 type reportGroup struct {
 	kind   reportKind
@@ -143,12 +143,12 @@ type reportGroup struct {
 }
 
 type reportItems struct {
-	listed []RestoreNote
+	listed []Note
 	more   int
 }
 
 // add records an item, unless the same one is listed already.
-func (r restoreReport) add(kind reportKind, tenant, id, text string) {
+func (r report) add(kind reportKind, tenant, id, text string) {
 	items := r[reportGroup{kind, tenant}]
 	if items == nil {
 		items = &reportItems{}
@@ -158,7 +158,7 @@ func (r restoreReport) add(kind reportKind, tenant, id, text string) {
 	if reportKinds[kind].rest != "" {
 		limit = maxReportedBulk
 	}
-	switch item := (RestoreNote{Kind: reportKinds[kind].name, Tenant: tenant, ID: id, Text: text}); {
+	switch item := (Note{Kind: reportKinds[kind].name, Tenant: tenant, ID: id, Text: text}); {
 	case slices.Contains(items.listed, item):
 	case len(items.listed) < limit:
 		items.listed = append(items.listed, item)
@@ -168,18 +168,18 @@ func (r restoreReport) add(kind reportKind, tenant, id, text string) {
 }
 
 // sortedItems returns the items by kind, tenant and id.
-func (r restoreReport) sortedItems() []RestoreNote {
+func (r report) sortedItems() []Note {
 	groups := slices.SortedFunc(maps.Keys(r), func(a, b reportGroup) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.tenant, b.tenant))
 	})
-	var all []RestoreNote
+	var all []Note
 	for _, g := range groups {
 		items, kind := r[g], reportKinds[g.kind]
-		slices.SortStableFunc(items.listed, func(a, b RestoreNote) int { return cmp.Compare(a.ID, b.ID) })
+		slices.SortStableFunc(items.listed, func(a, b Note) int { return cmp.Compare(a.ID, b.ID) })
 		all = append(all, items.listed...)
 		if items.more > 0 {
 			text := fmt.Sprintf("%d more %s; see the audit log.", items.more, cmp.Or(kind.rest, "items of the kind "+kind.name))
-			all = append(all, RestoreNote{Kind: kind.name, Tenant: g.tenant, More: items.more, Text: text})
+			all = append(all, Note{Kind: kind.name, Tenant: g.tenant, More: items.more, Text: text})
 		}
 	}
 	return all

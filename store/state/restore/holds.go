@@ -1,4 +1,4 @@
-package state
+package restore
 
 import (
 	"errors"
@@ -8,13 +8,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
 
 // mergeHolds keeps the legal holds of both states, because the incident that led to the restore may have
 // lifted a hold. If both states have a hold on the same object, the hold that ends later applies.
-func (m *restoreMerger) mergeHolds() error {
+func (m *merger) mergeHolds() error {
 	if err := m.eachRestoredRow(table.Holds, m.mergeRestoredHold); err != nil {
 		return err
 	}
@@ -22,7 +23,7 @@ func (m *restoreMerger) mergeHolds() error {
 		placed := false
 		// Subjects that are linked today may have been separate at the restore time, so each subject gets the
 		// hold.
-		for _, id := range linkedSubjects(m.newestRows, now.Tenant, now.Object) {
+		for _, id := range state.LinkedSubjects(m.newestRows, now.Tenant, now.Object) {
 			u, err := db.LoadOptional[command.Subject](m.newestRows, table.Subjects, table.Key(now.Tenant, id))
 			if err != nil {
 				return err
@@ -31,7 +32,7 @@ func (m *restoreMerger) mergeHolds() error {
 				continue
 			}
 			err = m.mergeNewestHold(proto.CloneOf(now), id)
-			if err != nil && !errors.Is(err, ErrNotFound) {
+			if err != nil && !errors.Is(err, state.ErrNotFound) {
 				return err
 			}
 			placed = placed || err == nil
@@ -48,14 +49,14 @@ const keepHeldData = " Keep the former disks or the backup."
 
 // reportHeldSessions reports the sessions that a hold covers in the newest state, and that the restored state lacks
 // in whole or in part. They include those of subjects that were linked to the held person later.
-func (m *restoreMerger) reportHeldSessions(h *command.Hold) error {
-	for _, id := range append(sessionsOfPerson(m.newestRows, h.Tenant, h.Object), h.Object) {
+func (m *merger) reportHeldSessions(h *command.Hold) error {
+	for _, id := range append(state.SessionsOfPerson(m.newestRows, h.Tenant, h.Object), h.Object) {
 		now, err1 := db.LoadOptional[command.Session](m.newestRows, table.Sessions, table.Key(h.Tenant, id))
 		then, err2 := db.LoadOptional[command.Session](m.rows, table.Sessions, table.Key(h.Tenant, id))
 		switch err := errors.Join(err1, err2); {
 		case err != nil:
 			return err
-		case now == nil || now.State == Erased:
+		case now == nil || now.State == state.Erased:
 		case then == nil:
 			m.report.add(holdGone, h.Tenant, id, "This session of "+now.Subject+" is under a legal hold, but was created later and is gone."+keepHeldData)
 		case slices.ContainsFunc(now.Evidence, func(e *command.Evidence) bool {
@@ -68,13 +69,13 @@ func (m *restoreMerger) reportHeldSessions(h *command.Hold) error {
 }
 
 // mergeRestoredHold keeps a hold of the restored state, unless it has expired or its person was erased since.
-func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
+func (m *merger) mergeRestoredHold(k, v []byte) error {
 	then := &command.Hold{}
 	if err := proto.Unmarshal(v, then); err != nil {
 		return db.CorruptRowError(table.Holds, k, err)
 	}
-	a := m.newApplier(then.Tenant)
-	u, _, err := resolveHoldTarget(a, then.Tenant, then.Object)
+	a := m.newEdit(then.Tenant)
+	u, _, err := state.ResolveHoldTarget(a, then.Tenant, then.Object)
 	if err != nil {
 		return db.CorruptRowError(table.Holds, k, err)
 	}
@@ -89,22 +90,22 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 		}
 		m.report.add(heldErased, then.Tenant, then.Object,
 			fmt.Sprintf("The person %s was %s after this legal hold had ended, and cannot come back.", u.Id, how))
-		a.cancelHoldDeadline(then)
+		a.CancelHoldDeadline(then)
 		a.Del(table.Holds, k)
-		return m.flushWrites(&a.Tx)
+		return m.flush(a)
 	}
 	object := then.Object
-	if object == personID(u) {
-		object = personID(current)
+	if object == state.PersonID(u) {
+		object = state.PersonID(current)
 	}
-	now, err := db.LoadOptional[command.Hold](m.newestRows, table.Holds, table.Key(u.Tenant, personID(current), object))
+	now, err := db.LoadOptional[command.Hold](m.newestRows, table.Holds, table.Key(u.Tenant, state.PersonID(current), object))
 	switch {
-	case err != nil || now != nil && !holdEndsLater(then, now):
+	case err != nil || now != nil && !state.HoldEndsLater(then, now):
 		return err
-	case then.UntilNs != 0 && then.UntilNs <= lastTrustedTime(m.newestRows):
+	case then.UntilNs != 0 && then.UntilNs <= state.LastTrustedTime(m.newestRows):
 		m.report.add(holdExpired, then.Tenant, then.Object, "The legal hold stays ended: it was set "+describeHoldEnd(then)+".")
-		a.cancelHoldDeadline(then)
-		return errors.Join(a.liftHold(u, then), m.flushWrites(&a.Tx))
+		a.CancelHoldDeadline(then)
+		return errors.Join(a.LiftHold(u, then), m.flush(a))
 	}
 	m.report.add(holdRestored, then.Tenant, then.Object, "The legal hold was lifted or shortened later, and is in force again "+describeHoldEnd(then)+".")
 	return m.reportHeldSessions(then)
@@ -112,39 +113,11 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 
 // mergeNewestHold puts a hold from the newest state on a subject or session, unless that has a longer one. It
 // returns ErrNotFound if the subject or session is not in the restored state.
-func (m *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
-	a := m.newApplier(now.Tenant)
-	if placed, err := a.keepLongerHold(now, id); err != nil || !placed {
+func (m *merger) mergeNewestHold(now *command.Hold, id string) error {
+	a := m.newEdit(now.Tenant)
+	if placed, err := a.KeepLongerHold(now, id); err != nil || !placed {
 		return err
 	}
 	m.report.add(holdKept, now.Tenant, now.Object, "The legal hold was set or extended later, and stays in force "+describeHoldEnd(now)+".")
-	return m.flushWrites(&a.Tx)
-}
-
-// keepLongerHold is the rule of mergeNewestHold, which also applies after a rollback.
-func (a *applier) keepLongerHold(now *command.Hold, id string) (placed bool, err error) {
-	u, object, err := resolveHoldTarget(a, now.Tenant, id)
-	if err != nil || !isLivePerson(a, u) {
-		return false, err
-	}
-	k := table.Key(now.Tenant, personID(u), object)
-	then, err := db.LoadOptional[command.Hold](a, table.Holds, k)
-	if err != nil || then != nil && !holdEndsLater(now, then) {
-		return false, err
-	}
-	if then != nil {
-		a.cancelHoldDeadline(then)
-	}
-	if a.Get(table.Subjects, table.Key(now.Tenant, now.Subject)) == nil { // the reason was sealed under the missing subject's key
-		now.Subject, now.Reason = u.Id, nil
-	}
-	if now.Object = object; now.UntilNs != 0 {
-		a.Put(table.Deadlines, holdDeadlineKey(now), nil)
-	}
-	return true, a.Store(table.Holds, k, now)
-}
-
-// holdEndsLater reports whether one hold ends after another.
-func holdEndsLater(one, other *command.Hold) bool {
-	return other.UntilNs != 0 && (one.UntilNs == 0 || one.UntilNs > other.UntilNs)
+	return m.flush(a)
 }

@@ -1,4 +1,4 @@
-package state
+package transfer
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
@@ -42,7 +43,7 @@ type StagingConfig struct {
 // cluster that imports them, and lets Check run on them before any enters the Raft log. It is not safe for concurrent use.
 type Staging struct {
 	StagingConfig
-	state  *State
+	state  *state.State
 	tenant *command.Tenant
 	usage  *command.Usage
 	stored int64     // bytes of evidence
@@ -52,25 +53,25 @@ type Staging struct {
 
 // NewStaging creates a scratch state at path. The caller removes the file after Close.
 func NewStaging(path string, c StagingConfig) (*Staging, error) {
-	if len(c.Logs) > MaxImportedLogs {
-		return nil, notImportable("it has more than %d audit logs", MaxImportedLogs)
+	if len(c.Logs) > state.MaxImportedLogs {
+		return nil, notImportable("it has more than %d audit logs", state.MaxImportedLogs)
 	}
 	if slices.ContainsFunc(c.Logs, func(l *command.ImportedLog) bool {
 		return eventlog.ImportedLogCluster(eventlog.ImportedLogName(l.Origin)) == c.Cluster
 	}) {
 		return nil, notImportable("the tenant has been in this cluster before")
 	}
-	s, err := Open(path, true)
+	s, err := state.Open(path, true)
 	if err != nil {
 		return nil, err
 	}
 	s.DisableSync()
 	g := &Staging{StagingConfig: c, state: s, usage: &command.Usage{}, digest: sha256.New()}
-	err = g.write(func(a *applier) error {
+	err = g.write(func(a state.Edit) error {
 		for _, mark := range [][]byte{table.MetaFacesMigrated, table.MetaCasesMigrated, table.MetaUsage, table.MetaRepaired} { // they will not visit these rows
 			a.Put(table.Meta, mark, nil)
 		}
-		return a.bootstrapCluster(&command.Found{Cluster: c.Cluster, Version: command.Version})
+		return a.BootstrapCluster(&command.Found{Cluster: c.Cluster, Version: command.Version})
 	})
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -82,12 +83,12 @@ func NewStaging(path string, c StagingConfig) (*Staging, error) {
 func (s *Staging) Close() error { return s.state.Close() }
 
 // write stores what do writes, unless it fails.
-func (s *Staging) write(do func(*applier) error) error {
+func (s *Staging) write(do func(state.Edit) error) error {
 	return s.state.Update(func(w db.Writer) error {
 		if err := w.Begin(); err != nil {
 			return err
 		}
-		a := newApplier(db.Tx{Tables: w.Tables(), Corrected: true}, &command.Command{Tenant: s.Tenant}, Entry{})
+		a := s.state.NewEdit(w, &command.Command{Tenant: s.Tenant})
 		if err := do(a); err != nil {
 			return err
 		}
@@ -118,11 +119,11 @@ func (s *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) 
 		return notImportable("it has the table %.64q of a newer release", name)
 	case t == table.Tenants:
 		return s.setTenant(k, v)
-	case staysBehind(t, k) || t == table.Heads || t == table.Leaves || t == table.Hashes: // AddLeaf rebuilds the logs
+	case state.StaysBehind(t, k) || t == table.Heads || t == table.Leaves || t == table.Hashes: // AddLeaf rebuilds the logs
 		return nil
 	}
 	k = s.adaptKey(t, k)
-	m, err := decodeImportedRow(s.Tenant, t, k, v)
+	m, err := state.DecodeImportedRow(s.Tenant, t, k, v)
 	if err == nil && m != nil {
 		if err := s.adapt(m, wrapKey); err != nil {
 			return err
@@ -130,18 +131,18 @@ func (s *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) 
 		v, err = proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	}
 	if err == nil {
-		_, err = checkImportedRow(s.Tenant, t, k, v)
+		_, err = state.CheckImportedRow(s.Tenant, t, k, v)
 	}
 	if err != nil {
 		return notImportable("row %.200s is refused because %v", table.DescribeRow(t, k), err)
 	}
-	return s.write(func(a *applier) error { a.Put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
+	return s.write(func(a state.Edit) error { a.Put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
 }
 
 // setTenant keeps of the tenant's row what belongs to the tenant. Its status and its keys are the source's.
 func (s *Staging) setTenant(k, v []byte) error {
 	t := &command.Tenant{}
-	if proto.Unmarshal(v, t) != nil || t.Id != s.Tenant || string(k) != s.Tenant || t.Deletion != nil || !isValidTestKind(t.Test) {
+	if proto.Unmarshal(v, t) != nil || t.Id != s.Tenant || string(k) != s.Tenant || t.Deletion != nil || !state.IsValidTestKind(t.Test) {
 		return notImportable("the tenant's row is malformed")
 	}
 	for _, l := range s.Logs { // after an earlier transfer, the cluster that wrote a log is not the one that signs it now
@@ -157,7 +158,7 @@ func (s *Staging) setTenant(k, v []byte) error {
 	}
 	t.Key, t.SuspendedNs, t.Requests, t.Exports, t.Imported = nil, 0, nil, nil, &command.TenantOrigin{Logs: s.Logs}
 	t.HsmKey = nil // the exported keys need no HSM
-	if err := checkImportedMessage(s.Tenant, t.ProtoReflect()); err != nil {
+	if err := state.CheckImportedMessage(s.Tenant, t.ProtoReflect()); err != nil {
 		return notImportable("the tenant's row is refused because %v", err)
 	}
 	if proto.Size(t) > maxImportBatch { // FINISH_IMPORT carries it, and would fail only after the whole upload
@@ -189,7 +190,7 @@ func (s *Staging) adaptKey(t table.Table, k []byte) []byte {
 
 // adapt replaces what a row says about the source cluster.
 func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, error)) (err error) {
-	isPlatformRole := func(role string) bool { return role == PlatformAdmin }
+	isPlatformRole := func(role string) bool { return role == state.PlatformAdmin }
 	switch m := m.(type) {
 	case *command.Client:
 		m.Roles = slices.DeleteFunc(m.Roles, isPlatformRole)
@@ -200,11 +201,11 @@ func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, e
 			m.Key, err = wrapKey(m.Id)
 		}
 	case *command.Session:
-		if s.stored += storedBytes(m.Evidence); m.State == Submitted {
+		if s.stored += state.StoredBytes(m.Evidence); m.State == state.Submitted {
 			m.Node = s.Node
 		}
 	case *command.Case:
-		s.stored += storedBytes(m.Earlier)
+		s.stored += state.StoredBytes(m.Earlier)
 		for _, step := range m.Steps {
 			if !step.Secret {
 				continue
@@ -226,7 +227,7 @@ func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, e
 // DropBlob removes the evidence whose blob the source deleted while it wrote the export. Error: ErrNotImportable.
 func (s *Staging) DropBlob(name string) error {
 	s.addToDigest([]byte(name))
-	return s.write(func(a *applier) error {
+	return s.write(func(a state.Edit) error {
 		owner := bytes.Clone(a.Get(table.Blobs, table.Key(name)))
 		if b, err := db.Load[command.Blocked](a, table.Blocked, owner); err == nil {
 			s.stored, b.Picture = s.stored-b.Picture.GetStored(), nil
@@ -263,7 +264,7 @@ func (s *Staging) AddLeaf(n int, leaf []byte) error {
 	if err != nil {
 		return notImportable("an event of audit log %s cannot be read: %v", s.Logs[n].Origin, err)
 	}
-	return s.write(func(a *applier) error { return eventlog.AppendImported(&a.Tx, log, leaf, decoded) })
+	return s.write(func(a state.Edit) error { return eventlog.AppendImported(&a.Tx, log, leaf, decoded) })
 }
 
 // Check checks that the rows are a consistent tenant. It ends the input. Error: ErrNotImportable.
@@ -271,7 +272,7 @@ func (s *Staging) Check(ctx context.Context) error {
 	if s.tenant == nil {
 		return notImportable("it has no tenant")
 	}
-	err := s.write(func(a *applier) error {
+	err := s.write(func(a state.Edit) error {
 		s.usage.Bytes = uint64(max(0, s.stored))
 		if s.stored > 0 || a.Get(table.Usages, table.Key(s.Tenant)) != nil {
 			if err := a.Store(table.Usages, table.Key(s.Tenant), s.usage); err != nil {
@@ -300,7 +301,7 @@ func (s *Staging) Rows() uint64 { return s.rows }
 // every TICK has to pass over those that are due until the import is finished.
 func (s *Staging) eachRow(do func(t table.Table, k, v []byte) error) error {
 	order := slices.DeleteFunc(table.OfTenants(), func(t table.Table) bool { return t == table.Tenants || t == table.Deadlines })
-	return s.state.View(func(v *View) (err error) {
+	return s.state.View(func(v *state.View) (err error) {
 		for _, t := range append(order, table.Deadlines) {
 			db.ScanTenantRows(v, t, s.Tenant, nil, func(k, row []byte, own bool) bool {
 				if own {
@@ -336,7 +337,7 @@ func (s *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 			next++
 			return nil
 		}
-		if len(batch.Rows) == MaxImportedRows || size > 0 && size+len(k)+len(v) > maxImportBatch {
+		if len(batch.Rows) == state.MaxImportedRows || size > 0 && size+len(k)+len(v) > maxImportBatch {
 			if err := flush(); err != nil {
 				return err
 			}

@@ -1,4 +1,4 @@
-package state
+package restore
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -19,7 +20,7 @@ import (
 // This file compares the restored and the newest state for the restore report. Nothing in it changes a row.
 
 // tableDiffers reports whether a small table differs between the two states.
-func (m *restoreMerger) tableDiffers(t table.Table) (differs bool) {
+func (m *merger) tableDiffers(t table.Table) (differs bool) {
 	for _, pair := range [][2]*db.Tables{{m.rows, m.newestRows}, {m.newestRows, m.rows}} {
 		pair[0].Scan(t, nil, nil, func(k, v []byte) bool {
 			differs = differs || !bytes.Equal(v, pair[1].Get(t, k))
@@ -29,12 +30,12 @@ func (m *restoreMerger) tableDiffers(t table.Table) (differs bool) {
 	return differs
 }
 
-func (m *restoreMerger) reportKeys() {
+func (m *merger) reportKeys() {
 	m.report.add(keysKept, "", "", "The keys are the newest ones: no rotation or destruction of keys is undone.")
 }
 
 // reportCluster reports the tables and meta rows that keep their newest content.
-func (m *restoreMerger) reportCluster() error {
+func (m *merger) reportCluster() error {
 	if m.tableDiffers(table.Heads) || m.tableDiffers(table.Cosignatures) {
 		m.report.add(auditKept, "", "", "The audit logs keep every event, also those of the changes that are undone.")
 	}
@@ -64,7 +65,7 @@ func (m *restoreMerger) reportCluster() error {
 		case !bytes.Equal(then.Key, now.Key):
 			m.reportKeys()
 		}
-		if then != nil && !slices.EqualFunc(then.Connectors, now.Connectors, hasSameSecrets) {
+		if then != nil && !slices.EqualFunc(then.Connectors, now.Connectors, state.HasSameSecrets) {
 			m.report.add(tenantKept, now.Id, "connectors", "The connectors keep their newest secrets.")
 		} else if then != nil && !proto.Equal(&command.Tenant{Connectors: then.Connectors}, &command.Tenant{Connectors: now.Connectors}) {
 			m.reportKeys()
@@ -95,7 +96,7 @@ func (m *restoreMerger) reportCluster() error {
 }
 
 // reportMeta reports a row of meta that has changed.
-func (m *restoreMerger) reportMeta(k []byte) error {
+func (m *merger) reportMeta(k []byte) error {
 	name, _, _ := strings.Cut(string(k), "\x00")
 	switch name {
 	case string(table.MetaTime), string(table.MetaTicks), string(table.MetaClock), string(table.MetaErasureBackfill), "parked", "fault", "removals_gone",
@@ -148,7 +149,7 @@ func describeBackup(b *command.Backup) string {
 
 // reportSubjects reports the subjects that stay erased. It must run before they are erased again, because one
 // erasure covers all subjects of a person.
-func (m *restoreMerger) reportSubjects() error {
+func (m *merger) reportSubjects() error {
 	return db.EachRow(m.rows, table.Subjects, func(k []byte, then *command.Subject) error {
 		if then.ErasedNs != 0 || then.List != "" {
 			return nil
@@ -169,7 +170,7 @@ func (m *restoreMerger) reportSubjects() error {
 }
 
 // reportPictures reports the restored sessions whose pictures have since been deleted.
-func (m *restoreMerger) reportPictures() error {
+func (m *merger) reportPictures() error {
 	return db.EachRow(m.rows, table.Sessions, func(_ []byte, s *command.Session) error {
 		if slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return m.newestRows.Get(table.Blobs, table.Key(e.Blob)) == nil }) {
 			m.report.add(picturesDeleted, s.Tenant, s.Id,
@@ -181,7 +182,7 @@ func (m *restoreMerger) reportPictures() error {
 
 // reportLostRows reports the credentials and the configuration that were added later, and that the restored
 // state lacks.
-func (m *restoreMerger) reportLostRows() error {
+func (m *merger) reportLostRows() error {
 	gone := func(t table.Table, k []byte) bool { return m.rows.Get(t, k) == nil }
 	return errors.Join(
 		m.reportModels(),
@@ -246,7 +247,7 @@ func (m *restoreMerger) reportLostRows() error {
 			return nil
 		}),
 		db.EachRow(m.newestRows, table.Retentions, func(k []byte, now *command.Retention) error {
-			then, err := loadRetention(m.rows, string(k))
+			then, err := state.LoadRetention(m.rows, string(k))
 			if err == nil && now.Periods != nil && !proto.Equal(then.Periods, now.Periods) {
 				m.report.add(retentionGone, string(k), "",
 					fmt.Sprintf("The retention periods set later (%s) are not in force. Propose them again.", describePeriods(now.Periods)))
@@ -273,7 +274,7 @@ func describePeriods(p *command.Periods) string {
 
 // reportUser reports how a user differs from the restored row. Roles granted later are already removed from
 // now.
-func (m *restoreMerger) reportUser(then, now *command.User) {
+func (m *merger) reportUser(then, now *command.User) {
 	if then.Revision == now.Revision { // only a key rotation changes the row without a new revision
 		if !proto.Equal(then, now) {
 			m.reportKeys()
@@ -294,7 +295,7 @@ func (m *restoreMerger) reportUser(then, now *command.User) {
 }
 
 // reportWebhook reports how a webhook differs from the restored row. now is nil if it was removed.
-func (m *restoreMerger) reportWebhook(then, now *command.Webhook) {
+func (m *merger) reportWebhook(then, now *command.Webhook) {
 	add := func(format string, args ...any) {
 		m.report.add(webhookKept, then.Tenant, then.Id, fmt.Sprintf(format, args...))
 	}
@@ -319,9 +320,9 @@ func describeHoldEnd(h *command.Hold) string {
 }
 
 // reportModels reports steps of a model migration that are undone. The packs go back with the templates that they made.
-func (m *restoreMerger) reportModels() error {
-	then, err1 := loadModels(m.rows)
-	now, err2 := loadModels(m.newestRows)
+func (m *merger) reportModels() error {
+	then, err1 := state.LoadModels(m.rows)
+	now, err2 := state.LoadModels(m.newestRows)
 	if then.GetRevision() != now.GetRevision() {
 		m.report.add(modelsGone, "", "", fmt.Sprintf("Later steps of a model migration are undone: the cluster uses %s, and last it used %s.",
 			describeModels(then), describeModels(now)))

@@ -1,9 +1,10 @@
-package state
+package transfer
 
 import (
 	"errors"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/table"
 )
 
@@ -28,7 +29,7 @@ type ImportConflict struct {
 }
 
 // FindConflict returns the first reason why the cluster in target refuses the rows as CredentialTaken, or nil.
-func (s *Staging) FindConflict(target *View) (found *ImportConflict, err error) {
+func (s *Staging) FindConflict(target *state.View) (found *ImportConflict, err error) {
 	records, err1 := target.TenantRecords()
 	imports, err2 := target.Imports()
 	if err := errors.Join(err1, err2); err != nil {
@@ -37,7 +38,7 @@ func (s *Staging) FindConflict(target *View) (found *ImportConflict, err error) 
 	for _, is := range imports {
 		records = append(records, &command.Tenant{Id: is.Tenant})
 	}
-	err = s.state.View(func(own *View) error {
+	err = s.state.View(func(own *state.View) error {
 		for _, other := range records {
 			if found == nil && other.Id != s.Tenant {
 				found = s.conflictWith(own, target, other)
@@ -48,7 +49,7 @@ func (s *Staging) FindConflict(target *View) (found *ImportConflict, err error) 
 	return found, err
 }
 
-func (s *Staging) conflictWith(own, target *View, other *command.Tenant) (found *ImportConflict) {
+func (s *Staging) conflictWith(own, target *state.View, other *command.Tenant) (found *ImportConflict) {
 	if a, b := s.tenant.GetTokenIssuer(), other.TokenIssuer; a != nil && a.Issuer == b.GetIssuer() && a.Audience == b.GetAudience() {
 		return &ImportConflict{Kind: ConflictTokenIssuer, Item: a.Issuer, Tenant: other.Id}
 	}
@@ -68,7 +69,7 @@ func (s *Staging) conflictWith(own, target *View, other *command.Tenant) (found 
 	own.Scan(table.Credentials, nil, nil, func(k, client []byte) bool {
 		if holder := target.Get(table.Credentials, k); found == nil && holder != nil && table.FirstPart(holder) == other.Id {
 			found = &ImportConflict{Kind: ConflictKey, Item: table.SplitKey(client, 2)[1], Tenant: other.Id, Holder: table.SplitKey(holder, 2)[1]}
-			if table.FirstPart(k) == byCertificate {
+			if table.FirstPart(k) == state.ByCertificate {
 				found.Kind = ConflictCertificate
 			}
 		}

@@ -1,4 +1,4 @@
-package state
+package rollback
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/table"
 )
 
@@ -33,9 +34,9 @@ func ClientAfterRollback(own, lost *command.Client, r *command.Rollback) *comman
 	default:
 		c.Key, c.RotatedNs, c.RotatedBy = lost.Key, lost.RotatedNs, lost.RotatedBy
 		c.OldKeys = slices.DeleteFunc(slices.Clone(lost.OldKeys), func(k *command.OldKey) bool {
-			return !slices.Contains(keyHashes(own), string(k.Key))
+			return !slices.Contains(state.KeyHashes(own), string(k.Key))
 		})
-		narrowClient(c, lost)
+		state.NarrowClient(c, lost)
 	}
 	return c
 }
@@ -113,7 +114,7 @@ func (f *lossFinder) userAfterRollback(own, lost *command.User) *command.User {
 			u.Branch, u.OwnBranch = lost.Branch, true
 		}
 	}
-	if losesAuthority(own, u) {
+	if state.LosesAuthority(own, u) {
 		u.LapsedNs = f.own.Time()
 	}
 	return u

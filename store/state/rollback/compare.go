@@ -1,4 +1,6 @@
-package state
+// Package rollback compares a state that was rolled back with the history that it has lost, and finds the erasures,
+// revocations and holds that must be repeated. It must never write a row: the cluster is running, so it yields commands.
+package rollback
 
 import (
 	"bytes"
@@ -9,6 +11,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -22,16 +25,16 @@ type LostChange struct {
 }
 
 // lossFinder compares a rolled-back state with the newest state of the history that it has lost. It follows the rules
-// of MergeNewest, but yields commands, because all nodes of a running cluster must make the changes.
+// of restore.MergeNewest, but yields commands, because all nodes of a running cluster must make the changes.
 type lossFinder struct {
-	own, lost *View
+	own, lost *state.View
 	rollback  *command.Rollback
 	changes   []LostChange
 }
 
 // ForEachLostChange calls apply for each erasure, revocation and legal hold that lost has and s lacks. s must have
 // applied the change when apply returns. A second call finds only what is left.
-func (s *State) ForEachLostChange(lost *State, r *command.Rollback, apply func(LostChange) error) error {
+func ForEachLostChange(s *state.State, lost *state.State, r *command.Rollback, apply func(LostChange) error) error {
 	f := &lossFinder{rollback: r}
 	// Each step sees the result of those before. Links are undone before erasures, which would otherwise take both people.
 	for _, find := range []func() error{
@@ -41,8 +44,8 @@ func (s *State) ForEachLostChange(lost *State, r *command.Rollback, apply func(L
 		if err := s.Commit(); err != nil {
 			return err
 		}
-		err := s.ViewCommitted(func(own *View) error {
-			return lost.View(func(v *View) error {
+		err := s.ViewCommitted(func(own *state.View) error {
+			return lost.View(func(v *state.View) error {
 				f.own, f.lost, f.changes = own, v, nil
 				return find()
 			})
@@ -61,7 +64,7 @@ func (s *State) ForEachLostChange(lost *State, r *command.Rollback, apply func(L
 
 // add lists a change, unless its tenant is gone, and returns its event.
 func (f *lossFinder) add(tenant string, action audit.Action, kind, id string, p *command.Reapply) *command.Event {
-	e := &command.Event{Action: string(action), ObjectType: kind, ObjectId: id, Result: string(audit.OK), Reason: RollbackReason}
+	e := &command.Event{Action: string(action), ObjectType: kind, ObjectId: id, Result: string(audit.OK), Reason: state.RollbackReason}
 	if kind == "subject" {
 		e.Subject = id
 	}
@@ -75,7 +78,7 @@ func (f *lossFinder) add(tenant string, action audit.Action, kind, id string, p 
 func eachPair[T any, P interface {
 	*T
 	proto.Message
-}](one, other *View, t table.Table, do func(row, counterpart P) error) error {
+}](one, other *state.View, t table.Table, do func(row, counterpart P) error) error {
 	return db.EachRow(one.Tables, t, func(k []byte, row P) error {
 		counterpart, err := db.LoadOptional[T, P](other, t, k)
 		if err != nil {
@@ -131,9 +134,9 @@ func (f *lossFinder) findWebhooks() error {
 
 func (f *lossFinder) findPeriods() error {
 	return db.EachRow(f.own.Tables, table.Retentions, func(tenant []byte, own *command.Retention) error {
-		lost, err := loadRetention(f.lost, string(tenant))
+		lost, err := state.LoadRetention(f.lost, string(tenant))
 		approved := own.FromNs != 0 && (proto.Equal(own.Next, lost.GetNext()) || proto.Equal(own.Next, lost.GetPeriods())) // in both histories
-		if err == nil && !approved && (own.Next != nil || extendsAnyPeriod(lost.Periods, own.Periods)) {
+		if err == nil && !approved && (own.Next != nil || state.ExtendsAnyPeriod(lost.Periods, own.Periods)) {
 			f.add(string(tenant), audit.ConfigActivate, "retention", string(tenant), &command.Reapply{Periods: cmp.Or(lost.Periods, &command.Periods{})})
 		}
 		return err
@@ -143,7 +146,7 @@ func (f *lossFinder) findPeriods() error {
 // findUnlinks also separates a customer who has returned since the rollback from their erased record.
 func (f *lossFinder) findUnlinks() error {
 	return eachPair(f.own, f.lost, table.Subjects, func(own, lost *command.Subject) error {
-		if own.Person == "" || own.Person == lost.GetPerson() || !isLivePerson(f.own, own) {
+		if own.Person == "" || own.Person == lost.GetPerson() || !state.IsLivePerson(f.own, own) {
 			return nil
 		}
 		first, err := db.LoadOptional[command.Subject](f.lost, table.Subjects, table.Key(own.Tenant, own.Person))
@@ -160,7 +163,7 @@ func (f *lossFinder) findErasures() error {
 		case lost == nil || own.ErasedNs != 0 || own.Person != "": // a linked subject is erased with the first
 		case own.Blocked != "" && lost.ErasedNs != 0:
 			f.add(own.Tenant, audit.BlocklistRemove, "blocklist_entry", own.Blocked, &command.Reapply{Unblock: own.Blocked})
-		case !IsPerson(own) || isLivePerson(f.lost, lost):
+		case !state.IsPerson(own) || state.IsLivePerson(f.lost, lost):
 		default: // auditors know every erasure by this action
 			f.add(own.Tenant, audit.SubjectEraseRestrict, "subject", own.Id, &command.Reapply{Erase: own.Id, Outlived: lost.Outlived})
 		}
@@ -178,8 +181,8 @@ func (f *lossFinder) findDetachments() error {
 
 func (f *lossFinder) findRevokedApprovals() error {
 	return f.eachLiveSession(func(own, lost *command.Session) {
-		if IsCleared(own) && !IsReauthentication(own) && (lost.State == Rejected || hasUndecidedCase(lost)) {
-			f.add(own.Tenant, audit.ReviewEscalate, "case", CaseID(own.Id), &command.Reapply{Reopen: own.Id}).Subject = own.Subject
+		if state.IsCleared(own) && !state.IsReauthentication(own) && (lost.State == state.Rejected || state.HasUndecidedCase(lost)) {
+			f.add(own.Tenant, audit.ReviewEscalate, "case", state.CaseID(own.Id), &command.Reapply{Reopen: own.Id}).Subject = own.Subject
 		}
 	})
 }
@@ -187,11 +190,11 @@ func (f *lossFinder) findRevokedApprovals() error {
 // eachLiveSession calls do for the sessions that both states have, unless they are being erased.
 func (f *lossFinder) eachLiveSession(do func(own, lost *command.Session)) error {
 	return eachPair(f.own, f.lost, table.Sessions, func(own, lost *command.Session) error {
-		if lost == nil || own.State == Erased {
+		if lost == nil || own.State == state.Erased {
 			return nil
 		}
 		u, err := f.own.Subject(own.Tenant, own.Subject)
-		if err == nil && isLivePerson(f.own, u) {
+		if err == nil && state.IsLivePerson(f.own, u) {
 			do(own, lost)
 		}
 		return err
@@ -201,19 +204,19 @@ func (f *lossFinder) eachLiveSession(do func(own, lost *command.Session)) error 
 // findHolds puts a person's hold on each of their subjects, because the rollback may have undone the links.
 func (f *lossFinder) findHolds() error {
 	return db.EachRow(f.lost.Tables, table.Holds, func(_ []byte, lost *command.Hold) error {
-		for _, id := range linkedSubjects(f.lost, lost.Tenant, lost.Object) {
-			u, object, err := resolveHoldTarget(f.own, lost.Tenant, id)
-			if errors.Is(err, ErrNotFound) {
+		for _, id := range state.LinkedSubjects(f.lost, lost.Tenant, lost.Object) {
+			u, object, err := state.ResolveHoldTarget(f.own, lost.Tenant, id)
+			if errors.Is(err, state.ErrNotFound) {
 				continue
 			}
 			if err != nil {
 				return err
 			}
-			own, err := db.LoadOptional[command.Hold](f.own, table.Holds, table.Key(u.Tenant, personID(u), object))
+			own, err := db.LoadOptional[command.Hold](f.own, table.Holds, table.Key(u.Tenant, state.PersonID(u), object))
 			if err != nil {
 				return err
 			}
-			if !isLivePerson(f.own, u) || own != nil && !holdEndsLater(lost, own) {
+			if !state.IsLivePerson(f.own, u) || own != nil && !state.HoldEndsLater(lost, own) {
 				continue
 			}
 			h, kind := proto.CloneOf(lost), "session"
@@ -232,7 +235,7 @@ func (f *lossFinder) findHolds() error {
 func (f *lossFinder) lacksWithdrawal(own, lost *command.Subject) bool {
 	lacks := lost.GetConsentWithdrawnNs() > own.ConsentWithdrawnNs
 	if through := lost.GetConsentWithdrawnThrough(); !lacks && through > own.ConsentWithdrawnThrough {
-		eachRecentID(f.own, table.SessionsBySubject, table.Key(own.Tenant, own.Id), func(session string) (skipped, more bool) {
+		state.EachRecentID(f.own, table.SessionsBySubject, table.Key(own.Tenant, own.Id), func(session string) (skipped, more bool) {
 			lacks = session > own.ConsentWithdrawnThrough && session <= through
 			return false, !lacks
 		})
@@ -243,7 +246,7 @@ func (f *lossFinder) lacksWithdrawal(own, lost *command.Subject) bool {
 // findDeclarations finds withdrawals of consent and changes of the relationship, which nobody will report again.
 func (f *lossFinder) findDeclarations() error {
 	return eachPair(f.own, f.lost, table.Subjects, func(own, lost *command.Subject) error {
-		if !isLivePerson(f.own, own) {
+		if !state.IsLivePerson(f.own, own) {
 			return nil
 		}
 		if f.lacksWithdrawal(own, lost) {
@@ -255,13 +258,4 @@ func (f *lossFinder) findDeclarations() error {
 		}
 		return nil
 	})
-}
-
-// isLivePerson reports whether a subject is a person whose erasure has not begun.
-func isLivePerson(r db.Reader, u *command.Subject) bool {
-	if u.ErasedNs == 0 && u.Person != "" {
-		first, _ := db.Load[command.Subject](r, table.Subjects, table.Key(u.Tenant, u.Person)) // the next use of the row reports the error
-		return first.GetErasedNs() == 0
-	}
-	return IsPerson(u) && u.ErasedNs == 0
 }

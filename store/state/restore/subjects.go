@@ -1,4 +1,4 @@
-package state
+package restore
 
 import (
 	"errors"
@@ -9,43 +9,44 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/table"
 )
 
 // mergeSubjects repeats the erasures that happened after the restore time, and gives the remaining subjects
 // what must stay as it is today.
-func (m *restoreMerger) mergeSubjects() error {
+func (m *merger) mergeSubjects() error {
 	newest := subjectFields(command.OnRestore_NEWEST)
 	return m.eachRestoredRow(table.Subjects, func(k, v []byte) error {
 		u := &command.Subject{}
 		if err := proto.Unmarshal(v, u); err != nil {
 			return db.CorruptRowError(table.Subjects, k, err)
 		}
-		a := m.newApplier(u.Tenant)
+		a := m.newEdit(u.Tenant)
 		is, err := db.Load[command.Subject](a, table.Subjects, k)
 		if err != nil {
 			return err
 		}
 		if is.ErasedNs != 0 { // possibly erased just now, along with a linked subject
-			return errors.Join(m.copyErasureTime(a, k), m.flushWrites(&a.Tx))
+			return errors.Join(m.copyErasureTime(a, k), m.flush(a))
 		}
 		now, err := db.Load[command.Subject](m.newestRows, table.Subjects, k)
 		switch {
 		case err == nil && now.ErasedNs == 0:
 			err = errors.Join(m.takeNewestFields(a, u, now, newest), m.mergeRelationship(a, u, now))
-		case err != nil && !errors.Is(err, ErrNotFound):
+		case err != nil && !errors.Is(err, state.ErrNotFound):
 			return err
 		case u.Blocked != "":
-			err = a.unblockFace(&command.Unblock{Blocked: u.Blocked})
+			err = a.UnblockFace(&command.Unblock{Blocked: u.Blocked})
 		default:
 			u.Outlived = now.GetOutlived()
-			err = errors.Join(m.returnImpostor(a, u, now), a.eraseSubjectData(u))
+			err = errors.Join(m.returnImpostor(a, u, now), a.EraseSubjectData(u))
 		}
 		if err == nil && now.GetErasedNs() != 0 {
 			err = m.copyErasureTime(a, k)
 		}
-		return errors.Join(err, m.flushWrites(&a.Tx))
+		return errors.Join(err, m.flush(a))
 	})
 }
 
@@ -61,7 +62,7 @@ func subjectFields(rule command.OnRestore) (names []protoreflect.Name) {
 }
 
 // takeNewestFields gives a restored subject today's values of the named fields.
-func (m *restoreMerger) takeNewestFields(a *applier, u, now *command.Subject, names []protoreflect.Name) error {
+func (m *merger) takeNewestFields(a state.Edit, u, now *command.Subject, names []protoreflect.Name) error {
 	restored, newest := u.ProtoReflect(), now.ProtoReflect()
 	changed := false
 	for _, name := range names {
@@ -87,18 +88,18 @@ func (m *restoreMerger) takeNewestFields(a *applier, u, now *command.Subject, na
 }
 
 // mergeRelationship keeps the newest relationship, because the bank will not report it again.
-func (m *restoreMerger) mergeRelationship(a *applier, u, now *command.Subject) error {
+func (m *merger) mergeRelationship(a state.Edit, u, now *command.Subject) error {
 	if now.Relationship == "" || now.Relationship == u.Relationship && now.RelationshipNs == u.RelationshipNs {
 		return nil
 	}
 	since := time.Unix(0, now.RelationshipNs).UTC().Format(time.DateOnly)
 	m.report.add(relationshipKept, u.Tenant, u.Id, fmt.Sprintf("The relationship stays %s since %s, and retention goes by that.", now.Relationship, since))
-	return a.setRelationship(&command.SetRelationship{Subject: u.Id, Relationship: now.Relationship, SinceNs: now.RelationshipNs})
+	return a.SetRelationship(&command.SetRelationship{Subject: u.Id, Relationship: now.Relationship, SinceNs: now.RelationshipNs})
 }
 
 // copyErasureTime gives a subject that was erased again the time and the entry of its real erasure, on which
 // its certificate depends.
-func (m *restoreMerger) copyErasureTime(a *applier, k []byte) error {
+func (m *merger) copyErasureTime(a state.Edit, k []byte) error {
 	u, err1 := db.Load[command.Subject](a, table.Subjects, k)
 	now, err2 := db.LoadOptional[command.Subject](m.newestRows, table.Subjects, k)
 	if err := errors.Join(err1, err2); err != nil || now.GetErasedNs() == 0 || u.ErasedNs == now.ErasedNs && u.ErasedIndex == now.ErasedIndex {
@@ -109,7 +110,7 @@ func (m *restoreMerger) copyErasureTime(a *applier, k []byte) error {
 }
 
 // mergeOpenings copies the openings of audit events for the subjects that exist and are not erased.
-func (m *restoreMerger) mergeOpenings() error {
+func (m *merger) mergeOpenings() error {
 	return m.copyNewestRows(table.Openings, func(k []byte) bool {
 		u, err := db.Load[command.Subject](m.rows, table.Subjects, table.Key(table.SplitKey(k, 3)[:2]...))
 		return err == nil && u.ErasedNs == 0

@@ -1,0 +1,29 @@
+package state
+
+import (
+	"math"
+
+	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+)
+
+// Edit is a change that no command makes, for the offline work on a state that no other node shares: packages restore and
+// transfer. Its methods are the rules that they need. It follows the corrected rules regardless of the active version, and may
+// delete any number of rows.
+type Edit struct{ *applier }
+
+// NewEdit begins a change of the file that w has locked. c gives its tenant and its time, and w.Flush writes it.
+func (s *State) NewEdit(w db.Writer, c *command.Command) Edit {
+	index, term := w.Position()
+	a := newApplier(db.Tx{Tables: w.Tables(), Corrected: true}, c, Entry{Index: index, Term: term})
+	a.Segments, a.rowBudget = s.segments, math.MaxInt
+	return Edit{a}
+}
+
+// LimitDeletions makes a purge stop after as many rows as it would in an entry, so that the change fits into memory.
+func (e Edit) LimitDeletions() { e.rowBudget = maxDeletedRows }
+
+// Redate moves the rows from the time from back to the edit's, as RESET_TIME does.
+func (e Edit) Redate(from int64) error {
+	return redater{e.applier, from, e.ProposedAtNs, e.ProposedAtNs}.run()
+}
