@@ -157,8 +157,13 @@ func (a *applier) recordRefusal(code Refusal) error {
 	if a.Get(table.Meta, table.MetaFound) == nil {
 		return fmt.Errorf("%w: %v command before the cluster was bootstrapped", ErrUnusable, a.Type)
 	}
-	e := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.CommandRefused), Result: string(audit.Refused), Reason: string(code),
-		Facts: map[string]string{"command": a.Type.String()}}
+	e := &command.Event{
+		Id:     a.DeriveEventID(0),
+		Action: string(audit.CommandRefused),
+		Result: string(audit.Refused),
+		Reason: string(code),
+		Facts:  map[string]string{"command": a.Type.String()},
+	}
 	if len(a.Events) > 0 {
 		first := a.Events[0]
 		e.ObjectType, e.ObjectId, e.RequestId, e.Route = first.ObjectType, first.ObjectId, first.RequestId, first.Route

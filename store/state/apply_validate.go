@@ -11,7 +11,7 @@ import (
 // node.
 func (a *applier) checkWellFormed() error {
 	id := a.Idempotency
-	if a.ProposedAtNs <= 0 || id != nil && (!rule.IsValidName(id.Principal) || len(id.Key) != sha256.Size) {
+	if a.ProposedAtNs <= 0 || (id != nil && (!rule.IsValidName(id.Principal) || len(id.Key) != sha256.Size)) {
 		return rule.Refuse(Malformed)
 	}
 	if command.IsClusterWide(a.Type) && a.Tenant != "" {

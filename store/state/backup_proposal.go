@@ -47,7 +47,10 @@ func (a *applier) permitBackup(p *command.PermitBackup) error {
 		b.ApprovedBy, action = a.Actor, audit.ConfigApprove
 	}
 	e := a.Events[0]
-	e.Action, e.ObjectType, e.ObjectId, a.Answer.Id = string(action), "backup", b.Id, b.Id
+	e.Action = string(action)
+	e.ObjectType = "backup"
+	e.ObjectId = b.Id
+	a.Answer.Id = b.Id
 	rule.AddFact(e, "proposed_by", b.By.GetId())
 	if action == audit.ConfigReject {
 		a.Del(table.Meta, table.MetaBackupProposal)

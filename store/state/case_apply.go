@@ -130,7 +130,9 @@ func (a *applier) claimCase(p *command.ClaimCase) error {
 	a.Put(table.Claims, claimKey(c), []byte(c.Holder.Id))
 	a.Answer.Id = CaseID(c.Session)
 	for _, e := range a.Events { // the proposer may not have known which case it would get
-		e.ObjectType, e.ObjectId, e.Subject = "case", a.Answer.Id, c.Subject
+		e.ObjectType = "case"
+		e.ObjectId = a.Answer.Id
+		e.Subject = c.Subject
 		rule.AddFact(e, "session", c.Session)
 	}
 	return a.saveCase(c)
@@ -354,7 +356,9 @@ func (a *applier) openCorrection(c *command.Case, s *command.Session, note []byt
 // returnToReview queues the decided case of a session again.
 func (a *applier) returnToReview(c *command.Case, s *command.Session, step *command.Step) error {
 	a.addStep(c, step)
-	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
+	s.State = InReview
+	s.Outcome = InReview
+	s.FinishedNs = a.ProposedAtNs
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	if err := a.startReview(c); err != nil {
 		return err

@@ -267,8 +267,15 @@ func (a *applier) passToLeader(c *command.Case) error {
 }
 
 func (a *applier) followerEvent(action audit.Action, f, leader *command.Case) *command.Event {
-	return &command.Event{Id: a.DeriveEventID(0), Action: string(action), ObjectType: "case", ObjectId: CaseID(f.Session), Subject: f.Subject,
-		Result: string(audit.OK), Facts: map[string]string{"session": f.Session, "case": CaseID(leader.Session)}}
+	return &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(action),
+		ObjectType: "case",
+		ObjectId:   CaseID(f.Session),
+		Subject:    f.Subject,
+		Result:     string(audit.OK),
+		Facts:      map[string]string{"session": f.Session, "case": CaseID(leader.Session)},
+	}
 }
 
 // logCaseEvent logs e after the command's own events. A TICK has none, and serves all tenants.

@@ -36,7 +36,8 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 		}
 		// A retake must not lower the priority or the number of reviewers that the first pictures required.
 		if t.Second = t.Second || had.Triage.Second; had.Triage.Priority < t.Priority {
-			if t.Priority = had.Triage.Priority; why != listChanged || !a.IsVersionActive(sinceCustomerRecords) { // nobody waits at a counter for an alert
+			t.Priority = had.Triage.Priority
+			if why != listChanged || !a.IsVersionActive(sinceCustomerRecords) { // nobody waits at a counter for an alert
 				t.WithinNs = had.Triage.WithinNs
 			}
 		}

@@ -31,7 +31,10 @@ func caseDeadlineKey(c *command.Case) []byte {
 
 // startReview opens a case, sets its deadline from now, and queues it.
 func (a *applier) startReview(c *command.Case) error {
-	c.State, c.OpenedNs, c.DueNs, c.Late = CaseOpen, a.MonotonicTime(), a.MonotonicTime()+c.Triage.WithinNs, false
+	c.State = CaseOpen
+	c.OpenedNs = a.MonotonicTime()
+	c.DueNs = a.MonotonicTime() + c.Triage.WithinNs
+	c.Late = false
 	if err := a.enqueueCase(c); err != nil {
 		return err
 	}

@@ -52,7 +52,9 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	c.State = CaseWaiting
 	a.cancelSimulatedReview(s)
 	s.Deaths = 0
-	s.State, s.Failure, s.ExpiresNs = Collecting, p.Retakes[slots[0]]+":"+slots[0], a.MonotonicTime()+p.TtlNs
+	s.State = Collecting
+	s.Failure = p.Retakes[slots[0]] + ":" + slots[0]
+	s.ExpiresNs = a.MonotonicTime() + p.TtlNs
 	a.Put(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	if err := a.saveCase(c); err != nil {

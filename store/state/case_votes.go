@@ -95,8 +95,16 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	}
 	a.revealVotes(c)
 	if len(before) == 1 {
-		first, seen := before[0], &command.Event{Id: a.DeriveEventID(1), Action: string(audit.ReviewConfirm), ObjectType: e.ObjectType, ObjectId: e.ObjectId,
-			Subject: e.Subject, Result: string(audit.OK), RequestId: e.RequestId, Route: e.Route}
+		first, seen := before[0], &command.Event{
+			Id:         a.DeriveEventID(1),
+			Action:     string(audit.ReviewConfirm),
+			ObjectType: e.ObjectType,
+			ObjectId:   e.ObjectId,
+			Subject:    e.Subject,
+			Result:     string(audit.OK),
+			RequestId:  e.RequestId,
+			Route:      e.Route,
+		}
 		seen.Reason, seen.Facts = first.Reason, map[string]string{"session": c.Session, "vote": first.Outcome, "by": first.By.GetId()}
 		a.Events = append(a.Events, seen)
 		if first.Outcome != p.Outcome {
@@ -138,7 +146,7 @@ const ReasonSameOnFile = "same_on_file"
 
 // undoLink separates the subject that an earlier decision of a case has linked, if the new one says that it is another person.
 func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
-	if p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson || !a.IsVersionActive(sinceCustomerRecords) ||
+	if (p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson) || !a.IsVersionActive(sinceCustomerRecords) ||
 		!slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Reason == ReasonSameOnFile }) {
 		return nil
 	}
@@ -146,8 +154,15 @@ func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
 	if err != nil || u.Person == "" || a.isErased(u) {
 		return err
 	}
-	e := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.SubjectUnlink), ObjectType: "subject", ObjectId: u.Id, Subject: u.Id,
-		Result: string(audit.OK), Reason: p.Reason}
+	e := &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.SubjectUnlink),
+		ObjectType: "subject",
+		ObjectId:   u.Id,
+		Subject:    u.Id,
+		Result:     string(audit.OK),
+		Reason:     p.Reason,
+	}
 	a.Events = append(a.Events, e)
 	return a.unlink(u, e)
 }
@@ -176,11 +191,16 @@ func (a *applier) linkApprovedSubject(c *command.Case, p *command.DecideCase, e 
 // recordSecretVote logs a vote's event immediately, because its log position is needed, and withholds the
 // openings of its commitments.
 func (a *applier) recordSecretVote(vote *command.Step, e *command.Event) (err error) {
-	vote.Secret, vote.Log, vote.Openings, e.Openings = true, eventlog.ResolveLogRow(a, eventlog.LogOf(&a.Context)), e.Openings, nil
+	vote.Secret = true
+	vote.Log = eventlog.ResolveLogRow(a, eventlog.LogOf(&a.Context))
+	vote.Openings = e.Openings
+	e.Openings = nil
 	if vote.Seq, err = eventlog.Append(&a.Context, eventlog.LogOf(&a.Context), e); err != nil {
 		return err
 	}
-	a.Answer.Log, a.Answer.Seq, a.Events = eventlog.LogOf(&a.Context), vote.Seq, a.Events[1:]
+	a.Answer.Log = eventlog.LogOf(&a.Context)
+	a.Answer.Seq = vote.Seq
+	a.Events = a.Events[1:]
 	return nil
 }
 

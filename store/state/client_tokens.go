@@ -37,7 +37,8 @@ func (a *applier) storeTokenIssuer(next *command.TokenIssuer) error {
 			t.TokenIssuerSetBy = appendIssuer(t.TokenIssuerSetBy, by)
 		}
 		if old := t.TokenIssuer; a.IsVersionActive(sinceAudienceClaims) {
-			if next.ClaimedNs = a.MonotonicTime(); old.GetIssuer() == next.Issuer && old.Audience == next.Audience {
+			next.ClaimedNs = a.MonotonicTime()
+			if old.GetIssuer() == next.Issuer && old.Audience == next.Audience {
 				next.ClaimedNs = AudienceClaimedNs(old)
 			}
 		}

@@ -58,7 +58,7 @@ func (a *applier) recordDoubt(doubt *command.UnconfirmedTime) error {
 	c, err := loadClock(a)
 	last, _ := loadTicks(a)
 	wentBack := time.Duration(last-a.ProposedAtNs) > time.Minute
-	if err != nil || !a.IsVersionActive(sinceClock) || proto.Equal(c.Unconfirmed, doubt) && !wentBack {
+	if err != nil || !a.IsVersionActive(sinceClock) || (proto.Equal(c.Unconfirmed, doubt) && !wentBack) {
 		return err
 	}
 	if wentBack {

@@ -27,7 +27,9 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 	if err != nil {
 		return err
 	}
-	from, reached, e := a.MonotonicTime(), max(c.ReachedNs, a.ProposedAtNs), a.Events[0]
+	from := a.MonotonicTime()
+	reached := max(c.ReachedNs, a.ProposedAtNs)
+	e := a.Events[0]
 	rule.AddFact(e, "from", audit.Time(from).String())
 	rule.AddFact(e, "to", audit.Time(p.ToNs).String())
 	if approves, err := a.approvesReset(c, p); err != nil || !approves {

@@ -126,9 +126,16 @@ func (a *applier) logConnectorChanges(kind string, n uint64) error {
 	}
 	by := a.Events[0]
 	for _, c := range diffConnectors(now, next) {
-		a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(uint64(len(a.Events))), Action: string(audit.ConnectorChange),
-			ObjectType: "connector", ObjectId: c.Name, Result: string(audit.OK), RequestId: by.RequestId, Route: by.Route,
-			Facts: map[string]string{"change": c.how, "host": c.Host, "fields": strings.Join(c.Fields, " ")}})
+		a.Events = append(a.Events, &command.Event{
+			Id:         a.DeriveEventID(uint64(len(a.Events))),
+			Action:     string(audit.ConnectorChange),
+			ObjectType: "connector",
+			ObjectId:   c.Name,
+			Result:     string(audit.OK),
+			RequestId:  by.RequestId,
+			Route:      by.Route,
+			Facts:      map[string]string{"change": c.how, "host": c.Host, "fields": strings.Join(c.Fields, " ")},
+		})
 	}
 	return nil
 }

@@ -73,8 +73,16 @@ func (a *applier) undoRows(m *command.CustomerImport, rows []*command.Session) e
 	if err != nil {
 		return err
 	}
-	e := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.MonitoringImportRow), ObjectType: "session", ObjectId: s.Id, Subject: u.Id,
-		Result: string(audit.OK), Reason: "import_undone", Facts: map[string]string{"import": m.Id}}
+	e := &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.MonitoringImportRow),
+		ObjectType: "session",
+		ObjectId:   s.Id,
+		Subject:    u.Id,
+		Result:     string(audit.OK),
+		Reason:     "import_undone",
+		Facts:      map[string]string{"import": m.Id},
+	}
 	a.Events = append(a.Events, e)
 	if untouched {
 		m.Erased++

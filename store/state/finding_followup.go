@@ -116,8 +116,16 @@ func (a *applier) enrolForFinding(t *command.Template) error {
 			return err
 		}
 	}
-	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateEnrol), ObjectType: "session", ObjectId: s.Id,
-		Subject: s.Subject, Result: string(audit.OK), Models: []string{t.Model}, Facts: map[string]string{"list": FaceListApplicants}})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.TemplateEnrol),
+		ObjectType: "session",
+		ObjectId:   s.Id,
+		Subject:    s.Subject,
+		Result:     string(audit.OK),
+		Models:     []string{t.Model},
+		Facts:      map[string]string{"list": FaceListApplicants},
+	})
 	return a.enrolApplicant(s.Tenant, s.Subject, t, a.ProposedAtNs+int64(ApplicantRetention), 0)
 }
 

@@ -77,8 +77,16 @@ func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*comma
 		a.addStep(c, &command.Step{Action: StepRevote})
 	}
 	c.SameFaceAs = cmp.Or(p.SameFaceAs, c.SameFaceAs)
-	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(s.Id),
-		Subject: s.Subject, Result: string(audit.OK), Reason: StepReasonFinding, Facts: map[string]string{"session": s.Id}})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.ReviewEscalate),
+		ObjectType: "case",
+		ObjectId:   CaseID(s.Id),
+		Subject:    s.Subject,
+		Result:     string(audit.OK),
+		Reason:     StepReasonFinding,
+		Facts:      map[string]string{"session": s.Id},
+	})
 	return c, errors.Join(a.saveCase(c), a.addReason(s.Id, p.Reason, p.Triage))
 }
 

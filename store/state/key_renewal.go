@@ -156,7 +156,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 			epoch = shardEpoch(a, e.Tenant, shard)
 			epochs[at] = epoch
 		}
-		if e.epoch >= epoch && !rule.IsTenantDeleted(a, e.Tenant) || n == maxErasuresScanned || isStillDeleting(a, e) {
+		if (e.epoch >= epoch && !rule.IsTenantDeleted(a, e.Tenant)) || n == maxErasuresScanned || isStillDeleting(a, e) {
 			until = e.index - 1
 			return false
 		}
@@ -222,7 +222,9 @@ func (a *applier) endShardRotation(p *command.EndRenewal) error {
 	if r.Until == 0 {
 		return nil
 	}
-	r.Shards, r.EndedNs, r.Ended = nil, a.ProposedAtNs, a.Index
+	r.Shards = nil
+	r.EndedNs = a.ProposedAtNs
+	r.Ended = a.Index
 	return a.Store(table.Renewals, table.Key(table.Uint64Key(r.Until)), r)
 }
 
@@ -324,8 +326,14 @@ func (a *applier) finishErasure(k []byte, n uint64) error {
 	if e.Subject == "" {
 		return a.finishTenantDeletion(e.Tenant)
 	}
-	_, err = eventlog.Append(&a.Context, e.Tenant, &command.Event{Id: a.DeriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
-		ObjectType: "subject", ObjectId: e.Subject, Subject: e.Subject, Result: string(audit.OK)})
+	_, err = eventlog.Append(&a.Context, e.Tenant, &command.Event{
+		Id:         a.DeriveEventID(finalErasureEventBase + n),
+		Action:     string(audit.SubjectEraseFinalise),
+		ObjectType: "subject",
+		ObjectId:   e.Subject,
+		Subject:    e.Subject,
+		Result:     string(audit.OK),
+	})
 	return err
 }
 

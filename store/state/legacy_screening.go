@@ -72,8 +72,16 @@ func (a *applier) addSameFace(c, match *command.Case, triage *command.Triage) er
 	if err := a.saveCase(c); err != nil {
 		return err
 	}
-	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(c.Session),
-		Subject: c.Subject, Result: string(audit.OK), Reason: RecordTrueMatch, Facts: map[string]string{"session": c.Session}})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.ReviewEscalate),
+		ObjectType: "case",
+		ObjectId:   CaseID(c.Session),
+		Subject:    c.Subject,
+		Result:     string(audit.OK),
+		Reason:     RecordTrueMatch,
+		Facts:      map[string]string{"session": c.Session},
+	})
 	return a.addReason(c.Session, ReasonSameFace, triage)
 }
 

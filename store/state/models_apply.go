@@ -252,7 +252,9 @@ func (a *applier) retirePack(m *command.Models, name string, confirmed uint64) e
 
 // saveModels stores a change of the packs or the stage. A pending proposal was made for the earlier revision, and lapses.
 func (a *applier) saveModels(m *command.Models) error {
-	m.Revision, m.ChangedNs, m.Proposal = a.Index, a.ProposedAtNs, nil
+	m.Revision = a.Index
+	m.ChangedNs = a.ProposedAtNs
+	m.Proposal = nil
 	return a.Store(table.Meta, table.MetaModels, m)
 }
 

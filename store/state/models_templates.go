@@ -139,7 +139,9 @@ func (a *applier) retireTemplates(m *command.Models, confirmed uint64) (lost uin
 
 // beginSweep starts a pass over all templates. The first step runs at once, which is all that a small cluster needs.
 func (a *applier) beginSweep(m *command.Migration) error {
-	m.Id, m.BegunNs, m.Sweeping = a.Index, a.ProposedAtNs, true
+	m.Id = a.Index
+	m.BegunNs = a.ProposedAtNs
+	m.Sweeping = true
 	if err := a.Store(table.Meta, table.MetaMigration, m); err != nil {
 		return err
 	}
@@ -220,15 +222,32 @@ func (a *applier) deleteRetiredTemplates(m *command.Migration, tenant string, id
 	if deleted == 0 {
 		return nil
 	}
-	_, err := eventlog.Append(&a.Context, tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "gallery", ObjectId: tenant,
-		Result: string(audit.OK), Reason: "model_retired", Models: []string{m.Retired}, Facts: map[string]string{"templates": strconv.Itoa(deleted)}})
+	_, err := eventlog.Append(&a.Context, tenant, &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.TemplateDelete),
+		ObjectType: "gallery",
+		ObjectId:   tenant,
+		Result:     string(audit.OK),
+		Reason:     "model_retired",
+		Models:     []string{m.Retired},
+		Facts:      map[string]string{"templates": strconv.Itoa(deleted)},
+	})
 	return err
 }
 
 // removeRetiredFace removes a face that has no template of the active pack. e is its enrolment, or nil.
 func (a *applier) removeRetiredFace(m *command.Migration, tenant, id string, e *command.Enrolment) (err error) {
-	event := &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TemplateDelete), ObjectType: "session", ObjectId: id, Subject: e.GetSubject(),
-		Result: string(audit.OK), Reason: "no_picture", Models: []string{m.Retired}, Facts: map[string]string{"templates": "1"}}
+	event := &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.TemplateDelete),
+		ObjectType: "session",
+		ObjectId:   id,
+		Subject:    e.GetSubject(),
+		Result:     string(audit.OK),
+		Reason:     "no_picture",
+		Models:     []string{m.Retired},
+		Facts:      map[string]string{"templates": "1"},
+	}
 	if e.GetList() == FaceListBlocklist { // of a test tenant; any other entry prevents the retirement
 		event.ObjectType = "blocklist_entry"
 		own, answer := a.Tenant, a.Answer.Id

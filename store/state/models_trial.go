@@ -56,7 +56,9 @@ func (a *applier) resetCanaryTrial(m *command.Models) error {
 	if err != nil {
 		return err
 	}
-	all.Revision, all.Canary, all.Findings = a.Index, nil, nil
+	all.Revision = a.Index
+	all.Canary = nil
+	all.Findings = nil
 	return a.Store(table.Meta, table.TrialKey(""), all)
 }
 

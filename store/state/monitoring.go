@@ -146,8 +146,16 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	}
 	a.followUpOnImport(s)
 	a.setMonitoringEnd(s, 0)
-	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(action), ObjectType: "session", ObjectId: s.Id,
-		Subject: s.Subject, Result: string(audit.OK), RequestId: a.Events[0].RequestId, Route: a.Events[0].Route})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(action),
+		ObjectType: "session",
+		ObjectId:   s.Id,
+		Subject:    s.Subject,
+		Result:     string(audit.OK),
+		RequestId:  a.Events[0].RequestId,
+		Route:      a.Events[0].Route,
+	})
 	if err := a.Store(table.Identities, table.Key(a.Tenant, s.Id), &command.Identity{Sealed: m.Identity}); err != nil {
 		return err
 	}

@@ -156,8 +156,13 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	}
 	a.activatePolicy(s, next, a.Actor)
 	a.setPolicyEvent(p.Kind, acts.approve, next)
-	done := &command.Event{Id: a.DeriveEventID(0), Action: string(acts.actionFor(next)), Result: string(audit.OK),
-		RequestId: a.Events[0].RequestId, Route: a.Events[0].Route}
+	done := &command.Event{
+		Id:        a.DeriveEventID(0),
+		Action:    string(acts.actionFor(next)),
+		Result:    string(audit.OK),
+		RequestId: a.Events[0].RequestId,
+		Route:     a.Events[0].Route,
+	}
 	a.Events = append(a.Events, done)
 	setPolicyObject(done, p.Kind, next)
 	rule.AddFact(done, "proposed_by", next.By.GetId())

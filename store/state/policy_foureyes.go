@@ -184,7 +184,7 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 
 // actorAsIssuer returns the actor as the issuer of a credential, or nil if none is to be recorded.
 func (a *applier) actorAsIssuer() *command.Issuer {
-	if t := a.Actor.GetType(); t != "client" && t != "user" || !a.IsVersionActive(sinceFourEyes) {
+	if t := a.Actor.GetType(); (t != "client" && t != "user") || !a.IsVersionActive(sinceFourEyes) {
 		return nil
 	}
 	return &command.Issuer{Id: a.Actor.Id, AtNs: a.MonotonicTime()}

@@ -68,8 +68,16 @@ func (a *applier) repairEnrolment(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	_, err = eventlog.Append(&a.Context, s.Tenant, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.GalleryRebuild), ObjectType: "session", ObjectId: s.Id,
-		Subject: s.Subject, Result: string(audit.OK), Reason: "enrolment_repaired", Facts: map[string]string{"list": list}})
+	_, err = eventlog.Append(&a.Context, s.Tenant, &command.Event{
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.GalleryRebuild),
+		ObjectType: "session",
+		ObjectId:   s.Id,
+		Subject:    s.Subject,
+		Result:     string(audit.OK),
+		Reason:     "enrolment_repaired",
+		Facts:      map[string]string{"list": list},
+	})
 	return err
 }
 

@@ -107,7 +107,10 @@ func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo 
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
-	r.Next, r.ProposedBy, r.ProposedNs, r.Undo = p, a.Actor, a.MonotonicTime(), undo
+	r.Next = p
+	r.ProposedBy = a.Actor
+	r.ProposedNs = a.MonotonicTime()
+	r.Undo = undo
 	if was != nil && !ExtendsAnyPeriod(was, p) {
 		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.DeriveEventID(0), r))
 	}

@@ -176,8 +176,16 @@ func (a *applier) eraseExpiredPerson(u *command.Subject, g DeletionDates) error 
 func (a *applier) expiryEvent(what audit.Action, kind, id string, u *command.Subject, g DeletionDates) *command.Event {
 	a.Answer.Id = u.Id // notifies the galleries on all nodes
 	a.expiryEvents++
-	return &command.Event{Id: a.DeriveEventID(expiryEventBase + a.expiryEvents), Action: string(what), ObjectType: kind, ObjectId: id, Subject: u.Id,
-		Result: string(audit.OK), Reason: "retention", Facts: map[string]string{"ended": time.Unix(0, g.EndedNs).UTC().Format(time.DateOnly)}}
+	return &command.Event{
+		Id:         a.DeriveEventID(expiryEventBase + a.expiryEvents),
+		Action:     string(what),
+		ObjectType: kind,
+		ObjectId:   id,
+		Subject:    u.Id,
+		Result:     string(audit.OK),
+		Reason:     "retention",
+		Facts:      map[string]string{"ended": time.Unix(0, g.EndedNs).UTC().Format(time.DateOnly)},
+	}
 }
 
 // pruneSessions deletes the expired pictures and templates of a subject's sessions. If the entry's row budget

@@ -145,8 +145,15 @@ func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) e
 	if object == PersonID(u) {
 		kind = "subject"
 	}
-	_, err := eventlog.Append(&a.Context, u.Tenant, &command.Event{Id: event, Action: string(audit.RetentionHoldClear), ObjectType: kind, ObjectId: object, Subject: u.Id,
-		Result: string(audit.OK), Reason: reason})
+	_, err := eventlog.Append(&a.Context, u.Tenant, &command.Event{
+		Id:         event,
+		Action:     string(audit.RetentionHoldClear),
+		ObjectType: kind,
+		ObjectId:   object,
+		Subject:    u.Id,
+		Result:     string(audit.OK),
+		Reason:     reason,
+	})
 	return err
 }
 

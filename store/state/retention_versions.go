@@ -74,8 +74,14 @@ func (a *applier) activatePeriods(tenant, event string, r *command.Retention) *c
 	if a.IsVersionActive(sinceRetentionVersions) {
 		all := RetentionVersions(r)
 		active := lastVersion(all).GetNumber()
-		v := &command.RetentionVersion{Number: active + 1, Periods: r.Next, By: r.ProposedBy, ApprovedBy: r.ApprovedBy,
-			SinceNs: a.MonotonicTime(), Before: active}
+		v := &command.RetentionVersion{
+			Number:     active + 1,
+			Periods:    r.Next,
+			By:         r.ProposedBy,
+			ApprovedBy: r.ApprovedBy,
+			SinceNs:    a.MonotonicTime(),
+			Before:     active,
+		}
 		if r.Undo != nil {
 			to := undoTarget(all, r.Undo)
 			if v.Restores = to.GetNumber(); r.Undo.Version == 0 { // the next undo goes back further

@@ -236,7 +236,7 @@ func (a *applier) KeepLongerHold(now *command.Hold, id string) (placed bool, err
 	}
 	k := table.Key(now.Tenant, PersonID(u), object)
 	then, err := db.LoadOptional[command.Hold](a, table.Holds, k)
-	if err != nil || then != nil && !HoldEndsLater(now, then) {
+	if err != nil || (then != nil && !HoldEndsLater(now, then)) {
 		return false, err
 	}
 	if then != nil {
@@ -245,7 +245,8 @@ func (a *applier) KeepLongerHold(now *command.Hold, id string) (placed bool, err
 	if a.Get(table.Subjects, table.Key(now.Tenant, now.Subject)) == nil { // the reason was sealed under the missing subject's key
 		now.Subject, now.Reason = u.Id, nil
 	}
-	if now.Object = object; now.UntilNs != 0 {
+	now.Object = object
+	if now.UntilNs != 0 {
 		a.Put(table.Deadlines, holdDeadlineKey(now), nil)
 	}
 	return true, a.Store(table.Holds, k, now)

@@ -120,7 +120,8 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if a.IsVersionActive(sinceJoinedCases) && h.Triage != nil && h.Reason != "" {
 		reason, triage = h.Reason, h.Triage
 	}
-	if h.Reason, h.Triage = "", nil; a.IsVersionActive(sinceJoinedCases) {
+	h.Reason, h.Triage = "", nil
+	if a.IsVersionActive(sinceJoinedCases) {
 		h.Reason = reason
 	}
 	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved() && !rejected

@@ -56,8 +56,16 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 		if r.FaceSession != s.Id || r.State != Approved {
 			continue
 		}
-		a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.SessionDetach), ObjectType: "session", ObjectId: id,
-			Subject: r.Subject, Result: string(audit.OK), Reason: StepApprove, Facts: map[string]string{"with": s.Id}})
+		a.Events = append(a.Events, &command.Event{
+			Id:         a.DeriveEventID(0),
+			Action:     string(audit.SessionDetach),
+			ObjectType: "session",
+			ObjectId:   id,
+			Subject:    r.Subject,
+			Result:     string(audit.OK),
+			Reason:     StepApprove,
+			Facts:      map[string]string{"with": s.Id},
+		})
 		if err := a.detach(r); err != nil {
 			return err
 		}

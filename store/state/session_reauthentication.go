@@ -133,7 +133,7 @@ func (a *applier) settleAttempts(s *command.Session) error {
 	isOutage := s.State == InReview && a.IsVersionActive(sinceFreeOutages) &&
 		slices.Equal(slices.Compact(slices.Clone(s.Reasons)), []string{ReasonNoConnector})
 	approved, failed := s.State == Approved && NeedsSelfie(s.Kind) && !LacksSignedFace(s), (s.State == Failed || isOutage) && IsReauthentication(s)
-	if !approved && !failed || !a.IsVersionActive(sinceKinds) {
+	if (!approved && !failed) || !a.IsVersionActive(sinceKinds) {
 		return nil
 	}
 	u, err := loadFirstSubject(a, s.Tenant, s.Subject)
@@ -216,5 +216,5 @@ func (a *applier) unlockSubject(p *command.UnlockSubject) error {
 // re-authentication, so only an approved one shows that the customer is still there, and not against the bank's word.
 // One with an undecided case counts until the decision.
 func extendsRetention(s *command.Session, person *command.Subject) bool {
-	return !IsReauthentication(s) || HasUndecidedCase(s) || s.State == Approved && person.Relationship != RelationshipEnded
+	return !IsReauthentication(s) || HasUndecidedCase(s) || (s.State == Approved && person.Relationship != RelationshipEnded)
 }

@@ -25,7 +25,7 @@ func (v *View) SupportsCredentialLimits() bool { return v.Version() >= sinceCred
 
 // isValidBranch reports whether a credential may have this label. The empty one means none, to which nobody can be limited.
 func isValidBranch(name string, limited bool) bool {
-	return name == "" && !limited || rule.IsValidName(name) && name[0] != '('
+	return (name == "" && !limited) || (rule.IsValidName(name) && name[0] != '(')
 }
 
 func (a *applier) setBranch(p *command.SetBranch) error {
@@ -41,7 +41,8 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 	if !isValidBranch(c.Branch, c.OwnBranch) {
 		return rule.Refuse(Malformed)
 	}
-	if a.Answer.Id = c.Id; proto.Equal(c, old) {
+	a.Answer.Id = c.Id
+	if proto.Equal(c, old) {
 		a.Events = nil // no change, so no audit event
 	}
 	return a.Store(table.Clients, table.Key(c.Tenant, c.Id), c)
@@ -189,7 +190,8 @@ func (a *applier) countDecision(s *command.Session, c *command.Case, outcome str
 	if s.InReviewNs == 0 {
 		label := ""
 		if a.IsVersionActive(sinceCustomerRecords) {
-			if label = DecidedLate; !c.Late && a.MonotonicTime() < c.DueNs {
+			label = DecidedLate
+			if !c.Late && a.MonotonicTime() < c.DueNs {
 				label = DecidedInTime
 			}
 		}

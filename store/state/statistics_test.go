@@ -120,7 +120,9 @@ func TestStatisticsEqualARecount(t *testing.T) {
 			from, to := oneOf(g, edges...), oneOf(g, edges...)
 			branch := oneOf(g, tally.AllBranches, tally.BranchNone, "branch 0", "branch 1", "branch 2")
 			if from, to = min(from, to), max(from, to); n == 0 {
-				from, to, branch = 0, edges[len(edges)-1], tally.AllBranches
+				from = 0
+				to = edges[len(edges)-1]
+				branch = tally.AllBranches
 			}
 			want, got := map[tally.Counter]uint64{}, g.counted(branch, from, to)
 			for m, at := range reached {
@@ -164,9 +166,19 @@ func TestStatisticsOfACase(t *testing.T) {
 	w.now += 2 * day
 	w.ok(w.settle("ses_late", state.Rejected))
 	got := w.counted(tally.AllBranches, 0, w.now+day)
-	want := map[tally.Counter]uint64{tally.CountStarted: 2, tally.CountAddedBytes: 20_000, tally.CountReview: 2, tally.CountReviewReason: 2,
-		tally.CountTimeToResult: 2, tally.CountTimeToDecide: 2, tally.CountReviewApproved: 1, tally.CountReviewRejected: 1, tally.CountReviewerReason: 1,
-		tally.CountDeadlinesMet: 1, tally.CountReviewMS: uint64((2*time.Minute + state.ClaimLease + time.Millisecond).Milliseconds())}
+	want := map[tally.Counter]uint64{
+		tally.CountStarted:        2,
+		tally.CountAddedBytes:     20_000,
+		tally.CountReview:         2,
+		tally.CountReviewReason:   2,
+		tally.CountTimeToResult:   2,
+		tally.CountTimeToDecide:   2,
+		tally.CountReviewApproved: 1,
+		tally.CountReviewRejected: 1,
+		tally.CountReviewerReason: 1,
+		tally.CountDeadlinesMet:   1,
+		tally.CountReviewMS:       uint64((2*time.Minute + state.ClaimLease + time.Millisecond).Milliseconds()),
+	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

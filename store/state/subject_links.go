@@ -56,7 +56,8 @@ func (a *applier) unlinkSubject(p *command.UnlinkSubject) error {
 	if err != nil {
 		return err
 	}
-	if a.Answer.Id = u.Id; u.Person == "" {
+	a.Answer.Id = u.Id
+	if u.Person == "" {
 		return rule.Refuse(NotLinked)
 	}
 	return a.unlink(u, a.Events[0])
@@ -150,7 +151,8 @@ func (v *View) LinkedSubjects(tenant, subject string) []string {
 func (c *checker) checkLinks(tenant string) error {
 	return c.EachRow(table.Links, table.TenantPrefix(tenant), func(k, _ []byte) error {
 		parts := table.SplitKey(k, 3)
-		first, other := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, parts[1]), rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, parts[2])
+		first, other := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant,
+			parts[1]), rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, parts[2])
 		ok := first != nil && first.Person == "" && other.GetPerson() == parts[1]
 		// An erased subject linked to a live first subject is harmless. Version 4 causes that if it links a
 		// subject that is being erased.

@@ -96,8 +96,15 @@ func (a *applier) withdrawConsent(subject string) error {
 		if !IsCancellable(s) {
 			continue
 		}
-		a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.SessionCancel), ObjectType: "session", ObjectId: id,
-			Subject: s.Subject, Result: string(audit.OK), Reason: "consent_withdrawn"})
+		a.Events = append(a.Events, &command.Event{
+			Id:         a.DeriveEventID(0),
+			Action:     string(audit.SessionCancel),
+			ObjectType: "session",
+			ObjectId:   id,
+			Subject:    s.Subject,
+			Result:     string(audit.OK),
+			Reason:     "consent_withdrawn",
+		})
 		if err := a.cancelSession(&command.CancelSession{Session: id}); err != nil {
 			return err
 		}

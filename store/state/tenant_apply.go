@@ -124,7 +124,8 @@ func (a *applier) addClient(p *command.CreateClient) error {
 
 // CreateClient creates a client, which must belong to the given tenant.
 func (a *applier) CreateClient(tenant string, c *command.Client) error {
-	if c.GetTenant() != tenant || !rule.IsValidName(c.GetId()) || !rule.IsHashOrEmpty(c.Key) || !rule.IsHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch, c.OwnBranch) {
+	if c.GetTenant() != tenant || !rule.IsValidName(c.GetId()) || !rule.IsHashOrEmpty(c.Key) || !rule.IsHashOrEmpty(c.Certificate) ||
+		!isValidBranch(c.Branch, c.OwnBranch) {
 		return rule.Refuse(Malformed)
 	}
 	if a.Get(table.Tenants, table.Key(tenant)) == nil {

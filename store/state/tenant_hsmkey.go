@@ -61,7 +61,9 @@ func (a *applier) setTenantKey(p *command.SetTenantKey) error {
 	if p.Rotated {
 		t.KeyNs = a.ProposedAtNs
 	}
-	t.Key, t.HsmKey, a.Answer.Id = p.Key, next, t.Id
+	t.Key = p.Key
+	t.HsmKey = next
+	a.Answer.Id = t.Id
 	return a.Store(table.Tenants, table.Key(t.Id), t)
 }
 

@@ -101,7 +101,9 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 		}
 	}
 	is.Name, is.Cluster, is.File, is.By = p.Name, p.Cluster, p.File, a.Actor
-	is.Attempt, is.ProgressNs, is.Partial = a.Index, a.ProposedAtNs, nil
+	is.Attempt = a.Index
+	is.ProgressNs = a.ProposedAtNs
+	is.Partial = nil
 	a.Answer.Id = p.Tenant
 	return a.Store(table.Meta, rule.ImportKey(p.Tenant), is)
 }
@@ -297,7 +299,9 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	if err := a.takeOverPack(is); err != nil {
 		return err
 	}
-	from.Cluster, from.AtNs, from.SerialOffset = is.Cluster, a.ProposedAtNs, is.Serial-min(is.Serial, a.Index)
+	from.Cluster = is.Cluster
+	from.AtNs = a.ProposedAtNs
+	from.SerialOffset = is.Serial - min(is.Serial, a.Index)
 	t.SuspendedNs = a.ProposedAtNs
 	a.Del(table.Meta, rule.ImportKey(t.Id))
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {

@@ -26,7 +26,8 @@ func (a *applier) abandonImport(p *command.AbandonImport) error {
 	if err != nil {
 		return err
 	}
-	if a.Answer.Id = p.Tenant; is.Table != "" {
+	a.Answer.Id = p.Tenant
+	if is.Table != "" {
 		a.Events = nil // no change, so no audit event
 		return nil
 	}
@@ -73,8 +74,14 @@ func (a *applier) purgeAbandonedImports() error {
 		return err
 	}
 	if is.Table == "" {
-		if _, err := eventlog.Append(&a.Context, audit.System, &command.Event{Id: a.DeriveEventID(0), Action: string(audit.TenantImportAbandon),
-			ObjectType: "tenant", ObjectId: is.Tenant, Result: string(audit.OK), Reason: "no_progress"}); err != nil {
+		if _, err := eventlog.Append(&a.Context, audit.System, &command.Event{
+			Id:         a.DeriveEventID(0),
+			Action:     string(audit.TenantImportAbandon),
+			ObjectType: "tenant",
+			ObjectId:   is.Tenant,
+			Result:     string(audit.OK),
+			Reason:     "no_progress",
+		}); err != nil {
 			return err
 		}
 	}

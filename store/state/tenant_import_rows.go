@@ -106,7 +106,8 @@ func CheckImportedRow(tenant string, t table.Table, k, v []byte) (serial uint64,
 	if err != nil {
 		return 0, err
 	}
-	if (t.Ownership() == table.OwnedByLog && !eventlog.IsImportedLog(table.FirstPart(k))) || (t == table.Openings && !eventlog.IsImportedLog(table.SplitKey(k, 4)[2])) {
+	if (t.Ownership() == table.OwnedByLog && !eventlog.IsImportedLog(table.FirstPart(k))) ||
+		(t == table.Openings && !eventlog.IsImportedLog(table.SplitKey(k, 4)[2])) {
 		return 0, errors.New("it names an audit log of this cluster")
 	}
 	if m != nil {

@@ -108,7 +108,9 @@ func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
 	if t, r, err = a.loadTenantRequest(p.Tenant, p.Request); err != nil { // the check may have changed the home tenant's row
 		return err
 	}
-	r.ApprovedBy, r.ApprovedNs, r.UntilNs = a.Actor, a.ProposedAtNs, a.MonotonicTime()+int64(ExportApprovalTTL)
+	r.ApprovedBy = a.Actor
+	r.ApprovedNs = a.ProposedAtNs
+	r.UntilNs = a.MonotonicTime() + int64(ExportApprovalTTL)
 	if err := a.logTenantEvent(t.Id, audit.TenantRequestApprove); err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func coldEvidence(r db.Reader, name string, endedBy int64) (*command.Evidence, e
 		return nil, err
 	}
 	c, err := db.LoadOptional[command.Case](r, table.Cases, owner)
-	if err != nil || c != nil && c.State != CaseDecided {
+	if err != nil || (c != nil && c.State != CaseDecided) {
 		return nil, err
 	}
 

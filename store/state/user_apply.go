@@ -283,9 +283,14 @@ func (a *applier) expireLogin(tenant, rest string, n uint64) error {
 		return a.Store(table.Logins, k, l)
 	}
 	a.Del(table.Logins, k)
-	_, err = eventlog.Append(&a.Context, tenant, &command.Event{Id: a.DeriveEventID(n), Action: string(audit.AuthSignout), ObjectType: "user",
-		ObjectId: table.SplitKey([]byte(rest), 2)[0],
-		Result:   string(audit.OK), Reason: "time_over"})
+	_, err = eventlog.Append(&a.Context, tenant, &command.Event{
+		Id:         a.DeriveEventID(n),
+		Action:     string(audit.AuthSignout),
+		ObjectType: "user",
+		ObjectId:   table.SplitKey([]byte(rest), 2)[0],
+		Result:     string(audit.OK),
+		Reason:     "time_over",
+	})
 	return err
 }
 

@@ -99,11 +99,16 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) error {
 		return nil
 	}
 	n := &command.Notice{Id: a.webhookEventID(s.Id), Type: what, Session: s.Id, State: s.State, AtNs: a.ProposedAtNs, SinceNs: a.ProposedAtNs}
-	if n.Cancelled = ShownState(s) == Cancelled; !VerifiesPerson(s) {
+	n.Cancelled = ShownState(s) == Cancelled
+	if !VerifiesPerson(s) {
 		n.Kind = s.Kind
 	}
-	if n.Detached = s.DetachedNs != 0; what == EventDecided {
-		n.Outcome, n.Assurance, n.Presence, n.CloningExcluded = s.State, s.Assurance, s.Presence, s.CloningExcluded
+	n.Detached = s.DetachedNs != 0
+	if what == EventDecided {
+		n.Outcome = s.State
+		n.Assurance = s.Assurance
+		n.Presence = s.Presence
+		n.CloningExcluded = s.CloningExcluded
 	}
 	if a.Get(table.Cases, table.Key(s.Tenant, s.Id)) != nil {
 		n.Case = CaseID(s.Id)

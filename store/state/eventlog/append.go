@@ -105,12 +105,22 @@ func encodeLeaf(a *rule.Context, log string, seq uint64, mono int64, e *command.
 		return nil, fmt.Errorf("%w: action %.40q", command.ErrUnknown, e.Action)
 	}
 	l := audit.Leaf{
-		V: audit.LeafVersion, Seq: int64(seq), Log: log, ID: e.Id, TS: audit.Time(a.ProposedAtNs), TSMono: audit.Time(mono),
-		Node: a.Proposer, Term: a.Term, Index: a.Index,
-		Actor:  audit.Actor{Type: a.Actor.GetType(), ID: a.Actor.GetId(), Authn: a.Actor.GetAuthn()},
-		Action: audit.Action(e.Action), Object: audit.Object{Type: e.ObjectType, ID: e.ObjectId, SHA256: hex.EncodeToString(e.ObjectSha256)},
-		SubjectRef: e.Subject, Result: audit.Result(e.Result), Reason: e.Reason,
-		Req: audit.Request{RequestID: e.RequestId, Route: e.Route, PolicyVersion: e.PolicyVersion, Models: e.Models},
+		V:          audit.LeafVersion,
+		Seq:        int64(seq),
+		Log:        log,
+		ID:         e.Id,
+		TS:         audit.Time(a.ProposedAtNs),
+		TSMono:     audit.Time(mono),
+		Node:       a.Proposer,
+		Term:       a.Term,
+		Index:      a.Index,
+		Actor:      audit.Actor{Type: a.Actor.GetType(), ID: a.Actor.GetId(), Authn: a.Actor.GetAuthn()},
+		Action:     audit.Action(e.Action),
+		Object:     audit.Object{Type: e.ObjectType, ID: e.ObjectId, SHA256: hex.EncodeToString(e.ObjectSha256)},
+		SubjectRef: e.Subject,
+		Result:     audit.Result(e.Result),
+		Reason:     e.Reason,
+		Req:        audit.Request{RequestID: e.RequestId, Route: e.Route, PolicyVersion: e.PolicyVersion, Models: e.Models},
 	}
 	if len(e.Commitments) > 0 {
 		l.PII = make(map[string]audit.Commitment, len(e.Commitments))
@@ -140,7 +150,7 @@ func encodeLeaf(a *rule.Context, log string, seq uint64, mono int64, e *command.
 // Anchor anchors one log of a tenant, the n-th of this entry, if it has grown.
 func Anchor(a *rule.Context, tenant, log string, closed bool, n uint64) error {
 	head, err := db.Load[command.Head](a, table.Heads, table.Key(log))
-	if errors.Is(err, db.ErrNotFound) || err == nil && head.Size == head.Anchored {
+	if errors.Is(err, db.ErrNotFound) || (err == nil && head.Size == head.Anchored) {
 		return nil
 	}
 	if err != nil {
@@ -155,8 +165,12 @@ func Anchor(a *rule.Context, tenant, log string, closed bool, n uint64) error {
 		return err
 	}
 	seq, err := Append(a, audit.System, &command.Event{
-		Id: a.DeriveEventID(n), Action: string(audit.AuditAnchor), ObjectType: "log", ObjectId: tenant, Result: string(audit.OK),
-		Facts: map[string]string{"origin": name, "size": strconv.FormatUint(head.Size, 10), "root": root.String()},
+		Id:         a.DeriveEventID(n),
+		Action:     string(audit.AuditAnchor),
+		ObjectType: "log",
+		ObjectId:   tenant,
+		Result:     string(audit.OK),
+		Facts:      map[string]string{"origin": name, "size": strconv.FormatUint(head.Size, 10), "root": root.String()},
 	})
 	if err != nil {
 		return err

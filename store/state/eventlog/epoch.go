@@ -103,8 +103,15 @@ func LogEpochStart(a *rule.Context, log, closed, reason string, beyond *command.
 			facts["shared_size"] = strconv.FormatUint(*beyond.Shared, 10)
 		}
 	}
-	_, err = Append(a, log, &command.Event{Id: a.DeriveEventID(n), Action: string(audit.LogEpochStart), ObjectType: "log", ObjectId: log,
-		Result: string(audit.OK), Reason: reason, Facts: facts})
+	_, err = Append(a, log, &command.Event{
+		Id:         a.DeriveEventID(n),
+		Action:     string(audit.LogEpochStart),
+		ObjectType: "log",
+		ObjectId:   log,
+		Result:     string(audit.OK),
+		Reason:     reason,
+		Facts:      facts,
+	})
 	return err
 }
 

@@ -66,8 +66,12 @@ func SealSegment(a *rule.Context, p *command.SealSegment) error {
 		return err
 	}
 	_, err = Append(a, audit.System, &command.Event{
-		Id: a.DeriveEventID(0), Action: string(audit.LogSegmentSeal), ObjectType: "log", ObjectId: p.Log, Result: string(audit.OK),
-		Facts: map[string]string{"origin": name, "segment": strconv.FormatUint(n, 10), "root": root.String()},
+		Id:         a.DeriveEventID(0),
+		Action:     string(audit.LogSegmentSeal),
+		ObjectType: "log",
+		ObjectId:   p.Log,
+		Result:     string(audit.OK),
+		Facts:      map[string]string{"origin": name, "segment": strconv.FormatUint(n, 10), "root": root.String()},
 	})
 	return err
 }

@@ -114,7 +114,9 @@ func RecordDeliveries(a *rule.Context, p *command.SettleNotices) error {
 		a.Del(table.Outbox, k)
 		b.Waiting--
 		if s.Failure != "" {
-			n.GivenUpNs, n.Failure, n.Status = a.ProposedAtNs, s.Failure, s.Status
+			n.GivenUpNs = a.ProposedAtNs
+			n.Failure = s.Failure
+			n.Status = s.Status
 			b.GivenUp++
 			if err := a.Store(table.AbandonedEvents, k, n); err != nil {
 				return err
@@ -131,8 +133,15 @@ func RecordDeliveries(a *rule.Context, p *command.SettleNotices) error {
 		}
 	}
 	for i, f := range all {
-		e := &command.Event{Id: a.DeriveEventID(uint64(i)), Action: string(audit.WebhookFail), ObjectType: "webhook", ObjectId: f.webhook,
-			Result: string(audit.Failed), Reason: f.why, Facts: map[string]string{"notifications": strconv.Itoa(f.n)}}
+		e := &command.Event{
+			Id:         a.DeriveEventID(uint64(i)),
+			Action:     string(audit.WebhookFail),
+			ObjectType: "webhook",
+			ObjectId:   f.webhook,
+			Result:     string(audit.Failed),
+			Reason:     f.why,
+			Facts:      map[string]string{"notifications": strconv.Itoa(f.n)},
+		}
 		if _, err := eventlog.Append(a, f.tenant, e); err != nil {
 			return err
 		}
@@ -214,7 +223,10 @@ func eachAbandonedEvent(a *rule.Context, webhook string, do func(k []byte, n *co
 // requeueWebhookEvent moves an abandoned event back to the outbox.
 func requeueWebhookEvent(a *rule.Context, webhook string, b *command.Backlog, k []byte, n *command.Notice) error {
 	a.Del(table.AbandonedEvents, k)
-	n.SinceNs, n.GivenUpNs, n.Failure, n.Status = a.ProposedAtNs, 0, "", 0
+	n.SinceNs = a.ProposedAtNs
+	n.GivenUpNs = 0
+	n.Failure = ""
+	n.Status = 0
 	err := a.Store(table.Outbox, table.Key(webhook, table.Uint64Key(b.Next)), n)
 	b.Next++
 	b.Waiting++

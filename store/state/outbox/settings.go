@@ -90,7 +90,14 @@ func (v WebhookView) WebhookSwitches(tenant string, said *command.Webhooks) (on,
 // logWebhookChange adds an audit event for a webhook that the settings have changed.
 func logWebhookChange(a *rule.Context, w *command.Webhook, how string) {
 	by := a.Events[0]
-	a.Events = append(a.Events, &command.Event{Id: a.DeriveEventID(uint64(len(a.Events))), Action: string(audit.WebhookChange),
-		ObjectType: "webhook", ObjectId: w.Id,
-		Result: string(audit.OK), RequestId: by.RequestId, Route: by.Route, Facts: map[string]string{"change": how}})
+	a.Events = append(a.Events, &command.Event{
+		Id:         a.DeriveEventID(uint64(len(a.Events))),
+		Action:     string(audit.WebhookChange),
+		ObjectType: "webhook",
+		ObjectId:   w.Id,
+		Result:     string(audit.OK),
+		RequestId:  by.RequestId,
+		Route:      by.Route,
+		Facts:      map[string]string{"change": how},
+	})
 }

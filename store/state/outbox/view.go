@@ -46,7 +46,9 @@ func (v WebhookView) Backlog(tenant, webhook string) (*command.Backlog, error) {
 		return &command.Backlog{}, nil
 	}
 	if err == nil {
-		b.Waiting, b.GivenUp, b.Again = b.Waiting+b.Again, b.GivenUp-b.Again, 0
+		b.Waiting = b.Waiting + b.Again
+		b.GivenUp = b.GivenUp - b.Again
+		b.Again = 0
 	}
 	return b, err
 }

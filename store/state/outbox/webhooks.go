@@ -98,8 +98,15 @@ func ChangeWebhook(a *rule.Context, p *command.ChangeWebhook) error {
 	case given != 1 || len(p.Url) > maxURL:
 		return rule.Refuse(rule.Malformed)
 	case p.Url != "":
-		w.Url, w.Types, w.Kinds, w.WithReference = p.Url, p.Types, p.Kinds, p.WithReference
-		w.Off, w.Settled, w.Before, w.KindsBefore, w.OffBefore = false, false, nil, nil, false // the latest change overrides the settings
+		w.Url = p.Url
+		w.Types = p.Types
+		w.Kinds = p.Kinds
+		w.WithReference = p.WithReference
+		w.Off = false
+		w.Settled = false
+		w.Before = nil
+		w.KindsBefore = nil
+		w.OffBefore = false // the latest change overrides the settings
 	case p.Drop && len(w.Secrets) < MaxSecrets:
 		a.Events = nil // no change, so no audit event
 		return nil

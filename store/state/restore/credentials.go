@@ -18,13 +18,16 @@ import (
 // mergeClientKeys gives a restored client its newest keys, so that a key that was replaced since does not work again.
 func (m *merger) mergeClientKeys(then, now *command.Client) error {
 	sameKey := func(a, b *command.OldKey) bool { return bytes.Equal(a.Key, b.Key) && a.UntilNs == b.UntilNs }
-	if now.RotatedNs == 0 || bytes.Equal(then.Key, now.Key) && slices.EqualFunc(then.OldKeys, now.OldKeys, sameKey) {
+	if now.RotatedNs == 0 || (bytes.Equal(then.Key, now.Key) && slices.EqualFunc(then.OldKeys, now.OldKeys, sameKey)) {
 		return nil
 	}
 	m.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced, or its overlap ended, later. Its newest key works: check who has it.")
 	a := m.newEdit(then.Tenant)
 	a.UnindexKeys(then)
-	then.Key, then.OldKeys, then.RotatedNs, then.RotatedBy = now.Key, now.OldKeys, now.RotatedNs, now.RotatedBy
+	then.Key = now.Key
+	then.OldKeys = now.OldKeys
+	then.RotatedNs = now.RotatedNs
+	then.RotatedBy = now.RotatedBy
 	a.IndexKeys(then)
 	if err := a.Store(table.Clients, table.Key(then.Tenant, then.Id), then); err != nil {
 		return err

@@ -57,13 +57,23 @@ func (m *merger) keepSuccessor(a state.Edit, now *command.Session) error {
 	}
 	c, caseErr := db.LoadOptional[command.Case](m.newestRows, table.Cases, row)
 	for _, h := range alerts {
-		if h.Triage = (&command.Triage{Priority: cmp.Or(c.GetTriage().GetPriority(), 2), Desk: state.QueueCompliance}); c.GetState() == state.CaseOpen {
+		h.Triage = (&command.Triage{Priority: cmp.Or(c.GetTriage().GetPriority(), 2), Desk: state.QueueCompliance})
+		if c.GetState() == state.CaseOpen {
 			h.Triage.WithinNs, h.Triage.Second = max(1, c.DueNs-a.MonotonicTime()), c.Triage.GetSecond()
 		}
 	}
 	u.Person = "" // the person whom it was linked to since may be gone
-	s := &command.Session{Id: now.Id, Tenant: now.Tenant, Subject: u.Id, Kind: state.KindMonitoring, State: state.Monitored, AlertsOf: now.AlertsOf,
-		CreatedBy: now.CreatedBy, CreatedNs: now.CreatedNs, ExpiresNs: now.ExpiresNs}
+	s := &command.Session{
+		Id:        now.Id,
+		Tenant:    now.Tenant,
+		Subject:   u.Id,
+		Kind:      state.KindMonitoring,
+		State:     state.Monitored,
+		AlertsOf:  now.AlertsOf,
+		CreatedBy: now.CreatedBy,
+		CreatedNs: now.CreatedNs,
+		ExpiresNs: now.ExpiresNs,
+	}
 	return errors.Join(err, caseErr, a.Store(table.Subjects, table.Key(u.Tenant, u.Id), u),
 		a.SaveSession(s), m.keepFinding(a, now, s), a.RaiseOnce(s.Id, alerts))
 }

@@ -100,7 +100,7 @@ func (m *merger) mergeRestoredHold(k, v []byte) error {
 	}
 	now, err := db.LoadOptional[command.Hold](m.newestRows, table.Holds, table.Key(u.Tenant, state.PersonID(current), object))
 	switch {
-	case err != nil || now != nil && !state.HoldEndsLater(then, now):
+	case err != nil || (now != nil && !state.HoldEndsLater(then, now)):
 		return err
 	case then.UntilNs != 0 && then.UntilNs <= state.LastTrustedTime(m.newestRows):
 		m.report.add(holdExpired, then.Tenant, then.Object, "The legal hold stays ended: it was set "+describeHoldEnd(then)+".")

@@ -25,7 +25,7 @@ func (m *merger) mergePolicies() error {
 			return err
 		}
 		now, err := db.Load[command.Policy](m.newestRows, table.Policies, k)
-		if errors.Is(err, state.ErrNotFound) || err == nil && !bytes.Equal(then.Sum, now.Sum) {
+		if errors.Is(err, state.ErrNotFound) || (err == nil && !bytes.Equal(then.Sum, now.Sum)) {
 			return nil
 		}
 		if !proto.Equal(then, now) {

@@ -216,7 +216,7 @@ func (f *lossFinder) findHolds() error {
 			if err != nil {
 				return err
 			}
-			if !state.IsLivePerson(f.own, u) || own != nil && !state.HoldEndsLater(lost, own) {
+			if !state.IsLivePerson(f.own, u) || (own != nil && !state.HoldEndsLater(lost, own)) {
 				continue
 			}
 			h, kind := proto.CloneOf(lost), "session"

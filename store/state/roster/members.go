@@ -46,7 +46,7 @@ func SetKeyRing(a *rule.Context, p *command.SetRing) error {
 	if err != nil && !errors.Is(err, db.ErrNotFound) {
 		return err
 	}
-	if string(r.GetSum()) != string(p.Before) || r != nil && p.Ring.Serial <= r.Serial {
+	if string(r.GetSum()) != string(p.Before) || (r != nil && p.Ring.Serial <= r.Serial) {
 		return rule.Refuse(RingChanged)
 	}
 	a.Answer.Id = RingID
@@ -110,7 +110,8 @@ func pruneInvitations(a *rule.Context) (int, error) {
 func CurrentMembers(a *rule.Context) (all []*command.Member, err error) {
 	a.Scan(table.Members, nil, nil, func(k, _ []byte) bool {
 		m, e := db.Load[command.Member](a, table.Members, k)
-		if err = e; e == nil && m.RemovedNs == 0 {
+		err = e
+		if e == nil && m.RemovedNs == 0 {
 			all = append(all, m)
 		}
 		return e == nil
@@ -137,7 +138,7 @@ func countMemberSlots(present []*command.Member, noVote bool) int {
 // hasMemberConflict reports whether another current member has the address or name of m.
 func hasMemberConflict(present []*command.Member, m *command.Member) bool {
 	return slices.ContainsFunc(present, func(o *command.Member) bool {
-		return o.Id != m.Id && (o.Address == m.Address || m.Name != "" && o.Name == m.Name)
+		return o.Id != m.Id && (o.Address == m.Address || (m.Name != "" && o.Name == m.Name))
 	})
 }
 
@@ -253,7 +254,7 @@ func ChangeMember(a *rule.Context, p *command.ChangeMember) error {
 // LoadMember returns a member, and refuses the command if it is unknown or removed.
 func LoadMember(a *rule.Context, id string) (*command.Member, error) {
 	m, err := db.Load[command.Member](a, table.Members, table.Key(id))
-	if errors.Is(err, db.ErrNotFound) || err == nil && m.RemovedNs != 0 {
+	if errors.Is(err, db.ErrNotFound) || (err == nil && m.RemovedNs != 0) {
 		return nil, rule.Refuse(NoMember)
 	}
 	return m, err
@@ -284,7 +285,8 @@ type MemberView struct{ *db.Tables }
 func (v MemberView) Members() (all []*command.Member, err error) {
 	v.Scan(table.Members, nil, nil, func(k, _ []byte) bool {
 		m, e := db.Load[command.Member](v, table.Members, k)
-		if err = e; e == nil {
+		err = e
+		if e == nil {
 			all = append(all, m)
 		}
 		return e == nil

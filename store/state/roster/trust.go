@@ -13,7 +13,7 @@ import (
 // SetAPIAuthority introduces the next CA of the API's certificates, or activates it. An introduced CA is never
 // replaced, because clients may trust it already.
 func SetAPIAuthority(a *rule.Context, p *command.SetAPIAuthority) error {
-	if (p.Next == nil) == (len(p.Activate) == 0) || p.Next != nil && !isValidCA(p.Next) {
+	if (p.Next == nil) == (len(p.Activate) == 0) || (p.Next != nil && !isValidCA(p.Next)) {
 		return rule.Refuse(rule.Malformed)
 	}
 	row, err := db.LoadOptional[command.Authority](a, table.Meta, table.MetaAPIAuthority)

@@ -125,7 +125,9 @@ func countTierUsage(a *rule.Context, target uint32, pictures, bytes, deletions i
 	} else if u.Deletions+deletions == 0 {
 		u.DeletionsFrom = 0
 	}
-	u.Pictures, u.Bytes, u.Deletions = u.Pictures+pictures, u.Bytes+bytes, u.Deletions+deletions
+	u.Pictures = u.Pictures + pictures
+	u.Bytes = u.Bytes + bytes
+	u.Deletions = u.Deletions + deletions
 	if u.Pictures == 0 && u.Deletions == 0 {
 		a.Del(table.Meta, tierUsageKey(target))
 		return nil

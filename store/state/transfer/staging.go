@@ -201,7 +201,8 @@ func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, e
 			m.Key, err = wrapKey(m.Id)
 		}
 	case *command.Session:
-		if s.stored += state.StoredBytes(m.Evidence); m.State == state.Submitted {
+		s.stored += state.StoredBytes(m.Evidence)
+		if m.State == state.Submitted {
 			m.Node = s.Node
 		}
 	case *command.Case:
@@ -337,7 +338,7 @@ func (s *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 			next++
 			return nil
 		}
-		if len(batch.Rows) == state.MaxImportedRows || size > 0 && size+len(k)+len(v) > maxImportBatch {
+		if len(batch.Rows) == state.MaxImportedRows || (size > 0 && size+len(k)+len(v) > maxImportBatch) {
 			if err := flush(); err != nil {
 				return err
 			}
