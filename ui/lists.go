@@ -143,14 +143,34 @@ type BadRow struct {
 	Text string
 }
 
-// Columns is the page that maps the columns of a list or a file of customers.
-type Columns struct {
-	Form
+// UploadStep holds what a page needs to send a refused file again, with a person's answers.
+type UploadStep struct {
 	Action, Submit string
 	Kept           []Pair // the other fields of the upload's form
 	Carried        string // the encrypted file; if empty, it must be chosen again
-	Columns        []ColumnChoice
-	BadRows        *BadRows
+}
+
+// Encodings is the page that asks for the encoding of a list or a file of customers.
+type Encodings struct {
+	Form
+	UploadStep
+	Choices []EncodingChoice
+}
+
+func (*Encodings) template() string { return "encodings" }
+
+// EncodingChoice is an encoding, with some of the file's cells as it reads them.
+type EncodingChoice struct {
+	Name, Script string
+	Preview      []string
+}
+
+// Columns is the page that maps the columns of a list or a file of customers.
+type Columns struct {
+	Form
+	UploadStep
+	Columns []ColumnChoice
+	BadRows *BadRows
 }
 
 func (*Columns) template() string { return "columns" }

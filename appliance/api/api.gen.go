@@ -2353,7 +2353,10 @@ type Customer struct {
 type CustomerFileForm struct {
 	// Columns What the columns of the file hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column
 	Columns *string `json:"columns,omitempty"`
-	File    []byte  `json:"file"`
+
+	// Encoding The IANA name of the encoding of a text file, such as `windows-1252` or `Shift_JIS`. The default is UTF-8, and a byte order mark prevails. A file with bytes that do not decode is refused
+	Encoding *string `json:"encoding,omitempty"`
+	File     []byte  `json:"file"`
 
 	// Monitor Keep the customers under monitoring
 	Monitor *bool `json:"monitor,omitempty"`
@@ -3349,8 +3352,11 @@ type ListForecast struct {
 // ListForm defines model for ListForm.
 type ListForm struct {
 	// Columns What the columns of a list of your own hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column
-	Columns *string  `json:"columns,omitempty"`
-	File    [][]byte `json:"file"`
+	Columns *string `json:"columns,omitempty"`
+
+	// Encoding The IANA name of the encoding of a list of your own, such as `windows-1252` or `Shift_JIS`. The default is UTF-8, and a byte order mark prevails. A file with bytes that do not decode is refused. With this field, the list is stored in UTF-8
+	Encoding *string  `json:"encoding,omitempty"`
+	File     [][]byte `json:"file"`
 
 	// List Its name, if it does not follow from the files: `ofac-sdn`, `un`, `pep`
 	List *string `json:"list,omitempty"`
@@ -3366,7 +3372,7 @@ type ListReading struct {
 	// DateOrder `day-month-year` or `month-day-year`; absent if no date depends on it
 	DateOrder *string `json:"date_order,omitempty"`
 
-	// Encoding Of a text file, such as `UTF-8` or `Windows-1252`
+	// Encoding Of a text file as it is stored, such as `UTF-8` or `UTF-16LE`
 	Encoding *string `json:"encoding,omitempty"`
 
 	// FirstRows At most five

@@ -8644,6 +8644,7 @@ components:
         file: {type: string, format: binary}
         monitor: {type: boolean, description: Keep the customers under monitoring}
         columns: {type: string, maxLength: 65536, description: "What the columns of the file hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column"}
+        encoding: {type: string, maxLength: 64, description: "The IANA name of the encoding of a text file, such as `windows-1252` or `Shift_JIS`. The default is UTF-8, and a byte order mark prevails. A file with bytes that do not decode is refused"}
         separator: {type: string, pattern: "^(comma|semicolon)$", description: "Between the columns of the result: `comma`, the default, or `semicolon`"}
     CustomerImportFiles:
       type: object
@@ -8773,6 +8774,7 @@ components:
         list: {type: string, maxLength: 64, pattern: "^[a-z0-9-]+$", description: "Its name, if it does not follow from the files: `ofac-sdn`, `un`, `pep`"}
         sha256: {type: string, maxLength: 1024, description: "Published SHA-256 of the files, in hexadecimal, with spaces between them: each file must have one"}
         columns: {type: string, maxLength: 65536, description: "What the columns of a list of your own hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column"}
+        encoding: {type: string, maxLength: 64, description: "The IANA name of the encoding of a list of your own, such as `windows-1252` or `Shift_JIS`. The default is UTF-8, and a byte order mark prevails. A file with bytes that do not decode is refused. With this field, the list is stored in UTF-8"}
         file: {type: array, maxItems: 8, items: {type: string, format: binary}}
     WaitUntil: {type: string, enum: [decided, final]}
     ListUndo:
@@ -8815,7 +8817,7 @@ components:
       description: "How the file of a list of your own was understood; only after an import, and for one list with a waiting version"
       required: [columns, first_rows]
       properties:
-        encoding: {type: string, description: "Of a text file, such as `UTF-8` or `Windows-1252`"}
+        encoding: {type: string, description: "Of a text file as it is stored, such as `UTF-8` or `UTF-16LE`"}
         sheet: {type: string, description: The sheet of a workbook that was read}
         ignored_sheets: {type: array, items: {type: string}}
         columns: {type: array, items: {$ref: "#/components/schemas/ListColumn"}}

@@ -16,14 +16,20 @@ type File struct {
 	// Columns says what the columns of a file of customers or of a list of your own hold, if their headers are unusual.
 	// It is a URL query such as "cust_name=name&birth_dt=birth_date".
 	Columns string
+	// Encoding is the IANA name of such a file's encoding, such as "windows-1252". Without it, a text must be UTF-8 or
+	// have a byte order mark.
+	Encoding string
 }
 
-// parts returns the file as parts of a form. Nodes of 0.4.0 refuse the part columns, even if it is empty.
-func (f *File) parts() []formPart {
-	if f == nil || f.Columns == "" {
-		return []formPart{{name: "file", file: f}}
+// parts returns the file as parts of a form. It leaves out the empty ones, which earlier releases refuse.
+func (f *File) parts() (parts []formPart) {
+	if f != nil && f.Columns != "" {
+		parts = append(parts, formPart{name: "columns", text: f.Columns})
 	}
-	return []formPart{{name: "columns", text: f.Columns}, {name: "file", file: f}}
+	if f != nil && f.Encoding != "" {
+		parts = append(parts, formPart{name: "encoding", text: f.Encoding})
+	}
+	return append(parts, formPart{name: "file", file: f})
 }
 
 // ImportList uploads all files of a list. If name is empty, the node chooses one. sums optionally holds the

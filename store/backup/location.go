@@ -119,7 +119,7 @@ func ParseCredentials(text, address string) (a Credentials, err error) {
 	if err := (Location{Address: address}).Check(); err != nil {
 		return Credentials{}, err
 	}
-	text = string(textfile.Decode([]byte(text)))
+	text = string(textfile.DecodeSecret([]byte(text)))
 	if strings.Contains(text, "\x00") {
 		return Credentials{}, fmt.Errorf("%w: the credentials are neither UTF-8 nor UTF-16: save them as UTF-8", ErrLocation)
 	}

@@ -211,7 +211,7 @@ func (s *storedSlot) deleteKeyFile() error {
 
 // parseKeyFile reads a key file, which is text: an administrator may have restored it with an editor.
 func parseKeyFile(file []byte) (*share, error) {
-	text := textfile.Decode(file)
+	text := textfile.DecodeSecret(file)
 	defer clear(text)
 	return parseShare(filePrefix, string(text))
 }

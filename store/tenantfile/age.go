@@ -94,7 +94,7 @@ func Decrypt(export, identityFile io.Reader) (io.Reader, error) {
 		return nil, fmt.Errorf("reading the identity file: %w", err)
 	}
 	defer clear(text)
-	decoded := textfile.Decode(text)
+	decoded := textfile.DecodeSecret(text)
 	defer clear(decoded)
 
 	identities, err := age.ParseIdentities(bytes.NewReader(decoded))

@@ -1,6 +1,8 @@
 // Package textfile decodes the text files that users supply, so that a file means the same whichever editor,
 // spreadsheet or shell has saved it. No other package looks for a byte order mark or for UTF-16.
 //
+// A file is UTF-8, or what its byte order mark says. Package charset reads the other encodings, which a user must name.
+//
 // It must never be given binary data, such as DER or a workbook, nor bytes whose hash or signature is yet to be checked.
 package textfile
 
@@ -17,8 +19,11 @@ const Mark = "\ufeff"
 // files that it was joined from. It keeps bytes that are not text, so that a parser can say where they are. It makes
 // no other copy, so a caller can wipe a secret.
 func Decode(file []byte) []byte {
-	text := ToUTF8(file)
+	return normaliseLines(toUTF8(file, MarkedEncoding(file)))
+}
 
+// normaliseLines gives a text line feeds, and drops a mark at the start of a line. It works in place.
+func normaliseLines(text []byte) []byte {
 	out := text[:0]
 	for rest := text; len(rest) > 0; {
 		switch {
@@ -68,9 +73,6 @@ func MaxSize(n int64) int64 { return int64(len(Mark)) + 4*n }
 
 // TrimMark drops a leading byte order mark, for a text that must be UTF-8 and otherwise stay as it is.
 func TrimMark(text []byte) []byte { return bytes.TrimPrefix(text, []byte(Mark)) }
-
-// HasMark reports whether a file declares itself to be UTF-8.
-func HasMark(file []byte) bool { return bytes.HasPrefix(file, []byte(Mark)) }
 
 // DropMarks drops every byte order mark. A program that takes one for text moves it into a cell or a line.
 func DropMarks(text string) string { return strings.ReplaceAll(text, Mark, "") }

@@ -80,11 +80,16 @@ func Read(text []byte, into any) *Document {
 	return d
 }
 
+// notUTF8Error reports the first line with bytes that do not decode.
+type notUTF8Error struct{ line int }
+
+func (notUTF8Error) Error() string { return "the document is not UTF-8: save it in that encoding" }
+
 // parse returns the document node, whose only child is the root.
 func parse(text []byte) (*yaml.Node, error) {
 	text = textfile.TrimMark(text)
 	if !utf8.Valid(text) {
-		return nil, errors.New("the document is not UTF-8")
+		return nil, notUTF8Error{line: 1 + slices.IndexFunc(bytes.Split(text, []byte{'\n'}), func(line []byte) bool { return !utf8.Valid(line) })}
 	}
 	loader, err := yaml.NewLoader(bytes.NewReader(text))
 	if err != nil {
@@ -109,6 +114,9 @@ func parse(text []byte) (*yaml.Node, error) {
 
 func (d *Document) addSyntaxError(err error) {
 	m := Mistake{Text: err.Error()}
+	if undecodable, ok := errors.AsType[notUTF8Error](err); ok {
+		m.Line = undecodable.line
+	}
 	if wrong := (*yaml.LoadError)(nil); errors.As(err, &wrong) {
 		m.Line, m.Column = wrong.Mark.Line, wrong.Mark.Column
 		m.Text = "this is neither YAML nor JSON: " + wrong.Message + "; check the indentation, and put a value with special characters in quotes"

@@ -52,10 +52,10 @@ func IsAmbiguous(v *state.View, subjects []*command.Subject) bool {
 // Text returns a reference without the traces of a file's encoding, or unchanged if it has none.
 func Text(reference string) string {
 	file := []byte(reference)
-	if textfile.EncodingOf(file) == textfile.UTF16BE && len(file)%2 != 0 {
+	if textfile.EarlierEncoding(file) == textfile.UTF16BE && len(file)%2 != 0 {
 		file = append(file, '\n') // the command line has trimmed half of the line end
 	}
-	decoded := string(textfile.ToUTF8(file))
+	decoded := string(textfile.EarlierText(file))
 
 	text := strings.TrimSpace(decoded)
 	if decoded == reference || text == "" || strings.ContainsFunc(text, unicode.IsControl) {

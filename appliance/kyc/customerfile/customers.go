@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/textfile"
+	"gatehouse/store/textfile/charset"
 )
 
 const (
@@ -75,6 +75,8 @@ type File struct {
 // Options says how a file of customers is read.
 type Options struct {
 	Mapping table.Mapping
+	// Encoding is the IANA name of the encoding of a text without a byte order mark. Empty means UTF-8.
+	Encoding string
 	// Unique refuses two different rows with one reference, of which only the later would be monitored. With History,
 	// it has no effect, because an import joins such rows.
 	Unique bool
@@ -125,8 +127,7 @@ type customerReader struct {
 // Read parses a file of customers, saved in any way that a bank's own list may be. Only a column with
 // the name is required. Without o.History, it refuses the file if a row is damaged or ambiguous. Errors: *Error, ctx's.
 func Read(ctx context.Context, name string, content []byte, o Options, now time.Time) (*File, error) {
-	f := table.File{Name: name, Open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
-	read, encoding := (*customerReader).readText, textfile.EncodingOf(content)
+	read, encoding := (*customerReader).readText, charset.EncodingOf(content, o.Encoding)
 	switch {
 	case len(bytes.TrimSpace(content)) == 0:
 		return nil, &table.Error{File: name, Err: table.ErrEmpty}
@@ -134,9 +135,15 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 		read, encoding = (*customerReader).readWorkbook, ""
 	case bytes.HasPrefix(content, []byte("\xd0\xcf\x11\xe0")):
 		return nil, &table.Error{File: name, Err: table.Errorf("the file is an .xls workbook or has a password: save it as .xlsx without a password")}
-	case encoding == textfile.UTF8 && !utf8.Valid(content) && !textfile.HasMark(content):
-		encoding = cmp.Or(o.Meanings.Encoding, textfile.Windows1252)
+	default:
+		text, err := charset.Decode(content, o.Encoding)
+		if err != nil {
+			return nil, table.WithFile(name, err)
+		}
+		content = text
 	}
+
+	f := table.InMemory(name, content)
 	usual := customerField
 	if o.History {
 		usual = historyField
@@ -185,15 +192,15 @@ func Read(ctx context.Context, name string, content []byte, o Options, now time.
 }
 
 func (r *customerReader) readText(ctx context.Context, f table.File) error {
-	head, err := table.ReadHead(ctx, table.Decoded(f, r.own.Encoding))
-	if err != nil {
-		return table.ErrEncoding
-	}
-	l, header, err := r.findHeader(textfile.TrimMark(head))
+	head, err := table.ReadHead(ctx, f)
 	if err != nil {
 		return err
 	}
-	t, err := l.Open(ctx, table.Decoded(f, r.own.Encoding))
+	header, err := r.findHeader(textfile.TrimMark(head))
+	if err != nil {
+		return err
+	}
+	t, err := header.Open(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -201,8 +208,8 @@ func (r *customerReader) readText(ctx context.Context, f table.File) error {
 	if err := r.setHeader(t.Header[:t.Width]); err != nil {
 		return t.WithLine(err)
 	}
-	if r.Survey.Header = t.Header[:t.Width]; len(header) >= len(r.Survey.Header) {
-		r.Survey.Header = header[:t.Width] // in its own case
+	if r.Survey.Header = t.Header[:t.Width]; len(header.Cells) >= len(r.Survey.Header) {
+		r.Survey.Header = header.Cells[:t.Width] // in its own case
 	}
 	t.BadRow = func(line int, err error) {
 		if totalLabelAt(t.Row) < 0 {

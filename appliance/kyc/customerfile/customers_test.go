@@ -35,7 +35,7 @@ func TestCustomersAsPeopleSaveThem(t *testing.T) {
 		"name\nLindt, Annie\n\"Utopia, Ltd.\"": "2///Lindt, Annie/[] 3///Utopia, Ltd./[]",
 		"\ufeffName\r\nAnna Berg\r\n":          "2///Anna Berg/[]",
 		wide:                                   "2/007//Jürgen Öz/[]",
-		"Kunden 2026\n\nNr.;Kundennummer;Vorname;Nachname;Geburtsdatum;Filiale\n1;K-9;J\xfcrgen;Berg;03.04.1970;Ulm\n": "4/K-9//Jürgen Berg/[1970-04-03]",
+		"Kunden 2026\n\nNr.;Kundennummer;Vorname;Nachname;Geburtsdatum;Filiale\n1;K-9;Jürgen;Berg;03.04.1970;Ulm\n": "4/K-9//Jürgen Berg/[1970-04-03]",
 		"Name,Christian name\nBerg,Anna\n":                                             "2///Anna Berg/[]",
 		"Name,Last\nAnna,Berg\n":                                                       "2///Anna Berg/[]",
 		"Account number,name\n17,Anna Berg\n":                                          "2/17//Anna Berg/[]",
@@ -55,6 +55,8 @@ func TestCustomersAsPeopleSaveThem(t *testing.T) {
 func TestBadCustomersAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                     "is empty",
+		"name\nAnna\nJ\xfcrgen\n":              "line 3: the text is not UTF-8",
+		"n\x00a\x00m\x00e\x00\n\x00A\x00":      "line 1: the text is not UTF-8",
 		"name\n":                               "no customers",
 		"Anna Berg\nOtto Berg\n":               "no header",
 		"ref,name\n1,Anna\n2,\n":               "line 3: the name is empty",

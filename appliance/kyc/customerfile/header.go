@@ -1,7 +1,6 @@
 package customerfile
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,28 +9,14 @@ import (
 	"gatehouse/appliance/kyc/table"
 )
 
-// findHeader returns the layout of a text, and its header as it is written.
-func (r *customerReader) findHeader(head []byte) (table.Layout, []string, error) {
-	if !bytes.ContainsRune(head, '\n') {
-		head = bytes.ReplaceAll(head, []byte{'\r'}, []byte{'\n'})
-	}
+// findHeader returns the header of a text. It looks further up if the best row proves to be a customer's.
+func (r *customerReader) findHeader(head []byte) (table.Header, error) {
 	for {
-		l, err := party.FindHeader(r.fieldOf, head)
-		if err != nil {
-			return l, nil, err
+		header, err := party.FindHeader(r.fieldOf, head)
+		if err != nil || !r.History || !isBelowHeader(header.Cells, header.Above) {
+			return header, err
 		}
-		c := table.NewCSVReader(bytes.NewReader(head), l.Comma)
-		var above []string
-		for range l.Skip {
-			row, _ := c.Read() // the layout was found in these rows
-			above = table.FullerRow(above, row)
-		}
-		start := c.InputOffset()
-		row, _ := c.Read()
-		if !r.History || !isBelowHeader(row, above) {
-			return l, row, nil
-		}
-		head = head[:start]
+		head = head[:header.Offset]
 	}
 }
 

@@ -13,8 +13,6 @@ const ProblemColumn = "import problem"
 
 // Meanings says what the cells of a bank's archive mean, where the usual words do not. Its maps by column have a Column's Header as key.
 type Meanings struct {
-	// Encoding is the one of textfile.CodePages that a text has if it is not Unicode. Empty means Windows-1252.
-	Encoding string
 	// Sheet is the sheet of a workbook that holds the customers. If it is empty, only one may hold names.
 	Sheet string
 	// Values holds, by column and text, one of MeaningsOf the column's field. OtherValues stands for the texts that have none.

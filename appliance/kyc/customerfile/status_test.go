@@ -108,7 +108,7 @@ func TestARowIsNotTakenForAnUnknownHeader(t *testing.T) {
 }
 
 func TestACodePageCanBeNamed(t *testing.T) {
-	c, problem := readOne(t, "name\nMicha\xb3 \xa3\xeacki\n", customerfile.Options{Meanings: customerfile.Meanings{Encoding: "Windows-1250"}})
+	c, problem := readOne(t, "name\nMicha\xb3 \xa3\xeacki\n", customerfile.Options{Encoding: "Windows-1250"})
 	require.Empty(t, problem, "problem of the row")
 	assert.Equal(t, []string{"Michał Łęcki"}, c.Names, "names")
 }

@@ -9,7 +9,6 @@ import (
 	"unicode"
 
 	"gatehouse/appliance/kyc/table"
-	"gatehouse/store/textfile"
 )
 
 const (
@@ -28,13 +27,8 @@ const (
 var (
 	exponent     = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
 	formulaError = regexp.MustCompile(`^#(N/A|NV|NAME\?|[A-Z/0]+!|#+)$`)
+	// decodedTwice matches a cell that an earlier program has garbled, which is valid text in any file.
 	decodedTwice = regexp.MustCompile(`[ÂÃÄÅÎÐÑ×ØÙ]` + continuation + `|á[º»]` + continuation + `|[âäåæçèé]` + continuation + `{2}`)
-	// otherCodePage matches what Cyrillic, Greek, Arabic, Polish, DOS and Mac text becomes in Windows-1252.
-	otherCodePage = regexp.MustCompile(`[À-ÿ]{4}|(^| )[À-ÿ]{3}( |$)|[£¥¦¬¯±³¶¹¼¾¿ƒ†‡ˆ‰˜]\pL|\pL[£¥³¹¿]|\pL[‚„”…‹›•]\pL|\p{Ll}[ŠŒŽŸ]`)
-	// macRoman matches what ä, å, é, ü, ñ, ó, ß, Ä and Ö become in Windows-1252, where otherCodePage misses them.
-	macRoman = regexp.MustCompile(`\pL[ŠŒŽŸ]\p{Ll}|\p{Ll}[–—]\p{Ll}|\pL§|(^| )[€…]\p{Ll}`)
-	// turkish matches a lower-case word in which þ, ý and ð stand for ş, ı and ğ: Icelandic and Czech do not put them there.
-	turkish = regexp.MustCompile(`þ$|[aeiouyý]þ|þ[bcçdkmt]|^þah|yý|^[^v].*ý.*ý|^ý[bhs]|oð(lu|an$)|[çü].*[þýð]|[þýð].*[çü]`)
 )
 
 // LateBirth is a date of birth that may lie in the future.
@@ -154,23 +148,14 @@ func (r *Reader) TextDamage(text string) string {
 	case !strings.ContainsFunc(text, func(c rune) bool { return c > unicode.MaxASCII }):
 		return ""
 	case decodedTwice.MatchString(text):
-		return "is UTF-8 that was read as Windows-1252: correct it, and save the file as .xlsx or CSV UTF-8"
-	case r.Encoding == textfile.Windows1252 && (otherCodePage.MatchString(text) || macRoman.MatchString(text) || isTurkish(text)):
-		return "is neither UTF-8 nor Windows-1252: save the file as .xlsx or CSV UTF-8"
+		return "is UTF-8 that was read as Windows-1252: correct it, or name no encoding if the file is UTF-8"
 	}
 	return ""
 }
 
-// isTurkish reports whether text is Windows-1254 that was read as Windows-1252. Turkish has no acute accent and no æ.
-func isTurkish(text string) bool {
-	return slices.ContainsFunc(strings.FieldsFunc(strings.ToLower(text), func(c rune) bool { return !unicode.IsLetter(c) }), func(word string) bool {
-		return !strings.ContainsAny(word, "áéíóúæø") && turkish.MatchString(word)
-	})
-}
-
 func (r *Reader) nameDamage(name string, k Kind) string {
 	damage := r.TextDamage(name)
-	if damage == "" && !strings.ContainsFunc(name, func(c rune) bool { return unicode.IsLetter(c) || k != Person && unicode.IsDigit(c) }) {
+	if damage == "" && !strings.ContainsFunc(name, func(c rune) bool { return unicode.IsLetter(c) || (k != Person && unicode.IsDigit(c)) }) {
 		return "has no letter: correct or remove it"
 	}
 	return damage
@@ -198,7 +183,7 @@ func holdsSeveralNames(cell string, k Kind) bool {
 	if strings.Contains(cell, ";") {
 		return false
 	}
-	return countFullNames(cell, ",") > 1 || k == Person && strings.Count(cell, ",") > 1 || strings.Contains(cell, " / ")
+	return countFullNames(cell, ",") > 1 || (k == Person && strings.Count(cell, ",") > 1) || strings.Contains(cell, " / ")
 }
 
 // countFullNames counts the parts of a cell that have several words.

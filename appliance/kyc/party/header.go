@@ -1,7 +1,6 @@
 package party
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"unicode"
@@ -217,39 +216,22 @@ func CountFields(fieldOf table.FieldReader, cells []string) (n int) {
 	return n
 }
 
-// FindHeader returns the layout under which a row near the top of a text names the most fields, the name among them.
-// If there is none, the error has the row that looks most like a header.
-func FindHeader(fieldOf table.FieldReader, text []byte) (best table.Layout, err error) {
-	if !bytes.ContainsRune(text, '\n') {
-		text = bytes.ReplaceAll(text, []byte{'\r'}, []byte{'\n'})
-	}
-	var likely []string
-	var fields, width int
-	mostSplit := -1
-	for _, comma := range []rune{table.NoSeparator, ';', '\t', '|', ','} {
-		c := table.NewCSVReader(bytes.NewReader(text), comma)
-		var fullest []string
-		split := 0 // the rows that have this separator
-		for skip := range table.MaxTitleRows {
-			row, err := c.Read()
-			if err != nil {
-				break
-			}
-			if n := CountFields(fieldOf, row); n > fields || (n > 0 && n == fields && len(row) > width) {
-				best = table.Layout{Comma: comma, Skip: skip, Strict: true}
-				fields = n
-				width = len(row)
-			}
-			fullest, split = table.FullerRow(fullest, row), split+min(1, len(row)-1)
+// FindHeader returns the row near the top of a text that names the most fields, the name among them, and of several the
+// widest. If there is none, the error has the row that looks most like a header.
+func FindHeader(fieldOf table.FieldReader, head []byte) (table.Header, error) {
+	header, found := table.FindHeader(head, func(row table.Header) int {
+		fields := CountFields(fieldOf, row.Cells)
+		if fields == 0 {
+			return 0
 		}
-		if split > mostSplit {
-			likely, mostSplit = fullest, split
-		}
+		return fields*(len(head)+1) + len(row.Cells) // no row has so many cells that they outweigh a field
+	})
+	if !found {
+		return table.Header{}, table.NewColumnsError(ErrNoNameColumn, header.Cells, fieldOf)
 	}
-	if fields == 0 {
-		return best, table.NewColumnsError(ErrNoNameColumn, likely, fieldOf)
-	}
-	return best, nil
+
+	header.Strict = true
+	return header, nil
 }
 
 // IsRepeatable reports whether several columns can be read as a field.

@@ -52,6 +52,9 @@ type Upload struct {
 	reading *list.Reading
 	mapping list.Mapping
 	edited  *command.List // the list as it was when its entry was changed; nil for a file
+
+	encoding    string
+	unconverted *command.ListVersion // holds the uploaded file once decode has replaced it
 }
 
 // NewUpload starts an upload. The caller must call Drop when done.
@@ -130,12 +133,13 @@ func (u *Upload) Reading() *list.Reading { return u.reading }
 
 // Drop deletes the files unless they were imported. The node's sweep collects any that remain.
 func (u *Upload) Drop() {
-	if u.kept {
-		return
+	unused := u.unconverted.GetFiles()
+	if !u.kept {
+		unused = slices.Concat(unused, u.version.Files)
 	}
-	for _, f := range u.version.Files {
+	for _, f := range unused {
 		if err := u.s.Blobs.Remove(f.Blob); err != nil && !errors.Is(err, blob.ErrNotFound) {
-			u.s.Log.Warn("a file of a refused list could not be removed yet", "error", err)
+			u.s.Log.Warn("an unused file of a list could not be removed yet", "error", err)
 		}
 	}
 }
@@ -153,6 +157,9 @@ func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 			return nil, problem.New(problem.DigestMismatch, "the SHA-256 of %s is %x, which was not published", f.Name,
 				u.sums[i]).WithField("sha256").WithAdvice("download the file again")
 		}
+	}
+	if err := u.decode(ctx); err != nil {
+		return nil, err
 	}
 	l, err := u.read(ctx)
 	if err != nil {

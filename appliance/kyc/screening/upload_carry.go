@@ -119,7 +119,7 @@ func newGCM(key []byte) (cipher.AEAD, error) {
 
 // Carry returns the upload's first file as Service.Carry does.
 func (u *Upload) Carry(ctx context.Context) (string, error) {
-	f := u.s.files(u.caller.Tenant, u.version, u.key)[0]
+	f := u.firstFile()
 	r, err := f.Open(ctx)
 	if err != nil {
 		return "", err

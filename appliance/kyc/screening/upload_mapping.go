@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/textfile/charset"
 )
 
 const (
@@ -138,6 +139,9 @@ func FileProblem(err error, k problem.Kind, advice string) error {
 	p := problem.New(k, "%v", wrong).WithField("file").WithAdvice(advice).WithCause(err)
 	if errors.As(err, new(*table.ColumnsError)) {
 		p.Next = "say what the columns hold, as in columns=cust_name=name or --column cust_name=name; if these are not headers, put a row above them"
+	}
+	if undecodable, ok := errors.AsType[*charset.Error](err); ok {
+		p.Next = undecodable.Advice()
 	}
 	if bad := (*table.BadRows)(nil); errors.As(err, &bad) {
 		size := 0

@@ -141,7 +141,7 @@ func (c EntryChange) apply(t list.Table) (list.Table, error) {
 	}
 	for j, field := range fields {
 		if text, given := c.Cells[field]; given && (field != "id" || c.Entry == "") {
-			t[i][j] = strings.ToValidUTF8(text, "\ufffd") // or the whole file would be read as Windows-1252
+			t[i][j] = strings.ToValidUTF8(text, "\ufffd") // or the file would not be UTF-8
 		}
 	}
 	if strings.TrimSpace(t[i][slices.Index(fields, "name")]) == "" { // an empty row would be skipped

@@ -3,6 +3,8 @@ package table
 import (
 	"errors"
 	"fmt"
+
+	"gatehouse/store/textfile/charset"
 )
 
 // The readers return these errors, wrapped in an Error with the position.
@@ -64,3 +66,12 @@ func (b *BadRows) Error() string {
 
 // Is makes BadRows match ErrFormat.
 func (*BadRows) Is(target error) bool { return target == ErrFormat }
+
+// WithFile adds a file's name to an error of package charset, and the line if that has one.
+func WithFile(name string, err error) error {
+	placed := &Error{File: name, Err: err}
+	if undecodable, ok := errors.AsType[*charset.Error](err); ok {
+		placed.Line = undecodable.Line
+	}
+	return placed
+}

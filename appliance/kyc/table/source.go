@@ -39,7 +39,7 @@ func Open(ctx context.Context, f File) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &entryLimiter{ctx: ctx, r: textfile.NewReader(r, textfile.UTF8)}
+	p := &entryLimiter{ctx: ctx, r: textfile.NewReader(r)}
 	p.reset()
 	return &Source{f, bufio.NewReaderSize(p, SniffLen), p, r}, nil
 }
@@ -99,19 +99,7 @@ func ReadHead(ctx context.Context, f File) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(r, SniffLen))
 }
 
-// Decoded returns f converted to UTF-8.
-func Decoded(f File, name string) File {
-	if name == textfile.UTF8 {
-		return f
-	}
-	return File{Name: f.Name, Open: func(ctx context.Context) (io.ReadCloser, error) {
-		r, err := f.Open(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return struct {
-			io.Reader
-			io.Closer
-		}{textfile.NewReader(r, name), r}, nil
-	}}
+// InMemory returns a file with the given content.
+func InMemory(name string, content []byte) File {
+	return File{Name: name, Open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
 }

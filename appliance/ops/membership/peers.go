@@ -100,7 +100,7 @@ func (p Peers) ReadSecret() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the peers' secret cannot be read: %w", err)
 	}
-	secret := bytes.TrimSpace(textfile.Decode(text))
+	secret := bytes.TrimSpace(textfile.DecodeSecret(text))
 	if len(secret) < minPeersSecret {
 		return nil, fmt.Errorf("the peers' secret in %s has fewer than %d characters: make one with 'openssl rand -hex 32'", p.SecretFile, minPeersSecret)
 	}

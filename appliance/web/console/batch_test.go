@@ -163,6 +163,8 @@ func TestFilePagesAccessible(t *testing.T) {
 	b.click("main .primary")
 	reach("Screening result", "file summary")
 	b.ignoreError("422")
+	choose("/console/screening/file", "Name\nJ\xfcrgen M\xfcller\nZo\xeb Berg\n")
+	reach("Jürgen Müller", "encodings")
 	choose("/console/screening/file", "Name,DOB,Nationality\nAnna Berg,soon,Elvish\n,1974,\n")
 	reach("2 mistakes", "bad rows") // an unknown nationality is only a warning
 }

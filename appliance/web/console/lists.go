@@ -148,23 +148,27 @@ func listReadingView(r *list.Reading, now time.Time) *ui.ListReading {
 }
 
 func (v *requestContext) importList() error {
-	d, said, err := v.Receive(v.w, v.r, v.who, "key", "list", "carried")
+	d, said, err := v.Receive(v.w, v.r, v.who, "key", "list", "carried", "encoding")
 	if err != nil {
 		return v.listsFormError(said["list"], err)
 	}
 	defer d.Drop()
-	if err := d.MapColumns(said["columns"], said["columns"] == ""); err != nil {
+	if err := cmp.Or(d.MapColumns(said["columns"], said["columns"] == ""), d.SetEncoding(said["encoding"])); err != nil {
 		return v.listsFormError(said["list"], err)
 	}
 	key := said["key"]
-	idem, err := v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256(append(d.Sum(), said["list"]+said["columns"]...)))
+	idem, err := v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256(append(d.Sum(), said["list"]+said["columns"]+said["encoding"]...)))
 	if err != nil {
 		return err
 	}
 	l, err := d.Import(v.ctx(), said["list"], nil, idem)
+	step := ui.UploadStep{Action: "/console/lists", Kept: []ui.Pair{{Name: "list", Value: said["list"]}}, Submit: "Import and preview"}
+	if needsEncoding(err) {
+		return v.askForEncoding(step, d, err)
+	}
 	if mapped, _ := table.ParseColumns(said["columns"], list.OwnFields()); needsColumns(err, mapped) { // MapColumns has checked them
-		p := &ui.Columns{Action: "/console/lists", Kept: []ui.Pair{{Name: "list", Value: said["list"]}}, Submit: "Import and preview"}
-		return v.askForColumns(p, list.OwnFields(), mapped, d.Carry, err)
+		step.Kept = append(step.Kept, ui.Pair{Name: "encoding", Value: said["encoding"]})
+		return v.askForColumns(&ui.Columns{UploadStep: step}, list.OwnFields(), mapped, d.Carry, err)
 	}
 	if err != nil {
 		return v.listsFormError(said["list"], err)

@@ -100,13 +100,17 @@ func (v *requestContext) screenFile() error {
 	}
 	defer run.Close()
 	o.Mapping.Strict = len(o.Mapping.Columns) == 0
+	step := ui.UploadStep{Action: fileScreeningPath, Kept: []ui.Pair{{Name: "monitor", Value: strconv.FormatBool(o.Monitor)}}, Submit: "Screen"}
+	if o.Semicolon {
+		step.Kept = append(step.Kept, ui.Pair{Name: "separator", Value: "semicolon"})
+	}
+
 	switch err = run.Parse(v.ctx(), o); {
+	case needsEncoding(err):
+		return v.askForEncoding(step, run, err)
 	case needsColumns(err, o.Mapping.Columns):
-		p := &ui.Columns{Action: fileScreeningPath, Kept: []ui.Pair{{Name: "monitor", Value: strconv.FormatBool(o.Monitor)}}, Submit: "Screen"}
-		if o.Semicolon {
-			p.Kept = append(p.Kept, ui.Pair{Name: "separator", Value: "semicolon"})
-		}
-		return v.askForColumns(p, customerfile.Fields(), o.Mapping.Columns, run.Carry, err)
+		step.Kept = append(step.Kept, ui.Pair{Name: "encoding", Value: o.Encoding})
+		return v.askForColumns(&ui.Columns{UploadStep: step}, customerfile.Fields(), o.Mapping.Columns, run.Carry, err)
 	case err == nil && run.Rows() > maxSummarised:
 		err = v.SendScreening(v.w, v.r, v.who, run)
 	case err == nil:

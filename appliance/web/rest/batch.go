@@ -86,7 +86,7 @@ func (s *Server) ReceiveCustomers(w http.ResponseWriter, r *http.Request, c acce
 		if next == nil {
 			break
 		}
-		err = s.readUploadPart(c, next, said, append(fields, "monitor", "separator"), func(name string, body io.Reader) (err error) {
+		err = s.readUploadPart(c, next, said, append(fields, "monitor", "separator", "encoding"), func(name string, body io.Reader) (err error) {
 			if run != nil {
 				return repeatedPart("file")
 			}
@@ -105,8 +105,9 @@ func (s *Server) ReceiveCustomers(w http.ResponseWriter, r *http.Request, c acce
 		return nil, o, problem.New(problem.BadValue, "separator must be comma or semicolon").WithField("separator")
 	}
 	o.Monitor, o.Semicolon = said["monitor"] == "true", said["separator"] == "semicolon"
+	o.Encoding = said["encoding"]
 	o.Mapping.Columns, err = screening.ParseColumns(said["columns"], customerfile.Fields())
-	return run, o, err
+	return run, o, cmp.Or(err, screening.CheckEncoding(o.Encoding))
 }
 
 // uploadName returns what an error calls an uploaded file.

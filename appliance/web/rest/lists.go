@@ -145,7 +145,7 @@ func (s *Server) getList(r *request, name string) (*api.ScreeningList, error) {
 }
 
 func (s *Server) importList(r *request) (*api.ScreeningList, error) {
-	d, said, err := s.ReceiveList(r.w, r.Request, r.who, "list", "sha256", "columns")
+	d, said, err := s.ReceiveList(r.w, r.Request, r.who, "list", "sha256", "columns", "encoding")
 	if err != nil {
 		return nil, err
 	}
@@ -154,10 +154,10 @@ func (s *Server) importList(r *request) (*api.ScreeningList, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := d.MapColumns(said["columns"], false); err != nil {
+	if err := cmp.Or(d.MapColumns(said["columns"], false), d.SetEncoding(said["encoding"])); err != nil {
 		return nil, err
 	}
-	if err := r.checkKeyOf([]byte(said["list"]+said["columns"]), d.Sum()); err != nil {
+	if err := r.checkKeyOf([]byte(said["list"]+said["columns"]+said["encoding"]), d.Sum()); err != nil {
 		return nil, err
 	}
 	l, err := d.Import(r.ctx, said["list"], sums, r.idem)

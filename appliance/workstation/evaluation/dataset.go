@@ -67,7 +67,7 @@ func (d *Dataset) read(file string) ([]byte, error) {
 
 // ReadDataset lists the pictures in dir. Their labels come from the CSV file labels, or else from LabelsFile, or else
 // from their folders.
-func ReadDataset(ctx context.Context, dir, labels string) (*Dataset, error) {
+func ReadDataset(ctx context.Context, dir, labels, encoding string) (*Dataset, error) {
 	root, err := os.Stat(dir)
 	switch {
 	case err != nil:
@@ -88,7 +88,7 @@ func ReadDataset(ctx context.Context, dir, labels string) (*Dataset, error) {
 		for _, f := range files {
 			s.Pictures = append(s.Pictures, labelByFolders(f))
 		}
-	} else if err := s.labelByFile(labels, files); err != nil {
+	} else if err := s.labelByFile(labels, encoding, files); err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Base(labels), err)
 	}
 	slices.SortStableFunc(s.Pictures, func(a, b Picture) int { return cmp.Compare(a.File, b.File) })

@@ -12,20 +12,18 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
+	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/textfile"
+	"gatehouse/store/textfile/charset"
 )
 
-const (
-	maxLabelsSize = 256 << 20 // a million rows of 250 bytes
-	maxTitleRows  = 20        // rows above the header
-)
+const maxLabelsSize = 256 << 20 // a million rows of 250 bytes
 
 // labelByFile labels the pictures by a CSV file, and skips those that it does not list.
-func (d *Dataset) labelByFile(name string, files []string) error {
+func (d *Dataset) labelByFile(name, encoding string, files []string) error {
 	info, err := os.Stat(name)
 	if err == nil && (!info.Mode().IsRegular() || info.Size() > maxLabelsSize) {
 		return fmt.Errorf("not a file of at most %d MiB", maxLabelsSize>>20)
@@ -34,7 +32,7 @@ func (d *Dataset) labelByFile(name string, files []string) error {
 	if err != nil {
 		return errors.Unwrap(err)
 	}
-	if d.Pictures, err = parseLabels(text); err != nil {
+	if d.Pictures, err = parseLabels(text, encoding); err != nil {
 		return err
 	}
 	// Labels that were written on Windows or macOS may differ from a name in case or Unicode form.
@@ -60,13 +58,16 @@ func (d *Dataset) labelByFile(name string, files []string) error {
 
 // parseLabels reads a table with the columns file and person, and optionally group and sex, as a spreadsheet
 // saves it.
-func parseLabels(text []byte) ([]Picture, error) {
-	text = textfile.Decode(text)
-	if !utf8.Valid(text) {
-		text = textfile.FromWindows1252(text)
+func parseLabels(file []byte, encoding string) ([]Picture, error) {
+	text, err := charset.Decode(file, encoding)
+	if undecodable, ok := errors.AsType[*charset.Error](err); ok {
+		return nil, fmt.Errorf("line %d: %w; %s", undecodable.Line, err, undecodable.Advice())
+	}
+	if err != nil {
+		return nil, err
 	}
 
-	t, err := openTable(text)
+	t, err := openLabels(textfile.Decode(text))
 	if err != nil {
 		return nil, err
 	}
@@ -86,9 +87,9 @@ func parseLabels(text []byte) ([]Picture, error) {
 		sex, isSex := ParseSex(t.cell(row, "sex"))
 		known := people[p.Person]
 		switch {
-		case isBlank(row) || slices.Equal(row, t.header):
+		case isBlank(row) || t.isHeader(row):
 			continue
-		case !isBlank(row[min(len(row), len(t.header)):]):
+		case !isBlank(row[min(len(row), t.width):]):
 			return nil, fmt.Errorf("line %d has more fields than the header; put quotes around a value that contains %q", line, t.Comma)
 		case p.File == "" || p.Person == "":
 			return nil, fmt.Errorf("line %d needs a file and a person; complete or remove it", line)
@@ -134,35 +135,53 @@ func ParseSex(cell string) (sex string, ok bool) {
 	return "", false
 }
 
-// table is a CSV reader that stands after the header.
-type table struct {
+// labelTable is a CSV reader that stands after the header.
+type labelTable struct {
 	*csv.Reader
-	header  []string
+	width   int
 	columns map[string]int
 }
 
-// openTable finds the separator and the header.
-func openTable(text []byte) (*table, error) {
-	for _, separator := range ",;\t|" {
-		t := &table{Reader: csv.NewReader(bytes.NewReader(text))}
-		t.Comma, t.FieldsPerRecord, t.TrimLeadingSpace = separator, -1, separator != '\t'
-		for range maxTitleRows {
-			t.header, _ = t.Read() // a malformed row is not the header
-			t.columns = map[string]int{}
-			for i, cell := range slices.Backward(t.header) {
-				t.columns[columnName(cell)] = i
-			}
-			if t.cell(t.header, "file") != "" && t.cell(t.header, "person") != "" {
-				return t, nil
-			}
+// openLabels reads a text up to its header.
+func openLabels(text []byte) (*labelTable, error) {
+	header, found := table.FirstHeader(text[:min(len(text), table.SniffLen)], func(row table.Header) bool {
+		columns := columnsOf(row.Cells)
+		_, hasFile := columns["file"]
+		_, hasPerson := columns["person"]
+		return hasFile && hasPerson
+	})
+	if !found {
+		return nil, errors.New("no header with the columns file and person was found; save the table as CSV, with the header file,person,group,sex")
+	}
+
+	rows := table.NewCSVReader(bytes.NewReader(text), header.Comma)
+	for range header.Skip + 1 {
+		if _, err := rows.Read(); err != nil {
+			return nil, err
 		}
 	}
-	return nil, errors.New("no header with the columns file and person was found; save the table as CSV, with the header file,person,group,sex")
+	rows.LazyQuotes = false
+	rows.TrimLeadingSpace = header.Comma != '\t'
+	return &labelTable{Reader: rows, columns: columnsOf(header.Cells), width: len(header.Cells)}, nil
+}
+
+// columnsOf returns the index of the first column with each name.
+func columnsOf(header []string) map[string]int {
+	columns := map[string]int{}
+	for i, cell := range slices.Backward(header) {
+		columns[columnName(cell)] = i
+	}
+	return columns
+}
+
+// isHeader reports whether a row repeats the header, as in files that were joined.
+func (t *labelTable) isHeader(row []string) bool {
+	return columnName(t.cell(row, "file")) == "file" && columnName(t.cell(row, "person")) == "person"
 }
 
 // columnName maps the usual synonyms to a column's name.
 func columnName(cell string) string {
-	switch name := strings.NewReplacer(" ", "", "_", "", "-", "").Replace(strings.ToLower(cleanCell(cell))); name {
+	switch name := strings.NewReplacer(" ", "", "_", "", "-", "", `"`, "").Replace(strings.ToLower(cleanCell(cell))); name {
 	case "filename", "path", "picture", "image":
 		return "file"
 	case "personid", "subject", "subjectid", "identity":
@@ -174,7 +193,7 @@ func columnName(cell string) string {
 	}
 }
 
-func (t *table) cell(row []string, column string) string {
+func (t *labelTable) cell(row []string, column string) string {
 	if i, exists := t.columns[column]; exists && i < len(row) {
 		return cleanCell(row[i])
 	}

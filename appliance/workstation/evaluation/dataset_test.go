@@ -35,12 +35,22 @@ func TestLabelsAsSpreadsheetsSaveThem(t *testing.T) {
 	for _, text := range []string{
 		plainLabels, utf16, strings.Replace(plainLabels, "ë", "e\u0308\x00", 1),
 		"\ufeffsep=;\r\n" + strings.NewReplacer(",", ";", "\n", ";;\r\n", "/", `\`).Replace(plainLabels) + ";;;\r\n",
-		"Our pictures\r\r" + strings.NewReplacer("ë", "\xeb", "\n", "\r", "file", " File Name", "sex", "Gender").Replace(plainLabels),
+		"Our pictures\r\r" + strings.NewReplacer("\n", "\r", "file", " File Name", "sex", "Gender").Replace(plainLabels),
 	} {
-		got, err := parseLabels([]byte(text))
+		got, err := parseLabels([]byte(text), "UTF-8")
 		require.NoError(t, err, "%q", text)
 		assert.Equal(t, want, got, "%q: parseLabels", text)
 	}
+}
+
+func TestLabelsInACodePage(t *testing.T) {
+	file := []byte(strings.ReplaceAll(plainLabels, "ë", "\xeb"))
+	_, err := parseLabels(file, "")
+	assert.ErrorContains(t, err, "line 2: the text is not UTF-8; save the file as UTF-8, or give its encoding with --encoding", "without an encoding")
+
+	pictures, err := parseLabels(file, "windows-1252")
+	require.NoError(t, err)
+	assert.Equal(t, "Zoë", pictures[0].Person, "the first person")
 }
 
 func TestLabelMistakesNameTheirLine(t *testing.T) {
@@ -48,7 +58,7 @@ func TestLabelMistakesNameTheirLine(t *testing.T) {
 		"c.jpg,,north": "line 5 needs", "c.jpg,1.23E+11": "line 5: a spreadsheet", "c.jpg,8,,2": "line 5: the sex",
 		"c.jpg,Zoë,south": "line 5: the person", "c.jpg,8,,,x": "line 5 has more", `"c.jpg,8`: "line 5",
 	} {
-		if _, err := parseLabels([]byte(plainLabels + row)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseLabels([]byte(plainLabels+row), ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", row, err, want)
 		}
 	}
@@ -64,7 +74,7 @@ func TestReadMatchesLabelsWithFiles(t *testing.T) {
 	if err := os.Symlink(".", filepath.Join(dir, "loop")); err != nil {
 		t.Fatal(err)
 	}
-	s, err := ReadDataset(t.Context(), dir, "")
+	s, err := ReadDataset(t.Context(), dir, "", "")
 	require.NoError(t, err)
 	require.Len(t, s.Pictures, 3, "Pictures")
 	assert.Equal(t, "B.JPG", s.Pictures[0].File, "Pictures[0].File")
@@ -75,7 +85,7 @@ func TestReadMatchesLabelsWithFiles(t *testing.T) {
 func FuzzParseLabels(f *testing.F) {
 	f.Add([]byte(plainLabels))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		pictures, _ := parseLabels(text)
+		pictures, _ := parseLabels(text, "")
 		if slices.ContainsFunc(pictures, func(p Picture) bool { return p.File == "" || p.Person == "" }) {
 			t.Errorf("incomplete labels: %v", pictures)
 		}

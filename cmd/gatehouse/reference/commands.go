@@ -56,9 +56,9 @@ so do the man pages. The last column names the [common flags](#common-flags) tha
 func writeCommonFlags(p *page) {
 	p.text(`## Text files
 
-A text file, or text on stdin, may be UTF-8 or UTF-16, with or without a byte order mark, and with any line ends. This holds for
-secrets, references, profiles, PEM, rules and the configuration. [Tables](list-formats.md) may also be Windows-1252.
-UTF-16 needs its mark unless it begins with two Latin characters.
+A text file, or text on stdin, is UTF-8, or UTF-16 with a byte order mark, and may have any line ends. This holds for profiles, PEM,
+rules, mappings and the configuration. A secret or a reference in UTF-16 needs no mark if it begins with two Latin characters.
+A table may have [any encoding that you name](list-formats.md#encodings).
 
 Rules and settings in UTF-8 are stored byte for byte, so the audit log has the file's hash. UTF-16 is converted first.
 

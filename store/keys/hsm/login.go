@@ -170,6 +170,6 @@ func readPIN(path string) (pin []byte, written time.Time, err error) {
 
 // parsePIN returns a copy of the file's one line, which the caller wipes. Spaces can be part of a PIN.
 func parsePIN(data []byte) ([]byte, bool) {
-	pin := bytes.TrimRight(textfile.Decode(data), "\n")
+	pin := bytes.TrimRight(textfile.DecodeSecret(data), "\n")
 	return pin, len(pin) > 0 && len(data) <= maxPINFile && !bytes.ContainsAny(pin, "\x00\r\n")
 }

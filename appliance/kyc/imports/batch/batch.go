@@ -76,7 +76,8 @@ func (s *Service) Read(ctx context.Context, c access.Caller, name string, file i
 
 // Parse checks the whole file, and sets the run's options.
 func (r *Run) Parse(ctx context.Context, o Options) error {
-	read, err := customerfile.Read(ctx, r.name, r.content, customerfile.Options{Mapping: o.Mapping, Unique: o.Monitor}, r.s.store.Now())
+	options := customerfile.Options{Mapping: o.Mapping, Encoding: o.Encoding, Unique: o.Monitor}
+	read, err := customerfile.Read(ctx, r.name, r.content, options, r.s.store.Now())
 	if err != nil {
 		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}
@@ -84,6 +85,11 @@ func (r *Run) Parse(ctx context.Context, o Options) error {
 	r.customers, r.columns = read.Customers, read.Columns
 	r.totals, r.content = read.Totals, nil
 	return nil
+}
+
+// Open opens a file that Parse has refused.
+func (r *Run) Open(context.Context) (io.ReadCloser, error) {
+	return io.NopCloser(bytes.NewReader(r.content)), nil
 }
 
 // Carry returns a file that Parse has refused, as screening.Service.Carry does.

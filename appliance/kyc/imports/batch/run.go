@@ -37,6 +37,7 @@ type Options struct {
 	Monitor   bool // keep the customers under monitoring
 	Semicolon bool // separate the result's columns by semicolons, as spreadsheets expect where decimals have a comma
 	Mapping   table.Mapping
+	Encoding  string // see customerfile.Options
 }
 
 // Run is the screening of one file.

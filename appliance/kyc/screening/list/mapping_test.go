@@ -33,7 +33,7 @@ func TestMapped(t *testing.T) {
 	for content, columns := range map[string]string{
 		"Name,Date of birth,Nationality,Comment\n" + row:                             "",
 		"Watch list\nLFD,NM,DT,NAT,WHY\n1," + row:                                    "NM=name&dt=birth_date&nat=nationalities&why=reason",
-		"Gepr\xfcft;Geb;Land;Grund\nJ\xfcrgen M\xfcller;12.08.1974;spanisch;Fraud\n": "gepr%C3%BCft=name&geb=birth_date&land=nationalities",
+		"Geprüft;Geb;Land;Grund\nJürgen Müller;12.08.1974;spanisch;Fraud\n": "gepr%C3%BCft=name&geb=birth_date&land=nationalities",
 		"No,Name,DOB,Nationality,Remarks\n7," + row + "8," + row:                     "no=",
 		workbookOf(t, "", "<row>"+textCells("NM", "DOB", "NAT", "Notes")+"</row><row>"+textCells("Jürgen Müller", "1974-08-12", "Spanish", "Fraud")+
 			"</row>"): "nm=name&nat=nationalities",
@@ -75,7 +75,7 @@ func TestMappedRefused(t *testing.T) {
 
 // What is accepted keeps its entries when it is written as a Table, and without its Mapping unless it is Mapped.
 func FuzzMapped(f *testing.F) {
-	f.Add("Vorname;Name;Alias 1;AKA;DOB;Nationality;Reason;Comment\nJ;M\xfcller;a b;\"c\nd\";8/25/1974;Russian/ESP;x;y\n", "")
+	f.Add("Vorname;Name;Alias 1;AKA;DOB;Nationality;Reason;Comment\nJ;Müller;a b;\"c\nd\";8/25/1974;Russian/ESP;x;y\n", "")
 	f.Add("A,B\n1,Utopia Ltd\n", "b=name")
 	f.Add(string(sample(f, "own.csv")), "")
 	f.Fuzz(func(t *testing.T, content, columns string) {

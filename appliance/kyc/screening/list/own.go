@@ -5,7 +5,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +30,9 @@ type Reading struct {
 func (l *List) Check(now time.Time) error {
 	if l.Reading == nil {
 		return nil
+	}
+	if l.Reading.Encoding == textfile.Windows1252 { // a valid file is taken for that if its header has U+FFFD
+		return markOwn(&table.Error{File: l.Reading.File, Err: table.Errorf("the header has lost letters, or the file is not UTF-8: correct it")})
 	}
 	return markOwn(l.Reading.Check(now))
 }
@@ -68,7 +70,7 @@ func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 			err = r.readText(ctx, f)
 		}
 		switch {
-		case errors.Is(err, table.ErrEncoding) && encoding == textfile.UTF8:
+		case wasStoredAsWindows1252(encoding, err):
 			encoding = textfile.Windows1252
 		case err != nil:
 			return r.WithFindings(err)
@@ -93,7 +95,7 @@ func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 
 func (r *ownReader) readText(ctx context.Context, f *detectedFile) error {
 	f.layout.Strict = true
-	t, err := f.layout.Open(ctx, table.Decoded(f.file, r.Encoding))
+	t, err := f.layout.Open(ctx, decoded(f.file, r.Encoding))
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"unicode/utf8"
 
 	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/table"
@@ -22,6 +20,17 @@ type ownForm struct {
 	mapped   bool // nor does 0.4.0
 }
 
+// IsOwnText reports whether a file is neither a workbook nor a published list, whose formats say how they are encoded. An
+// import must decode such a file strictly, and store it in UTF-8 or with a byte order mark.
+func IsOwnText(ctx context.Context, m *Mapping, f File) bool {
+	found, err := detectFile(ctx, f)
+	found, err = detectMapped(ctx, f, m, found, err)
+	if err != nil {
+		return errors.Is(err, ErrUnknown) || errors.Is(err, table.ErrEncoding) // reading the file reports any other
+	}
+	return found.kind == own && !found.own.workbook
+}
+
 // detectOwn looks for a bank's own list in a file that detectKind refused, took for one, or knew only by a
 // number in its first column. It updates f and reports whether it found one.
 func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
@@ -32,7 +41,7 @@ func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	form := ownForm{encoding: textfile.EncodingOf(head), extended: f.kind != own}
+	form := ownForm{encoding: textfile.EarlierEncoding(head), extended: f.kind != own}
 	switch {
 	case f.kind == own:
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
@@ -44,11 +53,11 @@ func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
 		if err != nil {
 			return false, &table.Error{File: f.file.Name, Err: table.ErrEncoding}
 		}
-		l, found := findUsualHeader(text)
+		header, found := table.FirstHeader(text, func(row table.Header) bool { return isUsualHeader(row.Cells) })
 		if !found {
 			return false, nil
 		}
-		f.layout = l
+		f.layout = header.Layout
 	}
 	f.kind, f.own = own, form
 	return true, nil
@@ -65,47 +74,16 @@ func detectMapped(ctx context.Context, f File, m *Mapping, found *detectedFile, 
 	if err != nil {
 		return nil, err
 	}
-	form := ownForm{encoding: textfile.EncodingOf(head), extended: true, mapped: true}
-	guess := form.encoding
-	whole := head[:min(len(head), table.SniffLen-utf8.UTFMax)]
-	if guess == textfile.UTF8 && len(whole)-len(bytes.ToValidUTF8(whole, nil)) > len(head)-len(whole) {
-		guess = textfile.Windows1252 // more is invalid than a character that the head's end has cut
-	}
-	text, err := decodeHead(head, guess)
+	form := ownForm{encoding: textfile.EarlierEncoding(head), extended: true, mapped: true}
+	text, err := decodeHead(head, storedHeadEncoding(head))
 	if err != nil || bytes.IndexByte(text, 0) >= 0 || bytes.IndexAny(bytes.TrimSpace(text), "<{[") == 0 || numbered && bytes.Contains(text, []byte("-0-")) {
 		return found, refusal
 	}
-	l, err := party.FindHeader(m.Over(party.FieldOfOwnHeader), text)
+	header, err := party.FindHeader(m.Over(party.FieldOfOwnHeader), text)
 	if err != nil {
 		return nil, &table.Error{File: f.Name, Err: fmt.Errorf("%w: %w", ErrUnknown, err)}
 	}
-	return &detectedFile{file: f, kind: own, layout: l, own: form}, nil
-}
-
-// findUsualHeader returns the layout of a table whose header has usual words. A line such as "sep=;" counts as
-// a title.
-func findUsualHeader(text []byte) (table.Layout, bool) {
-	if !bytes.ContainsRune(text, '\n') {
-		text = bytes.ReplaceAll(text, []byte{'\r'}, []byte{'\n'})
-	}
-	for _, comma := range []rune{',', ';', '\t', '|'} {
-		c := table.NewCSVReader(bytes.NewReader(text), comma)
-		for skip := range table.MaxTitleRows {
-			row, err := c.Read()
-			if err != nil {
-				break
-			}
-			if isUsualHeader(row) {
-				return table.Layout{Comma: comma, Skip: skip}, true
-			}
-		}
-	}
-	return table.Layout{}, false
-}
-
-// decodeHead converts the first bytes of a file to UTF-8.
-func decodeHead(head []byte, encoding string) ([]byte, error) {
-	return io.ReadAll(textfile.NewReader(bytes.NewReader(head), encoding))
+	return &detectedFile{file: f, kind: own, layout: header.Layout, own: form}, nil
 }
 
 // isOwnHeader reports whether names hold enough standard columns to be the header of a bank's own list.

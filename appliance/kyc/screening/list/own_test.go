@@ -12,8 +12,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/screening/list"
@@ -73,20 +71,15 @@ func sheetOf(cells string) string {
 func TestOwnAsPeopleSaveIt(t *testing.T) {
 	const head, row = "id,type,name,birth_date,documents\n", "p-1,person,Jürgen Müller,"
 	const plain = head + row + "1974-08-12,\n"
-	wide, err := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String(plain)
-	if err != nil {
-		t.Fatal(err)
-	}
 	two := head + row + "%s,\np-2,person,Anna Lindt,%s,\n"
 	for name, c := range map[string]struct{ saved, standard string }{
-		"Windows-1252":        {"sep=;\r\nid;type;name;birth_date\r\np-1;person;J\xfcrgen M\xfcller;1974-08-12\r\n", plain},
-		"UTF-16 without mark": {wide, plain},
-		"usual words":         {"2026,Watch list\nNo.\tEntity type\tFull name\tNotes\tD.O.B.\np-1\tIndividual\tJürgen Müller\tx\t12.8.1974\n", plain},
-		"German":              {"Nr;Typ;Name;Vorname;Geburtsdatum\np-1;person;Müller;Jürgen;12.08.1974 00:00\n", plain},
-		"name in parts":       {"id,type,Surname,First name,DOB\np-1,person,Müller,Jürgen,12 Aug 1974\n", plain},
-		"name twice":          {"id,type,name,Surname,First name,DOB\np-1,person,Jürgen Müller,Müller,Jürgen,1974/08/12\n", plain},
-		"day first":           {fmt.Sprintf(two, "12/08/1974", "25/01/1980"), fmt.Sprintf(two, "1974-08-12", "1980-01-25")},
-		"month first":         {fmt.Sprintf(two, "8/12/1974", "1/25/1980"), fmt.Sprintf(two, "1974-08-12", "1980-01-25")},
+		"a separator's line": {"sep=;\r\nid;type;Full name;birth_date\r\np-1;person;Jürgen Müller;1974-08-12\r\n", plain},
+		"usual words":        {"2026,Watch list\nNo.\tEntity type\tFull name\tNotes\tD.O.B.\np-1\tIndividual\tJürgen Müller\tx\t12.8.1974\n", plain},
+		"German":             {"Nr;Typ;Name;Vorname;Geburtsdatum\np-1;person;Müller;Jürgen;12.08.1974 00:00\n", plain},
+		"name in parts":      {"id,type,Surname,First name,DOB\np-1,person,Müller,Jürgen,12 Aug 1974\n", plain},
+		"name twice":         {"id,type,name,Surname,First name,DOB\np-1,person,Jürgen Müller,Müller,Jürgen,1974/08/12\n", plain},
+		"day first":          {fmt.Sprintf(two, "12/08/1974", "25/01/1980"), fmt.Sprintf(two, "1974-08-12", "1980-01-25")},
+		"month first":        {fmt.Sprintf(two, "8/12/1974", "1/25/1980"), fmt.Sprintf(two, "1974-08-12", "1980-01-25")},
 		"several columns": {"id,type,name,Alias 1,Alias 2,Nationality\n1,person,A B,C D,E F,\"DE, France\"\n",
 			"id,type,name,aliases,nationalities\n1,person,A B,C D;E F,DE;FR\n"},
 		"placeholders": {"id,type,name,Middle name,aliases,DOB,documents,Nationality,valid_until\n" +
@@ -111,12 +104,12 @@ func TestOwnAsPeopleSaveIt(t *testing.T) {
 }
 
 func TestOwnReading(t *testing.T) {
-	l, err := list.Read(t.Context(), text("a", []byte("Nr;Typ;Name;Pr\xfcfer;DOB\n9;person;B;x;1/25/1980\n1;person;A;y;\n")))
+	l, err := list.Read(t.Context(), text("a", []byte("Nr;Typ;Name;Prüfer;DOB\n9;person;B;x;1/25/1980\n1;person;A;y;\n")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := l.Reading
-	assert.Equal(t, "Windows-1252", r.Encoding, "Encoding")
+	assert.Equal(t, "UTF-8", r.Encoding, "Encoding")
 	assert.Equal(t, party.MonthFirst, r.DateOrder, "DateOrder")
 	assert.Equal(t, "9", r.First[0].ID, "First[0].ID")
 	assert.Equal(t, "[{nr id} {typ type} {name name} {prüfer } {dob birth_date}]", fmt.Sprint(r.Columns), "Columns")
@@ -161,10 +154,9 @@ func TestOwnRefused(t *testing.T) {
 		{head + "A,25/04/1974\n2,person,B,04/25/1974\n", `line 3: the birth_date "04/25/1974" is in the order month-day-year`},
 		{head + "A,25.04.74\n", "no century"},
 		{head + "A,31.02.1974\n", "not a date"},
-		{head + "\xc8\xe2\xe0\xed,\n", "neither UTF-8 nor Windows-1252"},
-		{head + "Wa\xb3\xeasa,\n", "neither UTF-8 nor Windows-1252"},
+		{head + "Wa\xb3\xeasa,\n", "not UTF-8"},
+		{"id,type,name,pr\ufffdfer\n1,person,Jürgen,\n", "the header has lost letters"},
 		{"id,type,name,nationality\n1,person,A,XYZ\n", `the nationality "XYZ" is unknown`},
-		{head + "Jürgen,\n2,person,Jos\xe9,\n", "line 2: the name"},
 		{"id,type,name,name\n1,person,A,B\n", "twice"},
 		{"\xd0\xcf\x11\xe0\x00", ".xls"},
 		{good[:len(good)/2], "damaged or truncated"},
@@ -218,27 +210,6 @@ func TestOwnWithUKHeaders(t *testing.T) {
 		assert.Equal(t, list.Own, l.Format, "%q: Format", content)
 		assert.True(t, l.Extended, "%q: Extended", content)
 		assert.Equal(t, "p-1", l.Entries[0].ID, "%q: Entries[0].ID", content)
-	}
-}
-
-// Each name is what Windows-1252 shows for the file's bytes.
-func TestOwnCodePages(t *testing.T) {
-	for names, garbled := range map[string]bool{
-		"Ayþe,Yýldýz,Doðan,YILDIRIM ATEÞ,Ýbrahim,Þahin,Çaðlar,Davutoðlu,JŸrgen,BŠrbel,RŽmy,Mu–oz,Wei§,…zil":                              true,
-		"Þór Guðmundsson,Eyþór,Bergþóra,Sigurður,Ýr,Boði,Þorsteinn,Alþingi,GUÐRÚN ÞÓRÐARDÓTTIR,Guðný Müller,Novotný,Výborný,Šimek,Žižek": false,
-	} {
-		for name := range strings.SplitSeq(names, ",") {
-			content, err := charmap.Windows1252.NewEncoder().String("id,type,name\n1,person," + name + "\n")
-			if err != nil {
-				t.Fatal(err)
-			}
-			l, err := list.Read(t.Context(), text("a", []byte(content)))
-			if err != nil {
-				t.Fatal(err)
-			}
-			err = l.Check(importDay())
-			assert.Equal(t, garbled, err != nil, "%s: whether Check fails: %v", name, err)
-		}
 	}
 }
 

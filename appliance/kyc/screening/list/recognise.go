@@ -96,12 +96,17 @@ func detectKind(head []byte) (fileKind, table.Layout, error) {
 	case bytes.Contains(head, []byte("Naal_wholename")):
 		return "", table.Layout{}, table.Errorf("the file is version 1.0 of the EU's CSV: use version 1.1")
 	}
-	for _, comma := range []rune{',', ';', '\t', '|'} {
-		if k, l := tableKind(head, comma); k != "" {
-			return k, l, nil
-		}
+
+	header, found := table.FirstHeader(head, func(row table.Header) bool {
+		kind, _ := tableKind(row.Cells)
+		return kind != "" && row.Skip < maxTitleRows
+	})
+	if !found {
+		return "", table.Layout{}, ErrUnknown
 	}
-	return "", table.Layout{}, ErrUnknown
+	kind, width := tableKind(header.Cells)
+	header.Width = width
+	return kind, header.Layout, nil
 }
 
 func xmlKind(text []byte) (fileKind, error) {
@@ -124,47 +129,37 @@ func xmlKind(text []byte) (fileKind, error) {
 	return "", ErrUnknown
 }
 
-// tableKind detects a table's kind from its header or, without one, its first row.
-func tableKind(head []byte, comma rune) (fileKind, table.Layout) {
-	c := table.NewCSVReader(bytes.NewReader(head), comma)
-	for skip := range maxTitleRows {
-		row, err := c.Read()
-		if err != nil {
-			break
-		}
-		names := make([]string, len(row))
-		for i, name := range row {
-			names[i] = strings.ToLower(strings.Trim(textfile.DropMarks(name), " "))
-		}
-		l := table.Layout{Comma: comma, Skip: skip}
-		switch {
-		case slices.Contains(names, "entity_logicalid"):
-			return eu, l
-		case hasAll(names, "unique id", "name 6"):
-			return uk, l
-		case hasAll(names, "group id", "name 6", "ni number") && !slices.Contains(names, "passport number"):
-			return ukEarly, l
-		case hasAll(names, "group id", "name 6"):
-			return ukOld, l
-		case hasAll(names, "source", "entity_number", "alt_names"):
-			return cslTable, l
-		case hasAll(names, "id", "schema", "dataset"):
-			return ftmSimple, l
-		case isOwnHeader(names):
-			return own, l
-		}
-		if _, err := strconv.Atoi(names[0]); err != nil {
-			continue
-		}
-		for len(names) > 0 && names[len(names)-1] == "" {
-			names = names[:len(names)-1]
-		}
-		l.Width = len(names)
-		if k := map[int]fileKind{12: sdn, 6: add, 5: alt, 2: comments}[l.Width]; k != "" {
-			return k, l
-		}
+// tableKind detects a table's kind from its header or, without one, its first row, whose width it then returns too.
+func tableKind(cells []string) (_ fileKind, width int) {
+	names := make([]string, len(cells))
+	for i, name := range cells {
+		names[i] = strings.ToLower(strings.Trim(textfile.DropMarks(name), " "))
 	}
-	return "", table.Layout{}
+
+	switch {
+	case slices.Contains(names, "entity_logicalid"):
+		return eu, 0
+	case hasAll(names, "unique id", "name 6"):
+		return uk, 0
+	case hasAll(names, "group id", "name 6", "ni number") && !slices.Contains(names, "passport number"):
+		return ukEarly, 0
+	case hasAll(names, "group id", "name 6"):
+		return ukOld, 0
+	case hasAll(names, "source", "entity_number", "alt_names"):
+		return cslTable, 0
+	case hasAll(names, "id", "schema", "dataset"):
+		return ftmSimple, 0
+	case isOwnHeader(names):
+		return own, 0
+	}
+
+	if _, err := strconv.Atoi(names[0]); err != nil {
+		return "", 0
+	}
+	for names[len(names)-1] == "" {
+		names = names[:len(names)-1]
+	}
+	return map[int]fileKind{12: sdn, 6: add, 5: alt, 2: comments}[len(names)], len(names)
 }
 
 func hasAll(names []string, wanted ...string) bool {

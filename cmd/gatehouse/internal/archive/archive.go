@@ -22,11 +22,13 @@ import (
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/textfile/charset"
 )
 
 // Flags holds the flags that say how a file of customers is read.
 type Flags struct {
 	Pictures, Mapping string
+	Encoding          string
 	Columns           []table.Column
 }
 
@@ -34,6 +36,7 @@ type Flags struct {
 func (f *Flags) Define(fs *flag.FlagSet) {
 	fs.StringVar(&f.Pictures, "pictures", "", "`DIR` at which the paths of pictures start (default: the file's folder)")
 	fs.StringVar(&f.Mapping, "mapping", "", "read columns, values, dates and paths as this `FILE` says")
+	cli.EncodingVar(fs, &f.Encoding)
 	fs.Func("column", "`HEADER=FIELD` reads a column as that field, and HEADER= ignores it; may be repeated", func(text string) error {
 		i := strings.LastIndex(text, "=")
 		if i < 0 {
@@ -45,7 +48,7 @@ func (f *Flags) Define(fs *flag.FlagSet) {
 	})
 }
 
-// IsSet reports whether any of the flags was given.
+// IsSet reports whether a flag was given that only a file of customers can use. A folder's labels have an encoding too.
 func (f *Flags) IsSet() bool { return f.Pictures != "" || f.Mapping != "" || len(f.Columns) > 0 }
 
 func fields() []string { return append(customerfile.Fields(), customerfile.HistoryFields()...) }
@@ -117,7 +120,7 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 		return nil, refusal(r.Name, err, "")
 	}
 
-	d := newDraft(survey, given, file.Pictures)
+	d := newDraft(survey, given, o.Encoding, file.Pictures)
 	file.Warnings = d.questions
 	var writeErr error
 	isNeeded := err != nil || len(d.questions) > 0
@@ -139,6 +142,7 @@ func (f *Flags) Read(ctx context.Context, r Request) (*File, error) {
 // options joins the mapping and the flags, which prevail.
 func (f *Flags) options(m *mapping, pictures string) customerfile.Options {
 	o := customerfile.Options{History: true, Meanings: m.meanings(), Mapping: table.Mapping{Columns: slices.Clone(f.Columns)}}
+	o.Encoding = cmp.Or(f.Encoding, m.Encoding)
 	for _, header := range slices.Sorted(maps.Keys(m.Columns)) {
 		c := table.Column{Header: table.HeaderKey(header), Field: m.field(header)}
 		if !slices.ContainsFunc(f.Columns, func(o table.Column) bool { return o.Header == c.Header }) {
@@ -178,6 +182,9 @@ func refusal(name string, err error, advice string) error {
 	}
 	if errors.As(err, new(*table.ColumnsError)) {
 		err = fmt.Errorf("%w; --column HEADER=FIELD says what a column holds", err)
+	}
+	if undecodable, ok := errors.AsType[*charset.Error](err); ok {
+		err = fmt.Errorf("%w; %s", err, undecodable.Advice())
 	}
 	if advice != "" {
 		err = fmt.Errorf("%w; or %s", err, advice)

@@ -13,7 +13,6 @@ import (
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/appliance/workstation/folder"
 	"gatehouse/cmd/gatehouse/internal/cli"
-	"gatehouse/store/textfile"
 )
 
 // entry is a member of a mapping, with either a value or members of its own.
@@ -32,14 +31,13 @@ type draft struct {
 	questions []string
 }
 
-func newDraft(s *customerfile.Survey, given *mapping, pictures string) *draft {
+func newDraft(s *customerfile.Survey, given *mapping, encoding, pictures string) *draft {
 	d := &draft{given: given}
-	if s.Encoding != "" && !strings.HasPrefix(s.Encoding, "UTF") {
+	if encoding != "" && encoding == s.Encoding {
 		d.entries = append(d.entries, entry{
 			key:   "encoding",
-			value: s.Encoding,
-			above: wrap("The file is not Unicode. If letters look wrong, choose one of " + cli.JoinCommas(textfile.CodePages()) +
-				", and remove the lines with wrong letters."),
+			value: encoding,
+			above: wrap("The IANA name of the file's encoding. If letters look wrong, correct it, and remove the lines with wrong letters."),
 		})
 	}
 	if s.Sheet != "" {

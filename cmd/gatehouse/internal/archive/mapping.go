@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/kyc/party"
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/cmd/gatehouse/internal/cli"
-	"gatehouse/store/textfile"
+	"gatehouse/store/textfile/charset"
 )
 
 const (
@@ -55,8 +55,8 @@ func readMapping(name string) (*mapping, error) {
 func parseMapping(name string, text []byte) (*mapping, error) {
 	m := &mapping{name: name, text: text}
 	m.doc = strictyaml.Read(text, m)
-	if m.Encoding != "" {
-		m.checkWord("encoding", m.Encoding, textfile.CodePages())
+	if err := charset.Check(m.Encoding); err != nil {
+		m.doc.AddMistake("encoding", "%v", err)
 	}
 	if m.Perpetrators != "" {
 		m.checkWord("perpetrators", flagWord(m.Perpetrators), []string{customerfile.Yes, customerfile.No})
@@ -161,7 +161,6 @@ func (m *mapping) isIrrelevant(key string) bool {
 
 func (m *mapping) meanings() customerfile.Meanings {
 	all := customerfile.Meanings{
-		Encoding:     m.Encoding,
 		Sheet:        m.Sheet,
 		Values:       map[string]map[string]string{},
 		Dates:        map[string]string{},

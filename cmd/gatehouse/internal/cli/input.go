@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 
 	"gatehouse/engine/picture"
 	"gatehouse/store/textfile"
+	"gatehouse/store/textfile/charset"
 )
 
 // InputError reports an input file that was rejected, with a human-readable reason.
@@ -35,17 +37,30 @@ func Open(name string) (*os.File, error) {
 
 // ReadText reads and decodes a text of at most limit bytes; "-" is stdin.
 func ReadText(name string, limit int64) ([]byte, error) {
+	return readDecoded(name, limit, textfile.Decode)
+}
+
+func readDecoded(name string, limit int64, decode func([]byte) []byte) ([]byte, error) {
 	file, err := readHead(name, textfile.MaxSize(limit)+1)
 	if err != nil {
 		return nil, err
 	}
 	defer clear(file)
 
-	text := textfile.Decode(file)
+	text := decode(file)
 	if int64(len(text)) > limit || int64(len(file)) > textfile.MaxSize(limit) {
 		return nil, refuseSize(name, limit)
 	}
 	return text, nil
+}
+
+// EncodingVar defines the flag that names the encoding of a table.
+func EncodingVar(flags *flag.FlagSet, name *string) {
+	const usage = "IANA `NAME` of a CSV file's encoding, such as windows-1252 (default: UTF-8)"
+	flags.Func("encoding", usage, func(text string) error {
+		*name = text
+		return charset.Check(text)
+	})
 }
 
 // ReadSmall reads a file of at most limit bytes as it is; "-" is stdin. Use ReadText, unless the file may be binary, its

@@ -9,6 +9,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/textfile"
 )
 
 // maxSecret is the API's size limit for a passphrase. A share is shorter.
@@ -18,7 +20,7 @@ const maxSecret = 1024
 // and asks for confirmation if twice is set.
 func ReadSecret(ctx context.Context, c *Call, name, what string, twice bool) (string, error) {
 	if name != "-" || !isTerminal() {
-		b, err := ReadText(name, maxSecret+2) // plus a line ending
+		b, err := readDecoded(name, maxSecret+2, textfile.DecodeSecret) // plus a line ending
 		if err != nil {
 			return "", err
 		}

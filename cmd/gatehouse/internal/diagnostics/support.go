@@ -122,7 +122,7 @@ func (o *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 
 func (o *supportOptions) addLog(all *diagnostics.SupportBundle) error {
 	if o.log == "-" {
-		all.AddLog(textfile.NewReader(os.Stdin, textfile.UTF8))
+		all.AddLog(textfile.NewReader(os.Stdin))
 		return nil
 	}
 	f, err := cli.Open(o.log)
@@ -130,7 +130,7 @@ func (o *supportOptions) addLog(all *diagnostics.SupportBundle) error {
 		return err
 	}
 	defer f.Close()
-	all.AddLog(textfile.NewReader(f, textfile.UTF8))
+	all.AddLog(textfile.NewReader(f))
 	return nil
 }
 

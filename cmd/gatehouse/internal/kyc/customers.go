@@ -37,6 +37,7 @@ Example:
 			fs.BoolVar(&o.screening.Monitor, "monitor", false, "keep the customers under monitoring")
 			fs.BoolVar(&o.screening.Semicolon, "semicolon", false, "separate the result's columns by semicolons")
 			columnsVar(fs, &o.columns)
+			cli.EncodingVar(fs, &o.encoding)
 		},
 		Run: o.runScreen,
 	}, {
@@ -59,6 +60,7 @@ Example:
 type customerOptions struct {
 	screening                    client.FileScreening
 	out, subjectRefFile, columns string
+	encoding                     string
 	force                        bool
 }
 
@@ -72,6 +74,7 @@ func (o *customerOptions) runScreen(ctx context.Context, c *cli.Call, args []str
 		return err
 	}
 	files[0].Columns, o.screening.Progress = o.columns, c.Progress("screening")
+	files[0].Encoding = o.encoding
 	var sum *client.FileSummary
 	err = cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (_ *fileScreeningResult, err error) {
 		sum, err = n.ScreenFile(ctx, files[0], o.screening, w)

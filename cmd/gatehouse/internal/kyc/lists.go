@@ -56,6 +56,7 @@ Example:
 			fs.StringVar(&o.name, "name", "", "`NAME` of the list: a–z, 0–9 and dashes (default: derived from the publisher or the file name)")
 			cli.ListVar(fs, &o.sums, "sha256", "published `HASH` of a file; repeat it for each file")
 			columnsVar(fs, &o.columns)
+			cli.EncodingVar(fs, &o.encoding)
 		},
 		Idempotent: true, Run: o.runImport,
 	}, {
@@ -128,6 +129,7 @@ Example:
 
 type listOptions struct {
 	name, columns string
+	encoding      string
 	sums          []string
 }
 
@@ -138,6 +140,7 @@ func (o *listOptions) runImport(ctx context.Context, c *cli.Call, args []string)
 		return err
 	}
 	files[0].Columns = o.columns
+	files[0].Encoding = o.encoding
 	return reportBadRows(c, args[0], cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) {
 		return n.ImportList(ctx, c.Key, o.name, o.sums, files...)
 	}, describeList))

@@ -256,7 +256,7 @@ func sendDocument[T any](c *cli.Call, file string, do func(*client.Client, strin
 		return err
 	}
 	// UTF-8 is sent as it is, because an auditor compares the file with the hash in the audit log.
-	if textfile.EncodingOf(text) != textfile.UTF8 {
+	if marked := textfile.MarkedEncoding(text); marked != "" && marked != textfile.UTF8 {
 		text = textfile.Decode(text)
 	}
 

@@ -141,7 +141,7 @@ func readReference(file string) (string, error) {
 		return "", err
 	}
 
-	decoded, err := parseLine(file, "reference", textfile.Decode(b))
+	decoded, err := parseLine(file, "reference", textfile.DecodeSecret(b))
 	if err != nil {
 		return "", err
 	}

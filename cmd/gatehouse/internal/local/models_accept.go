@@ -36,7 +36,8 @@ func (o *acceptOptions) define(fs *flag.FlagSet) {
 // check refuses what would otherwise fail, or be found without effect, only after many minutes.
 func (o *acceptOptions) check(c *cli.Call) error {
 	if o.report == "" {
-		for _, name := range []string{"report", "customers", "duration", "pictures", "mapping", "column", "rules", "settings", cli.AcceptSpecimensFlag} {
+		for _, name := range []string{"report", "customers", "duration", "pictures", "mapping", "column", "encoding",
+			"rules", "settings", cli.AcceptSpecimensFlag} {
 			if c.IsSet(name) {
 				return cli.Usagef("--%s is for the test under load, which needs --report FILE", name)
 			}

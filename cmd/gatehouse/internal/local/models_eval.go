@@ -106,7 +106,7 @@ func (m *modelsEval) evaluate(ctx context.Context, c *cli.Call, name string) (*e
 		if err := m.checkUnset(name); err != nil {
 			return nil, err
 		}
-		set, err := evaluation.ReadDataset(ctx, name, m.labels)
+		set, err := evaluation.ReadDataset(ctx, name, m.labels, m.archive.Encoding)
 		if err != nil {
 			return nil, cmp.Or(ctx.Err(), error(&cli.InputError{File: name, Err: err}))
 		}
