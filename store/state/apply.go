@@ -64,10 +64,10 @@ func (a *applier) run(payload proto.Message) error {
 	if !a.IsVersionActive(command.MinVersion(a.Type)) && a.Type != command.Type_START_EPOCH {
 		return rule.Refuse(VersionUnsupported)
 	}
-	if !a.IsVersionActive(sinceIncrementalErase) {
+	if rule.IsLegacy(a, sinceIncrementalErase) {
 		a.rowBudget = math.MaxInt
 	}
-	a.Corrected = a.IsVersionActive(sinceRuleFixes)
+	a.LegacyDefects = rule.IsLegacy(a, sinceRuleFixes)
 	if a.Tenant != "" && rule.IsImporting(a, a.Tenant) {
 		return rule.Refuse(NoTenant)
 	}

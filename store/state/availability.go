@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -20,7 +21,7 @@ const sinceAvailability = 5
 // recordProbe extends the covered period to the command's time. Whatever the probe has not seen to be up is an
 // outage, so the time in which no node ran counts without anybody having to report it.
 func (a *applier) recordProbe(p *command.Probe) error {
-	if p == nil || !a.IsVersionActive(sinceAvailability) {
+	if p == nil || rule.IsLegacy(a, sinceAvailability) {
 		return nil
 	}
 	if len(p.ChangesNs) > MaxProbeChanges || !slices.IsSorted(p.ChangesNs) || len(p.ChangesNs) > 0 && p.ChangesNs[0] <= 0 {

@@ -49,7 +49,7 @@ func (b Backups) keyTargets() (all []string) {
 // setBackup replaces or disables the first or the second backup. Version 4 has one backup,
 // which it can only replace.
 func (a *applier) setBackup(p *command.SetBackup) error {
-	if !a.IsVersionActive(sinceSecondBackup) {
+	if rule.IsLegacy(a, sinceSecondBackup) {
 		if !isValidBackup(p.Backup) {
 			return rule.Refuse(Malformed)
 		}

@@ -99,7 +99,7 @@ func IsSameBackupChange(b, change *command.BackupProposal) bool {
 func (v *View) BackupNeedsApproval() (bool, error) { return backupNeedsApproval(v) }
 
 func backupNeedsApproval(r db.Scanner) (needed bool, err error) {
-	if db.MetaUint64(r, table.MetaVersion) < sinceBackupProposals {
+	if rule.IsLegacy(r, sinceBackupProposals) {
 		return false, nil
 	}
 	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {

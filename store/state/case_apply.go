@@ -252,7 +252,7 @@ const sinceDoubtedApprovals = 6
 
 // loadDecidedCase is loadCase, but treats a decision by the rules as a decided case of compliance.
 func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
-	if !a.IsVersionActive(sinceDoubtedApprovals) || a.Get(table.Cases, table.Key(a.Tenant, session)) != nil {
+	if rule.IsLegacy(a, sinceDoubtedApprovals) || a.Get(table.Cases, table.Key(a.Tenant, session)) != nil {
 		return a.loadCase(session)
 	}
 	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
@@ -284,7 +284,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 // guardRejection makes two people decide the reopened case of a rejected session, because one must not turn a rejection
 // into an approval.
 func (a *applier) guardRejection(c *command.Case, s *command.Session) {
-	if s.State == Rejected && a.IsVersionActive(sinceCustomerRecords) {
+	if s.State == Rejected && !rule.IsLegacy(a, sinceCustomerRecords) {
 		c.Triage.Second = true
 	}
 }

@@ -42,7 +42,7 @@ func (a *applier) assignCase(p *command.AssignCase) error {
 // deadline, so that an absent colleague cannot hold up a customer.
 func (a *applier) isKeptForAnother(c *command.Case) bool {
 	return c.Assignee != "" && c.Assignee != a.Actor.GetId() && c.DueNs > a.MonotonicTime() &&
-		!(a.IsVersionActive(sinceCustomerRecords) && hasAssigneeLeft(a, c))
+		!(!rule.IsLegacy(a, sinceCustomerRecords) && hasAssigneeLeft(a, c))
 }
 
 // hasAssigneeLeft reports whether a case's assignee was revoked or disabled, or may no longer work on its queue. The case

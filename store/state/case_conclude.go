@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -19,7 +20,7 @@ func (a *applier) concludeCase(c *command.Case, outcome string) error {
 	}
 	if outcome == Approved {
 		err = a.promoteToCustomer(s)
-	} else if a.Corrected {
+	} else if !a.LegacyDefects {
 		err = a.restoreDeadlines(s)
 	}
 	if err != nil {
@@ -106,7 +107,7 @@ const sinceDecided = 5
 // rememberDecision adds a case that people have decided to the ring. Readers check each case, so nothing needs to be
 // removed when one is reopened, erased or rolled back.
 func (a *applier) rememberDecision(c *command.Case) {
-	if !a.IsVersionActive(sinceDecided) || len(Votes(c)) == 0 {
+	if rule.IsLegacy(a, sinceDecided) || len(Votes(c)) == 0 {
 		return
 	}
 	n := db.MetaUint64(a, table.Key(table.MetaDecided, c.Tenant))

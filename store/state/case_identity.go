@@ -43,7 +43,7 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if err := a.saveCase(c); err != nil {
 		return err
 	}
-	if s != nil && a.IsVersionActive(sinceCustomerRecords) {
+	if s != nil && !rule.IsLegacy(a, sinceCustomerRecords) {
 		if err := a.notifyWebhooksOf(s, EventRectified); err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 // requireScreening refuses an approval unless the name was compared with the active version of every list
 // that applies. Without such a list, no name is needed.
 func (a *applier) requireScreening(with *command.Screened) error {
-	if !a.IsVersionActive(sinceScreenedApproval) {
+	if rule.IsLegacy(a, sinceScreenedApproval) {
 		return nil
 	}
 	if with != nil {

@@ -165,7 +165,7 @@ func (a *applier) mayFollow(c *command.Case) (bool, error) {
 // joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
 // a case that cannot follow, or else the oldest.
 func (a *applier) joinCases(s *command.Session) error {
-	if !a.IsVersionActive(sinceJoinedCases) || a.standsAlone(s) {
+	if rule.IsLegacy(a, sinceJoinedCases) || a.standsAlone(s) {
 		return nil
 	}
 	c, err := db.Load[command.Case](a, table.Cases, table.Key(s.Tenant, s.Id))
@@ -292,14 +292,14 @@ func (a *applier) logCaseEvent(tenant string, e *command.Event) (err error) {
 // An approval covers the followers that the proposer has checked. A rejection covers them if the case was
 // only about hits; otherwise it says nothing about them. A rejection as listed covers the whole person.
 func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) error {
-	if !a.IsVersionActive(sinceJoinedCases) || c.Desk != QueueCompliance {
+	if rule.IsLegacy(a, sinceJoinedCases) || c.Desk != QueueCompliance {
 		return a.concludeCase(c, p.Outcome)
 	}
 	covered, err := loadFollowers(a, c)
 	if err != nil {
 		return err
 	}
-	if p.Outcome == Approved || a.IsVersionActive(sinceComparedFollowers) {
+	if p.Outcome == Approved || !rule.IsLegacy(a, sinceComparedFollowers) {
 		covered = slices.DeleteFunc(covered, func(f *command.Case) bool { return !slices.Contains(p.Followers, f.Session) })
 	}
 	onlyHits, err := isOnlyAboutHits(a, c)
@@ -347,7 +347,7 @@ func (a *applier) unrejectedCases(c *command.Case, same []string) (all []*comman
 			return nil, err
 		}
 		isRival := f.State == CaseJoined && f.Follows == c.Session && !IsOnFile(s) && !slices.Contains(same, id)
-		if (isRival && a.IsVersionActive(sinceComparedFollowers)) || a.isContested(s) {
+		if (isRival && !rule.IsLegacy(a, sinceComparedFollowers)) || a.isContested(s) {
 			continue
 		}
 		if f.State == CaseOpen {
@@ -410,7 +410,7 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 
 // releaseFollowers queues the first of the cases that still wait for c, and makes the others follow that one.
 func (a *applier) releaseFollowers(c *command.Case) error {
-	if !a.IsVersionActive(sinceJoinedCases) {
+	if rule.IsLegacy(a, sinceJoinedCases) {
 		return nil
 	}
 	waiting, err := loadFollowers(a, c)
@@ -435,7 +435,7 @@ func (a *applier) queueAlone(c *command.Case) error {
 // reopenFollowers revokes the decision that other sessions got from c, which is being reopened. It must be called
 // while c is still decided.
 func (a *applier) reopenFollowers(c *command.Case) error {
-	if !a.IsVersionActive(sinceJoinedCases) {
+	if rule.IsLegacy(a, sinceJoinedCases) {
 		return nil
 	}
 	settled, err := loadFollowers(a, c)

@@ -2,13 +2,10 @@ package state
 
 import (
 	"cmp"
-	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
-	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
@@ -37,7 +34,7 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 		// A retake must not lower the priority or the number of reviewers that the first pictures required.
 		if t.Second = t.Second || had.Triage.Second; had.Triage.Priority < t.Priority {
 			t.Priority = had.Triage.Priority
-			if why != listChanged || !a.IsVersionActive(sinceCustomerRecords) { // nobody waits at a counter for an alert
+			if why != listChanged || rule.IsLegacy(a, sinceCustomerRecords) { // nobody waits at a counter for an alert
 				t.WithinNs = had.Triage.WithinNs
 			}
 		}
@@ -47,52 +44,3 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 	}
 	return caseOpenedEvent(c, event, why), a.startReview(c)
 }
-
-// openOldCases opens cases for the sessions that were in review when the version became active, a bounded
-// number per entry. Version 4 gives them all the lowest priority.
-func (a *applier) openOldCases() error {
-	if !a.IsVersionActive(sinceCases) {
-		return nil
-	}
-	n := uint64(0)
-	return a.backfill(table.Sessions, table.MetaCasesMigrated, func(k []byte) (bool, error) {
-		s, err := db.Load[command.Session](a, table.Sessions, k)
-		if err != nil || s.State != InReview || a.Get(table.Cases, k) != nil {
-			return false, err
-		}
-		n++
-		var t *command.Triage
-		if a.Corrected {
-			t = legacyTriage(s.Reasons)
-		}
-		e, err := a.openCase(s, t, a.DeriveEventID(migratedCaseEventBase+n), "")
-		if err != nil {
-			return false, err
-		}
-		_, err = eventlog.Append(&a.Context, s.Tenant, e)
-		return true, err
-	})
-}
-
-// legacyTriage derives a case's triage from the reasons that 0.2.0 gave. Those sessions have no proposer to
-// supply one. It repeats the default rules of 0.3.0, and must never change: it is part of the state's hash.
-func legacyTriage(reasons []string) *command.Triage {
-	t := &command.Triage{Priority: lowestPriority, Desk: QueueReview}
-	for _, code := range reasons {
-		family, _, _ := strings.Cut(code, ".")
-		switch {
-		case code == "blocklist.face":
-			t.Priority, t.Desk, t.Second = 1, QueueCompliance, true
-		case code == "duplicate.face":
-			t.Priority = min(t.Priority, 2)
-		case family == "document", family == "selfie", family == "liveness", family == "match":
-			t.Priority = min(t.Priority, 3)
-		}
-	}
-	t.WithinNs = int64([]time.Duration{5 * time.Minute, 30 * time.Minute, 4 * time.Hour, defaultReviewTime}[t.Priority-1])
-	return t
-}
-
-// migratedCaseEventBase numbers the events of openOldCases above the entry's other derived events, one for
-// each deadline and log.
-const migratedCaseEventBase = 1 << 32

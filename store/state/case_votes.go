@@ -146,7 +146,7 @@ const ReasonSameOnFile = "same_on_file"
 
 // undoLink separates the subject that an earlier decision of a case has linked, if the new one says that it is another person.
 func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
-	if (p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson) || !a.IsVersionActive(sinceCustomerRecords) ||
+	if (p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson) || rule.IsLegacy(a, sinceCustomerRecords) ||
 		!slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Reason == ReasonSameOnFile }) {
 		return nil
 	}
@@ -174,7 +174,7 @@ const sinceReviewedLinks = 5
 // so that erasure, export and holds cover both. It links nobody if an approving vote gave another reason,
 // that person was erased meanwhile, or the customer already has links.
 func (a *applier) linkApprovedSubject(c *command.Case, p *command.DecideCase, e *command.Event) error {
-	if p.SameAs == "" || !a.IsVersionActive(sinceReviewedLinks) {
+	if p.SameAs == "" || rule.IsLegacy(a, sinceReviewedLinks) {
 		return nil
 	}
 	if p.Outcome != Approved {

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -59,7 +60,7 @@ func RecoverySecretSince(b *command.Backup) int64 {
 
 // dateRecoverySecret keeps the age of a secret through a move or a restore of its backup.
 func (a *applier) dateRecoverySecret(next *command.Backup, before Backups) {
-	if !a.IsVersionActive(sinceClusterTrust) {
+	if rule.IsLegacy(a, sinceClusterTrust) {
 		return
 	}
 	next.SecretNs = a.MonotonicTime()

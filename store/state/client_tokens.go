@@ -36,7 +36,7 @@ func (a *applier) storeTokenIssuer(next *command.TokenIssuer) error {
 		if by := a.actorAsIssuer(); by != nil {
 			t.TokenIssuerSetBy = appendIssuer(t.TokenIssuerSetBy, by)
 		}
-		if old := t.TokenIssuer; a.IsVersionActive(sinceAudienceClaims) {
+		if old := t.TokenIssuer; !rule.IsLegacy(a, sinceAudienceClaims) {
 			next.ClaimedNs = a.MonotonicTime()
 			if old.GetIssuer() == next.Issuer && old.Audience == next.Audience {
 				next.ClaimedNs = AudienceClaimedNs(old)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -58,7 +59,7 @@ func (a *applier) recordDoubt(doubt *command.UnconfirmedTime) error {
 	c, err := loadClock(a)
 	last, _ := loadTicks(a)
 	wentBack := time.Duration(last-a.ProposedAtNs) > time.Minute
-	if err != nil || !a.IsVersionActive(sinceClock) || (proto.Equal(c.Unconfirmed, doubt) && !wentBack) {
+	if err != nil || rule.IsLegacy(a, sinceClock) || (proto.Equal(c.Unconfirmed, doubt) && !wentBack) {
 		return err
 	}
 	if wentBack {
@@ -97,7 +98,7 @@ func pausedDeadlines(r db.Reader, now int64) []string {
 	switch {
 	case isTimeUnconfirmed(r):
 		return []string{deadlineHold, deadlinePurge, deadlineFace, deadlineShorten}
-	case db.MetaUint64(r, table.MetaVersion) >= sinceSteadyHolds && !isClockSteady(r, now):
+	case !rule.IsLegacy(r, sinceSteadyHolds) && !isClockSteady(r, now):
 		return []string{deadlineHold}
 	}
 	return nil

@@ -177,7 +177,7 @@ func (a *applier) proposeCustomerImport(of *command.CustomerImport) error {
 func (a *applier) approveCustomerImport(m *command.CustomerImport) error {
 	m.State, m.ApprovedBy = ImportApproved, a.Actor
 	describeImport(a.Events[0], m)
-	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport || a.IsVersionActive(sinceExactImports) {
+	if err := a.requireFourEyes(ProposedImport, m.Proposal); err != nil || m.Pictures < IndexedImport || !rule.IsLegacy(a, sinceExactImports) {
 		return err
 	}
 	return a.setFaceIndex(&command.SetFaceIndex{Enabled: true})

@@ -15,7 +15,7 @@ type Edit struct{ *applier }
 // NewEdit begins a change of the file that w has locked. c gives its tenant and its time, and w.Flush writes it.
 func (s *State) NewEdit(w db.Writer, c *command.Command) Edit {
 	index, term := w.Position()
-	a := newApplier(db.Tx{Tables: w.Tables(), Corrected: true}, c, Entry{Index: index, Term: term})
+	a := newApplier(db.Tx{Tables: w.Tables()}, c, Entry{Index: index, Term: term})
 	a.Segments, a.rowBudget = s.segments, math.MaxInt
 	return Edit{a}
 }

@@ -2,14 +2,12 @@ package state
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"time"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state/eventlog"
-	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
@@ -47,7 +45,7 @@ func enrolmentTable(number uint64) table.Table {
 // numbers the face within the entry, and two faces can get the same number. The corrected rules use a counter
 // instead.
 func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, until int64, n int) error {
-	if a.Corrected {
+	if !a.LegacyDefects {
 		for a.isApplicantNumberUsed(tenant, a.applicants) {
 			a.applicants++
 		}
@@ -100,39 +98,3 @@ func (a *applier) expireApplicantFace(s *command.Session, e *command.Event) erro
 	_, err := eventlog.Append(&a.Context, s.Tenant, e)
 	return err
 }
-
-// migrateFaces moves the unapproved faces that earlier releases enrolled to the applicants list, a bounded
-// number per entry.
-func (a *applier) migrateFaces() error {
-	if !a.IsVersionActive(sinceApplicants) {
-		return nil
-	}
-	n := 0
-	return a.backfill(table.Enrolments, table.MetaFacesMigrated, func(k []byte) (bool, error) {
-		tenant := table.SplitKey(k, 2)[0]
-		e, err := db.Load[command.Enrolment](a, table.Enrolments, k)
-		var s *command.Session
-		if err == nil && e.List == FaceListSubjects {
-			s, err = db.Load[command.Session](a, table.Sessions, table.Key(tenant, e.Id))
-		}
-		if errors.Is(err, ErrNotFound) { // this entry may have erased the enrolment
-			return false, nil
-		}
-		if err != nil || s == nil || hasCustomerFace(s) {
-			return false, err
-		}
-		t, err := db.Load[command.Template](a, table.Templates, table.Key(tenant, s.Id))
-		if err != nil {
-			return false, db.CorruptRowError(table.Templates, table.Key(tenant, s.Id), err)
-		}
-		if err := a.unenrolFace(tenant, s.Id); err != nil {
-			return false, err
-		}
-		n++
-		return true, a.enrolApplicant(tenant, s.Subject, t, s.FinishedNs+int64(ApplicantRetention), n-1)
-	})
-}
-
-// isFaceMigrationDone reports whether migrateFaces has finished, so that the subjects list holds only
-// customers.
-func isFaceMigrationDone(r db.Reader) bool { return isBackfillDone(r, table.MetaFacesMigrated) }

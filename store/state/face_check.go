@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
-	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
@@ -52,7 +51,7 @@ func (c *checker) checkFaceList(at, tenant string, s *command.Session, t *comman
 			return err
 		}
 		u := rule.LoadOrNil[command.Subject](c, table.Subjects, tenant, s.Subject)
-		keptForCase := HasUndecidedCase(s) && db.MetaUint64(c, table.MetaVersion) >= sinceRuleFixes
+		keptForCase := HasUndecidedCase(s) && !rule.IsLegacy(c, sinceRuleFixes)
 		return c.Expect(c.Get(table.Deadlines, faceDeadlineKey(tenant, t)) != nil || keptForCase || mayLackDeadline(c, u, s.Id),
 			"enrolment", at, "the applicant's face has no deletion deadline")
 	}

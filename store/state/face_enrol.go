@@ -51,7 +51,7 @@ func isValidTemplate(t *command.Template, id string) bool {
 // enrolFace enrols a customer or a blocked face. The entry's index numbers the enrolment, so an entry can
 // enrol only one.
 func (a *applier) enrolFace(tenant, list, subject string, t *command.Template) error {
-	if a.Corrected && a.enrolled {
+	if !a.LegacyDefects && a.enrolled {
 		return errors.New("cannot enrol a second face under the same log entry index")
 	}
 	t.Enrolled, a.enrolled = a.serial(tenant), true
@@ -83,7 +83,7 @@ func (a *applier) unenrolFace(tenant, id string) error {
 	}
 	of, k := enrolmentTable(t.Enrolled), table.Key(tenant, table.Uint64Key(t.Enrolled))
 	var e *command.Enrolment
-	if a.Corrected {
+	if !a.LegacyDefects {
 		e, err = a.loadEnrolment(tenant, t)
 	} else {
 		e, err = db.Load[command.Enrolment](a, of, k)
@@ -105,7 +105,7 @@ func (a *applier) unenrolFace(tenant, id string) error {
 		return nil
 	}
 	e.Subject = ""
-	if a.IsVersionActive(sinceRemovalPruning) {
+	if !rule.IsLegacy(a, sinceRemovalPruning) {
 		e.RemovedNs = a.ProposedAtNs
 	}
 	return a.Store(table.Removals, table.Key(tenant, table.Uint64Key(a.serial(tenant))+table.Uint64Key(t.Enrolled)), e)
@@ -121,7 +121,7 @@ const removalRetention = 7 * 24 * time.Hour
 // pruneRemovals deletes expired removal records, a bounded number per entry. It never deletes only some of
 // the records that one entry wrote.
 func (a *applier) pruneRemovals() (err error) {
-	if !a.IsVersionActive(sinceRemovalPruning) {
+	if rule.IsLegacy(a, sinceRemovalPruning) {
 		return nil
 	}
 	var all []string

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -136,7 +137,7 @@ func openAlerts(r db.Reader, tenant string, judged []Judged, history []*command.
 		if err != nil {
 			return nil, err
 		}
-		if s != nil && (HasUndecidedCase(s) || (s.State == Rejected && db.MetaUint64(r, table.MetaVersion) >= sinceFindings)) {
+		if s != nil && (HasUndecidedCase(s) || (s.State == Rejected && !rule.IsLegacy(r, sinceFindings))) {
 			open = append(open, h)
 		}
 	}
@@ -149,7 +150,7 @@ const sinceSettlingConfirmations = 8
 // isConfirmedSince reports whether the entry of an alert was judged a true match after it. That keeps the judgement's index if
 // the entry has returned to the form that was judged before.
 func isConfirmedSince(r db.Reader, alert *command.ScreeningRecord, history []*command.ScreeningRecord) bool {
-	return db.MetaUint64(r, table.MetaVersion) >= sinceSettlingConfirmations && slices.ContainsFunc(history, func(h *command.ScreeningRecord) bool {
+	return !rule.IsLegacy(r, sinceSettlingConfirmations) && slices.ContainsFunc(history, func(h *command.ScreeningRecord) bool {
 		return h.Kind == RecordTrueMatch && h.List == alert.List && h.Entry == alert.Entry && h.Index > alert.Index
 	})
 }
@@ -162,7 +163,7 @@ func (a *applier) isOpenIn(s *command.Session, list, entry string) (bool, error)
 
 // isAboutStranger reports whether a case and all alerts under its reference concern somebody else than the customer.
 func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return false, nil
 	}
 	s, err1 := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
@@ -178,7 +179,7 @@ func (a *applier) mayBeAboutStranger(c *command.Case) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if a.IsVersionActive(sinceComparedFollowers) {
+	if !rule.IsLegacy(a, sinceComparedFollowers) {
 		if is, err := hasVictim(a, s); is || a.isContested(s) || err != nil {
 			return err == nil, err
 		}

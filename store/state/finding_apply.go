@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -154,7 +155,7 @@ func (v *View) Finding(s *command.Session) (*command.Finding, error) {
 
 // rule changes a session's past and finding. The caller saves the session.
 func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return nil
 	}
 	had, err1 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
@@ -187,7 +188,7 @@ func (a *applier) rule(s *command.Session, change func(*Ruling)) error {
 
 // doubt opens a finding because staff question a session.
 func (a *applier) doubt(c *command.Case, face bool) error {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return nil
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
@@ -201,7 +202,7 @@ func (a *applier) doubt(c *command.Case, face bool) error {
 
 // ruleOnCompletion stores what the rules' decision says about the person.
 func (a *applier) ruleOnCompletion(s *command.Session, p *command.Complete) error {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return nil
 	}
 	if p.Marks == nil { // its proposer had yet to see the finalisation
@@ -224,7 +225,7 @@ func (a *applier) ruleOnCompletion(s *command.Session, p *command.Complete) erro
 
 // ruleOnCase stores what the outcome of a case says about the person.
 func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string) error {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return nil
 	}
 	alerts, err := loadAlerts(a, s.Tenant, s.Subject)
@@ -259,7 +260,7 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 // weigh adds to an approval what the person's standing demands. It voids earlier votes if an approver has not seen all
 // that this one has, or has accepted another change to the record.
 func (a *applier) weigh(c *command.Case, p *command.DecideCase) error {
-	if !a.IsVersionActive(sinceFindings) || p.Outcome != Approved {
+	if rule.IsLegacy(a, sinceFindings) || p.Outcome != Approved {
 		return nil
 	}
 	if err := a.checkBases(p.Bases...); err != nil {
@@ -286,7 +287,7 @@ func LookAlikeKey(subject string) string { return "look-alike/" + subject }
 
 // needsFace reports whether a session's face must outlast the period for applicants, because later sessions are compared with it.
 func (a *applier) needsFace(s *command.Session) (bool, error) {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return false, nil
 	}
 	f, err1 := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))

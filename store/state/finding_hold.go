@@ -133,7 +133,7 @@ func (a *applier) clearedSessions(subject string, keep func(*command.Session) bo
 // holdForMatch takes the other approved sessions of c's person into c, because the person has become a true match that is
 // not accepted. The caller saves c.
 func (a *applier) holdForMatch(c *command.Case, category string) error {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return a.holdApprovedSessions(c, category)
 	}
 	a.requestFollowUp(c.Tenant, c.Subject)
@@ -158,7 +158,7 @@ const ReasonContested = "subject.contested"
 
 // isContested reports whether s, which may be nil, has that reason, and has not been accepted since.
 func (a *applier) isContested(s *command.Session) bool {
-	return a.IsVersionActive(sinceComparedFollowers) && slices.Contains(s.GetReasons(), ReasonContested) && !IsOnFile(s)
+	return !rule.IsLegacy(a, sinceComparedFollowers) && slices.Contains(s.GetReasons(), ReasonContested) && !IsOnFile(s)
 }
 
 // revokeApproval returns an approved session to review because of a finding. Its case is not stored yet.

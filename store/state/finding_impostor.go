@@ -174,7 +174,7 @@ func (a *applier) loadFindingsOfPerson(tenant, subject string) (all []*command.F
 
 // rescheduleImpostors lets the retention of the impostors of a victim go on, after a hold on the victim has ended.
 func (a *applier) rescheduleImpostors(victim *command.Subject) error {
-	if !a.IsVersionActive(sinceRecords) {
+	if rule.IsLegacy(a, sinceRecords) {
 		return nil
 	}
 

@@ -106,7 +106,7 @@ func (a *applier) delIfStored(t table.Table, k []byte) {
 
 // storeJudgement stores a new judgement, and indexes it if it is a true match.
 func (a *applier) storeJudgement(j Judged) error {
-	if a.revise(a.Tenant, j.Subject); j.Same && a.IsVersionActive(sinceFindings) {
+	if a.revise(a.Tenant, j.Subject); j.Same && !rule.IsLegacy(a, sinceFindings) {
 		a.Put(table.Sharers, sharerKey(a.Tenant, entryIndex(j.List, j.Entry), j.Subject), nil)
 		a.requestFollowUp(a.Tenant, j.Subject)
 	}

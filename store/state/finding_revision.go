@@ -15,7 +15,7 @@ import (
 // revise counts a change to something that a subject's standing is computed from. It returns the new revision, or 0 if
 // the subject has none.
 func (a *applier) revise(tenant, subject string) uint64 {
-	if !a.IsVersionActive(sinceFindings) {
+	if rule.IsLegacy(a, sinceFindings) {
 		return 0
 	}
 	k := table.Key(tenant, subject)

@@ -59,7 +59,7 @@ func encodeEpoch(epoch uint32, ns int64) []byte {
 
 // queueKeyDestruction records that the erasure key that wraps an erased subject's key must be destroyed.
 func (a *applier) queueKeyDestruction(u *command.Subject, ns int64) error {
-	if !a.IsVersionActive(sinceShardRotation) {
+	if rule.IsLegacy(a, sinceShardRotation) {
 		return nil
 	}
 	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(u.Tenant))
@@ -165,7 +165,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 	})
 	// One entry can erase several people. If only some of them are covered, until may have the same value as
 	// in the last rotation, whose row must not be replaced.
-	if n == 0 || (a.Corrected && until <= lastRotatedErasure(a.Tables)) {
+	if n == 0 || (!a.LegacyDefects && until <= lastRotatedErasure(a.Tables)) {
 		until = 0
 	}
 	return until, err
@@ -261,29 +261,9 @@ func hasWiped(r *command.Renewal, node string) bool {
 	return slices.ContainsFunc(r.Wiped, func(w *command.Wiped) bool { return w.Node == node })
 }
 
-// findOldErasures finds the erasures of earlier releases, for which no key was destroyed.
-func (a *applier) findOldErasures() error {
-	if !a.IsVersionActive(sinceShardRotation) {
-		return nil
-	}
-	return a.backfill(table.Subjects, table.MetaErasureBackfill, func(k []byte) (bool, error) {
-		u, err := db.Load[command.Subject](a, table.Subjects, k)
-		if errors.Is(err, ErrNotFound) { // this entry has deleted the subject
-			return false, nil
-		}
-		if err != nil || u.ErasedNs == 0 || u.ErasedIndex != 0 {
-			return false, err
-		}
-		if err := a.queueKeyDestruction(u, u.ErasedNs); err != nil {
-			return false, err
-		}
-		return true, a.Store(table.Subjects, k, u)
-	})
-}
-
 // finishErasures finalises a bounded number of the erasures that all members have wiped.
 func (a *applier) finishErasures() error {
-	if !a.IsVersionActive(sinceShardRotation) {
+	if rule.IsLegacy(a, sinceShardRotation) {
 		return nil
 	}
 	final, err := a.finaliseShardRotations()

@@ -46,9 +46,9 @@ func (a *applier) resealRows(p *command.Reseal) error {
 	for _, r := range p.Rows {
 		t, ok := resealableTable(r.Table)
 		sealed := bytes.Equal(r.Key, table.MetaAuthority) || bytes.Equal(r.Key, table.MetaBackup) ||
-			(a.IsVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup)) ||
-			(a.IsVersionActive(sinceTier) && bytes.Equal(r.Key, table.MetaTier)) ||
-			(a.IsVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority))
+			(!rule.IsLegacy(a, sinceSecondBackup) && bytes.Equal(r.Key, table.MetaSecondBackup)) ||
+			(!rule.IsLegacy(a, sinceTier) && bytes.Equal(r.Key, table.MetaTier)) ||
+			(!rule.IsLegacy(a, sinceClusterTrust) && bytes.Equal(r.Key, table.MetaAPIAuthority))
 		if !ok || len(r.Row) == 0 || (t == table.Meta && !sealed) {
 			return rule.Refuse(Malformed)
 		}

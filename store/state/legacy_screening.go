@@ -88,7 +88,7 @@ func (a *applier) addSameFace(c, match *command.Case, triage *command.Triage) er
 // FirstTrueMatch returns the first of the sessions that belongs to a person other than subject with a true match that
 // stands, or "".
 func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, error) {
-	if v.Version() < sinceSameFace {
+	if rule.IsLegacy(v, sinceSameFace) {
 		return "", nil
 	}
 	known := LinkedSubjects(v, tenant, subject)

@@ -44,7 +44,7 @@ func (v *View) KeepsRecords(tenant string) bool { return KeepsRecords(v, tenant)
 
 // KeepsRecords reports whether a tenant's records are stored, which begins once its sessions are filed.
 func KeepsRecords(r db.Reader, tenant string) bool {
-	return db.MetaUint64(r, table.MetaVersion) >= sinceRecords && isBackfillDone(r, table.FilingKey(tenant))
+	return !rule.IsLegacy(r, sinceRecords) && isBackfillDone(r, table.FilingKey(tenant))
 }
 
 // Record returns the record of the person to whom a subject belongs.

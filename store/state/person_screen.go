@@ -5,7 +5,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
-	"gatehouse/store/state/table"
+	"gatehouse/store/state/internal/rule"
 )
 
 // This file says which of a person's identities are rescreened. A session that is approved, monitored or in review answers for its own.
@@ -75,7 +75,7 @@ func isRejectedApplication(s *command.Session) bool {
 
 // isRejectedCustomer reports whether s is a rejected session of somebody whose relationship with the bank goes on.
 func isRejectedCustomer(r db.Reader, s *command.Session) (bool, error) {
-	if !isRejectedApplication(s) || db.MetaUint64(r, table.MetaVersion) < sinceFindings {
+	if !isRejectedApplication(s) || rule.IsLegacy(r, sinceFindings) {
 		return false, nil
 	}
 	u, err := loadFirstSubject(r, s.Tenant, s.Subject)
@@ -84,5 +84,5 @@ func isRejectedCustomer(r db.Reader, s *command.Session) (bool, error) {
 
 // isEndedFile reports whether s holds what the bank's file has said about a customer, and is no longer monitored.
 func isEndedFile(r db.Reader, s *command.Session) bool {
-	return IsMonitoring(s) && IsOnFile(s) && s.MonitoringEndedNs != 0 && db.MetaUint64(r, table.MetaVersion) >= sinceRecords
+	return IsMonitoring(s) && IsOnFile(s) && s.MonitoringEndedNs != 0 && !rule.IsLegacy(r, sinceRecords)
 }

@@ -89,7 +89,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		return err
 	}
 	// Only the proposer can compare the layouts, which are sealed. The revision ties its answer to the active version.
-	two = two || (p.ChangesProofLayouts && a.IsVersionActive(sinceProofLayouts))
+	two = two || (p.ChangesProofLayouts && !rule.IsLegacy(a, sinceProofLayouts))
 	acts := actionsForKind(p.Kind)
 	if u := FindUnpublished(s, s.Waiting.GetChange()); u != nil {
 		u.Replaced, u.ReplacedBy = true, next.Number
@@ -112,7 +112,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 // from published versions.
 func (a *applier) recordUnpublished(s *command.Standing, isNew bool) {
 	w := s.Waiting
-	if a.IsVersionActive(sinceFourEyes) && (isNew || slices.ContainsFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == w.Number })) {
+	if !rule.IsLegacy(a, sinceFourEyes) && (isNew || slices.ContainsFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == w.Number })) {
 		s.Unpublished = append(s.Unpublished, &command.Unpublished{Change: w.Change, Number: w.Number})
 		s.Unpublished = s.Unpublished[max(0, len(s.Unpublished)-maxUnpublished):]
 	}
@@ -148,7 +148,7 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 		a.setPolicyEvent(p.Kind, acts.reject, next)
 		return a.savePolicyStatus(p.Kind, s)
 	}
-	if !a.IsVersionActive(sinceFourEyes) && a.isActorNewerThan(next.AtNs) {
+	if rule.IsLegacy(a, sinceFourEyes) && a.isActorNewerThan(next.AtNs) {
 		return rule.Refuse(OwnChange)
 	}
 	if err := a.requireFourEyes(policyProposalKind(p.Kind), next); err != nil {
@@ -166,7 +166,7 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	a.Events = append(a.Events, done)
 	setPolicyObject(done, p.Kind, next)
 	rule.AddFact(done, "proposed_by", next.By.GetId())
-	if a.IsVersionActive(sinceFourEyes) {
+	if !rule.IsLegacy(a, sinceFourEyes) {
 		done.PolicyVersion = a.Events[0].PolicyVersion
 	}
 	if err := a.logConnectorChanges(p.Kind, s.Number); err != nil {
@@ -192,7 +192,7 @@ func (a *applier) isActorNewerThan(ns int64) bool {
 // It compares versions, so an undo or a reactivation is judged like a new document.
 func (a *applier) needsApproval(kind string, n uint64) (bool, error) {
 	now, err := a.activeSettings()
-	if err != nil || now.GetSecond() || kind != Settings || !a.IsVersionActive(sinceFourEyes) {
+	if err != nil || now.GetSecond() || kind != Settings || rule.IsLegacy(a, sinceFourEyes) {
 		return now.GetSecond(), err
 	}
 	next, err := a.loadSettings(n)

@@ -70,7 +70,7 @@ func (a *applier) checkFourEyesAt(kind ProposalKind, proposals []*command.Propos
 	if slices.ContainsFunc(proposals, func(p *command.Proposal) bool { return p.By.GetId() == actor }) {
 		return "", rule.Refuse(kind.Spec().ownApproval)
 	}
-	if len(proposals) == 0 || !a.IsVersionActive(sinceFourEyes) {
+	if len(proposals) == 0 || rule.IsLegacy(a, sinceFourEyes) {
 		return "", nil
 	}
 	settings, err := a.activeSettings()
@@ -129,7 +129,7 @@ func (v *View) CheckApproverOf(p Pending, id string, nowNs int64) (Refusal, erro
 	}
 
 	c := &command.Command{Tenant: p.Home, ProposedAtNs: nowNs, Actor: &command.Actor{Id: id}}
-	a := newApplier(db.Tx{Tables: v.Tables, Corrected: true}, c, Entry{})
+	a := newApplier(db.Tx{Tables: v.Tables}, c, Entry{})
 	_, err := a.checkFourEyesAt(p.Kind, proposals, nowNs)
 	if r := (rule.RefusalError{}); errors.As(err, &r) {
 		return r.Code, nil
@@ -184,7 +184,7 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 
 // actorAsIssuer returns the actor as the issuer of a credential, or nil if none is to be recorded.
 func (a *applier) actorAsIssuer() *command.Issuer {
-	if t := a.Actor.GetType(); (t != "client" && t != "user") || !a.IsVersionActive(sinceFourEyes) {
+	if t := a.Actor.GetType(); (t != "client" && t != "user") || rule.IsLegacy(a, sinceFourEyes) {
 		return nil
 	}
 	return &command.Issuer{Id: a.Actor.Id, AtNs: a.MonotonicTime()}

@@ -45,7 +45,7 @@ func lapseOf(r db.Reader, kind ProposalKind, tenant string, p *command.Proposal,
 		return lapsedProposerLeft, nil
 	case clock.ResetToNs != 0 && (p.AtNs <= clock.ResetToNs || p.AtNs > ns): // its age is unknown
 		return lapsedTimeReset, nil
-	case db.MetaUint64(r, table.MetaVersion) >= sinceProposalLife && ns-p.AtNs >= int64(kind.Spec().TTL):
+	case !rule.IsLegacy(r, sinceProposalLife) && ns-p.AtNs >= int64(kind.Spec().TTL):
 		return lapsedExpired, nil
 	}
 	return "", nil
@@ -53,7 +53,7 @@ func lapseOf(r db.Reader, kind ProposalKind, tenant string, p *command.Proposal,
 
 // hasProposerLeft reports whether the proposer was revoked, was disabled or lost a role after proposing.
 func hasProposerLeft(r db.Reader, tenant string, p *command.Proposal) (bool, error) {
-	if db.MetaUint64(r, table.MetaVersion) < sinceProposalLife {
+	if rule.IsLegacy(r, sinceProposalLife) {
 		return false, nil
 	}
 	k := table.Key(tenant, p.By.GetId())
@@ -112,7 +112,7 @@ func proposalsToSweep(r db.Scanner, rule sweepRule, tenantIDs ...string) (all []
 
 // dropLapsedProposals drops the proposals that have lapsed, each with an audit event.
 func (a *applier) dropLapsedProposals() error {
-	if !a.IsVersionActive(sinceProposalLife) {
+	if rule.IsLegacy(a, sinceProposalLife) {
 		return nil
 	}
 

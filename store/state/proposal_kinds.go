@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 )
 
 // ProposalKind is an operation that needs a second person. The four-eyes check takes one, so no operation can use it without
@@ -353,7 +354,7 @@ func (k ProposalKind) Deadline() string {
 
 // ProposalTTL returns how long a kind waits at the active version, or 0 if it does not expire.
 func (v *View) ProposalTTL(kind ProposalKind) time.Duration {
-	if v.Version() < sinceProposalLife {
+	if rule.IsLegacy(v, sinceProposalLife) {
 		return kind.Spec().earlyTTL
 	}
 	return kind.Spec().TTL

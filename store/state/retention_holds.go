@@ -64,7 +64,7 @@ func (a *applier) setHold(p *command.SetHold) error {
 		return err
 	}
 	now := a.MonotonicTime()
-	if a.IsVersionActive(sinceClock) { // a time that is ahead must not prevent a hold
+	if !rule.IsLegacy(a, sinceClock) { // a time that is ahead must not prevent a hold
 		now = a.ProposedAtNs
 	}
 	u, object, err := ResolveHoldTarget(a, a.Tenant, h.GetObject())
@@ -160,7 +160,7 @@ func (a *applier) logHoldEnd(u *command.Subject, object, event, reason string) e
 // LiftHold removes a hold and reschedules the deletions that it has blocked.
 func (a *applier) LiftHold(u *command.Subject, h *command.Hold) error {
 	a.Del(table.Holds, table.Key(u.Tenant, PersonID(u), h.Object))
-	if a.Corrected {
+	if !a.LegacyDefects {
 		return errors.Join(a.rescheduleDeletions(u), a.rescheduleImpostors(u))
 	}
 	// Version 4 skips whatever exceeds the entry's row budget.

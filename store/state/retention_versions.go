@@ -71,7 +71,7 @@ func (a *applier) undoRetention(p *command.UndoRetention) error {
 func (a *applier) activatePeriods(tenant, event string, r *command.Retention) *command.Event {
 	e := &command.Event{Id: event, Action: string(audit.ConfigActivate), ObjectType: "retention", ObjectId: tenant,
 		Result: string(audit.OK), Facts: PeriodFacts(r.Next)}
-	if a.IsVersionActive(sinceRetentionVersions) {
+	if !rule.IsLegacy(a, sinceRetentionVersions) {
 		all := RetentionVersions(r)
 		active := lastVersion(all).GetNumber()
 		v := &command.RetentionVersion{

@@ -87,7 +87,7 @@ func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*com
 // screenCompletion records the alerts of a verification. Before version 7, a decision has no basis, and an approval by the
 // rules is refused unless the person is clear; the proposer then tries again, and sends the session to review.
 func (a *applier) screenCompletion(s *command.Session, p *command.Complete) error {
-	if !a.IsVersionActive(sinceScreeningHistory) {
+	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return nil
 	}
 	if p.Outcome == Approved && p.Basis == nil {
@@ -104,7 +104,7 @@ func (a *applier) screenCompletion(s *command.Session, p *command.Complete) erro
 
 // hasUnacceptedMatch reports whether a true match forbids restoring a person's approval without a reviewer.
 func (a *applier) hasUnacceptedMatch(subject string) (bool, error) {
-	if !a.IsVersionActive(sinceScreeningHistory) {
+	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return false, nil
 	}
 	c, err := loadClearance(a, a.Tenant, subject, "", nil)
@@ -135,7 +135,7 @@ func (ac acceptance) awaitsSecond(before []*command.Step) bool {
 // requireClearance refuses an approving vote for a person who is sanctioned or has an open alert, or who is a
 // true match without recorded due diligence and the reason that says so.
 func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acceptance, error) {
-	if !a.IsVersionActive(sinceScreeningHistory) {
+	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return acceptance{}, nil
 	}
 	held, err := loadClearance(a, a.Tenant, c.Subject, p.SameAs, p.Delisted)
@@ -148,7 +148,7 @@ func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acce
 		return acceptance{}, rule.Refuse(OpenAlert)
 	}
 	// The applicant's judgement has not seen the customer's facts, so the link must not settle the customer's alert.
-	if p.SameAs != "" && a.IsVersionActive(sinceFindings) {
+	if p.SameAs != "" && !rule.IsLegacy(a, sinceFindings) {
 		if theirs, err := loadClearance(a, a.Tenant, p.SameAs, "", p.Delisted); err != nil || theirs.OpenIn != "" {
 			return acceptance{}, cmp.Or(err, rule.Refuse(OpenAlert))
 		}
@@ -201,7 +201,7 @@ func (a *applier) settleAcceptance(c *command.Case, accepting acceptance, vote *
 
 // revokeAcceptance takes back what the approval of a case has accepted.
 func (a *applier) revokeAcceptance(c *command.Case) error {
-	if !a.IsVersionActive(sinceScreeningHistory) {
+	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return nil
 	}
 	all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, c.Subject))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 const (
@@ -27,7 +28,7 @@ func ContentTime(v *command.ListVersion) int64 { return cmp.Or(v.GetContentNs(),
 func (a *applier) dateContent(l *command.List, v *command.ListVersion) {
 	v.ContentNs = v.ImportedNs
 	in, known := l.Active, append(slices.Clone(l.Earlier), contentOf(l.Before))
-	if a.IsVersionActive(sinceOrderedContent) {
+	if !rule.IsLegacy(a, sinceOrderedContent) {
 		for _, c := range append(known, contentOf(in)) {
 			v.ContentNs = max(v.ContentNs, c.Ns+1)
 		}

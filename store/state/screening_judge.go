@@ -131,7 +131,7 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if proposed { // the second person must be able to claim the case
 		a.releaseClaim(c)
 	}
-	if err := a.saveCase(c); err != nil || !p.Same || !a.IsVersionActive(sinceSameFace) {
+	if err := a.saveCase(c); err != nil || !p.Same || rule.IsLegacy(a, sinceSameFace) {
 		return err
 	}
 	return a.holdSameFace(c, p.SameFace)
@@ -209,7 +209,7 @@ func (a *applier) recordHitVerdict(p *command.JudgeHit) error {
 		return rule.Refuse(Malformed)
 	}
 	j := p.Judgement
-	if a.IsVersionActive(sinceScreeningHistory) {
+	if !rule.IsLegacy(a, sinceScreeningHistory) {
 		all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, u.Id))
 		if err != nil {
 			return err

@@ -80,10 +80,10 @@ func (a *applier) importList(p *command.ImportList) error {
 		return a.SaveList(l)
 	}
 	v.Second = weakensList(l.Active, v) || l.Active != nil && (v.Removed*10 > l.Active.Entries || v.PublishedNs > 0 && v.PublishedNs < l.Active.PublishedNs)
-	if a.IsVersionActive(sinceFourEyes) && isExcessiveLoss(totalLoss(l, importLoss(l, v))) {
+	if !rule.IsLegacy(a, sinceFourEyes) && isExcessiveLoss(totalLoss(l, importLoss(l, v))) {
 		v.Second = true
 	}
-	if a.IsVersionActive(sinceListHistory) {
+	if !rule.IsLegacy(a, sinceListHistory) {
 		a.dateContent(l, v)
 	}
 	v.Subject, u.List = u.Id, l.Name
@@ -184,10 +184,10 @@ func (a *applier) activateList(p *command.ActivateList) error {
 		if err := a.approveList(ProposedListVersion, l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
 			return err
 		}
-	case a.IsVersionActive(sinceFourEyes):
+	case !rule.IsLegacy(a, sinceFourEyes):
 		l.Lost = totalLoss(l, importLoss(l, v))
 	}
-	if a.IsVersionActive(sinceListHistory) {
+	if !rule.IsLegacy(a, sinceListHistory) {
 		rememberContent(l, l.Before)
 	}
 	a.DeleteListVersion(l.Before)
@@ -201,7 +201,7 @@ func (a *applier) approveList(kind ProposalKind, l *command.List, p *command.Pro
 	if err := a.requireFourEyes(kind, p); err != nil {
 		return err
 	}
-	if a.IsVersionActive(sinceFourEyes) {
+	if !rule.IsLegacy(a, sinceFourEyes) {
 		l.Lost = nil
 		rule.AddFact(a.Events[0], "proposed_by", p.By.GetId())
 	}
@@ -266,7 +266,7 @@ func (a *applier) applyListExclusions(without []string, alone *command.Actor) (e
 		if l.Without = !l.Without; ListApplies(l) != applied {
 			a.StartRescreening(l)
 		}
-		if !a.IsVersionActive(sinceFourEyes) && applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
+		if rule.IsLegacy(a, sinceFourEyes) && applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
 			return rule.Refuse(SecondPerson)
 		}
 		err = errors.Join(err, a.SaveList(l))
@@ -283,7 +283,7 @@ func (a *applier) undoList(p *command.UndoList) error {
 		return err
 	case l.Active == nil || l.Active.Id != p.Version, p.Loss != nil && p.Before != l.Before.GetId():
 		return rule.Refuse(ListChanged)
-	case !a.IsVersionActive(sinceFourEyes):
+	case rule.IsLegacy(a, sinceFourEyes):
 		if weakensList(l.Active, l.Before) && l.Active.ActivatedBy.GetId() == a.Actor.GetId() {
 			return rule.Refuse(SecondPerson)
 		}
@@ -298,7 +298,7 @@ func (a *applier) undoList(p *command.UndoList) error {
 	}
 	a.Answer.Id = l.Active.Id
 	l.Active, l.Before = l.Before, l.Active
-	if a.IsVersionActive(sinceFourEyes) && l.Waiting != nil && l.Active != nil {
+	if !rule.IsLegacy(a, sinceFourEyes) && l.Waiting != nil && l.Active != nil {
 		l.Waiting.Second = true // its loss was measured against a version that is no longer active
 	}
 	return a.finishActivation(l)
@@ -315,7 +315,7 @@ func (a *applier) proposeUndo(l *command.List) error {
 
 func (a *applier) hasPendingUndo(l *command.List) bool {
 	now := a.MonotonicTime()
-	return PendingUndo(l, now) != nil && (a.IsVersionActive(sinceProposalLife) || now-l.Undo.AtNs < int64(ProposedListUndo.Spec().earlyTTL))
+	return PendingUndo(l, now) != nil && (!rule.IsLegacy(a, sinceProposalLife) || now-l.Undo.AtNs < int64(ProposedListUndo.Spec().earlyTTL))
 }
 
 // PendingUndo returns the undo proposal of l that awaits a second approver at time ns, or nil.

@@ -41,7 +41,7 @@ const MaxHitsPerCommand = 100
 
 // appendRecord adds r to the history of r.Subject. Unless r has a time, it gets the command's actor and time.
 func (a *applier) appendRecord(r *command.ScreeningRecord) error {
-	if !a.IsVersionActive(sinceScreeningHistory) {
+	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return nil
 	}
 	if live, err := a.IsLiveSubject(r.Subject); err != nil || !live { // an incremental erasure has yet to reach the session
@@ -73,7 +73,7 @@ func areValidHits(hits []*command.ScreeningRecord) bool {
 // recordAlerts adds the alerts of a session to its subject's history, except those that it already has from
 // earlier pictures or another name.
 func (a *applier) recordAlerts(subject, session string, alerts []*command.ScreeningRecord) error {
-	if len(alerts) == 0 || !a.IsVersionActive(sinceScreeningHistory) {
+	if len(alerts) == 0 || rule.IsLegacy(a, sinceScreeningHistory) {
 		return nil
 	}
 	if !areValidHits(alerts) {
@@ -86,7 +86,7 @@ func (a *applier) recordAlerts(subject, session string, alerts []*command.Screen
 	known := currentAlerts(a, history)
 	for _, h := range alerts {
 		k := known[alertKey{session, h.List, h.Entry}]
-		if bytes.Equal(k.GetSum(), h.Sum) && !h.Beyond && (k.Kind == RecordAlert || !a.IsVersionActive(sinceKeptAlerts)) {
+		if bytes.Equal(k.GetSum(), h.Sum) && !h.Beyond && (k.Kind == RecordAlert || rule.IsLegacy(a, sinceKeptAlerts)) {
 			continue
 		}
 		if err := a.appendRecord(newRecord(RecordAlert, subject, session, h)); err != nil {
@@ -103,7 +103,7 @@ func (a *applier) recordRaisedHit(s *command.Session, kind string, h *command.Ra
 }
 
 func (a *applier) recordWithdrawal(h *command.Raised) error {
-	if !a.IsVersionActive(sinceScreeningHistory) {
+	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return nil
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, h.Session))
@@ -127,7 +127,7 @@ func currentAlerts(from db.Reader, history []*command.ScreeningRecord) map[alert
 			all[k] = r
 		case RecordWithdrawn:
 			delete(all, k)
-			if verified[k] != nil && db.MetaUint64(from, table.MetaVersion) >= sinceKeptAlerts {
+			if verified[k] != nil && !rule.IsLegacy(from, sinceKeptAlerts) {
 				all[k] = verified[k]
 			}
 		}

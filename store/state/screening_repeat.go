@@ -117,11 +117,11 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 		return false, err
 	}
 	reason, triage := p.Reason, p.Triage
-	if a.IsVersionActive(sinceJoinedCases) && h.Triage != nil && h.Reason != "" {
+	if !rule.IsLegacy(a, sinceJoinedCases) && h.Triage != nil && h.Reason != "" {
 		reason, triage = h.Reason, h.Triage
 	}
 	h.Reason, h.Triage = "", nil
-	if a.IsVersionActive(sinceJoinedCases) {
+	if !rule.IsLegacy(a, sinceJoinedCases) {
 		h.Reason = reason
 	}
 	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved() && !rejected
@@ -145,7 +145,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 		s.Past.Rejected = true
 	}
 	reasons := s.Reasons
-	if IsCleared(s) && a.IsVersionActive(sinceRecords) { // the approval has settled the others
+	if IsCleared(s) && !rule.IsLegacy(a, sinceRecords) { // the approval has settled the others
 		reasons = []string{reason}
 	}
 	at := len(a.Events) // a case is opened before it joins another
@@ -165,7 +165,7 @@ func (a *applier) isRaisedAgain(s *command.Session, h *command.Raised) (bool, er
 		open, err := a.isOpenIn(s, h.List, h.Entry)
 		return !open, err
 	}
-	if !a.IsVersionActive(sinceScreeningHistory) || !IsCleared(s) {
+	if rule.IsLegacy(a, sinceScreeningHistory) || !IsCleared(s) {
 		return false, nil
 	}
 	all, err := loadJudgements(a, a.Tenant, LinkedSubjects(a, a.Tenant, s.Subject))
@@ -280,7 +280,7 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 			return true, err
 		}
 	}
-	if a.Corrected && a.enrolled { // an entry can enrol one customer: the proposer must split it
+	if !a.LegacyDefects && a.enrolled { // an entry can enrol one customer: the proposer must split it
 		return false, rule.Refuse(Malformed)
 	}
 	return true, a.concludeCase(c, Approved)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 // This file keeps the progress of rescreening. Each version of a list starts a run, which compares everybody with what that version
@@ -52,17 +53,17 @@ func HasPassed(r *command.Repeat, session string) bool {
 // StartRescreening starts to screen everybody against the changes in a list.
 func (a *applier) StartRescreening(l *command.List) {
 	r := &command.Repeat{StartedNs: a.ProposedAtNs}
-	if a.IsVersionActive(sinceFullRescreening) { // the time identifies the run
+	if !rule.IsLegacy(a, sinceFullRescreening) { // the time identifies the run
 		r.StartedNs = max(r.StartedNs, l.Repeat.GetStartedNs()+1)
 	}
 	if ListApplies(l) {
 		r.Version = l.Active.Id
 	}
-	if before := l.Repeat; before.GetFinishedNs() != 0 || a.IsVersionActive(sinceRuns) {
+	if before := l.Repeat; before.GetFinishedNs() != 0 || !rule.IsLegacy(a, sinceRuns) {
 		r.Against = before.GetVersion()
 	}
 
-	if a.IsVersionActive(sinceRuns) && r.Version != "" && r.Against != "" {
+	if !rule.IsLegacy(a, sinceRuns) && r.Version != "" && r.Against != "" {
 		r.Earlier, r.CompleteNs = PendingRuns(l), RescreenedNs(l)
 		l.Repeat.Earlier = nil
 		if len(r.Earlier) > 0 {
@@ -105,7 +106,7 @@ func isBehind(milder bool, after string, r *command.Repeat) bool {
 // compared with another version than the active one.
 func (a *applier) findRun(l *command.List, p *command.RepeatScreening) *command.Repeat {
 	started := p.StartedNs // which also tells a list that has changed, and changed back
-	if started == 0 || !a.IsVersionActive(sinceFullRescreening) {
+	if started == 0 || rule.IsLegacy(a, sinceFullRescreening) {
 		started = l.Repeat.GetStartedNs()
 	}
 
@@ -119,7 +120,7 @@ func (a *applier) findRun(l *command.List, p *command.RepeatScreening) *command.
 
 // advanceRun stores the progress of a run.
 func (a *applier) advanceRun(l *command.List, r *command.Repeat, p *command.RepeatScreening) {
-	if a.IsVersionActive(sinceFullRescreening) && beginsWholeList(r) {
+	if !rule.IsLegacy(a, sinceFullRescreening) && beginsWholeList(r) {
 		l.Matcher = p.Matcher
 	}
 	if p.Milder && !r.Milder && p.After == "" { // it passes everybody again

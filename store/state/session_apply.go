@@ -76,16 +76,16 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	case row.ErasedNs != 0:
 		return rule.Refuse(SubjectErased)
 	}
-	if !a.IsVersionActive(sinceChip) { // earlier releases drop it
+	if rule.IsLegacy(a, sinceChip) { // earlier releases drop it
 		s.ChipNonce = nil
 	}
-	if link := p.Session.GetTicket(); link != nil && a.IsVersionActive(sinceTickets) {
+	if link := p.Session.GetTicket(); link != nil && !rule.IsLegacy(a, sinceTickets) {
 		if err := setLink(s, link.Link, link.LinkUntilNs); err != nil {
 			return err
 		}
 		s.Ticket.Journey = link.Journey
 	}
-	s.Attended = p.Session.GetAttended() && a.IsVersionActive(sincePresence)
+	s.Attended = p.Session.GetAttended() && !rule.IsLegacy(a, sincePresence)
 	s.Subject, s.State = u.Id, Created
 	if err := a.chooseFace(s); err != nil {
 		return err
@@ -146,7 +146,7 @@ func (a *applier) SaveSession(s *command.Session) error {
 	if !isCollecting(s) {
 		dropRunningChallenge(s)
 	}
-	if a.Corrected {
+	if !a.LegacyDefects {
 		a.trackSimulatedReview(s)
 	}
 	a.scheduleDiscard(s)
@@ -201,7 +201,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	}
 	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
 	reason := e.Refused
-	if !a.IsVersionActive(4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
+	if rule.IsLegacy(a, 4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
 		e.Refused = ""
 	}
 	e.OnArrival = e.Refused != ""
@@ -401,7 +401,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 			return err
 		}
 	}
-	if p.Outcome == InReview && a.IsVersionActive(sinceCases) {
+	if p.Outcome == InReview && !rule.IsLegacy(a, sinceCases) {
 		e, err := a.openCase(s, p.Triage, a.DeriveEventID(0), why)
 		if err != nil {
 			return err
@@ -416,7 +416,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	switch {
 	case p.Template == nil:
-	case p.Outcome == Approved || !a.IsVersionActive(sinceApplicants):
+	case p.Outcome == Approved || rule.IsLegacy(a, sinceApplicants):
 		err = a.enrolFace(a.Tenant, FaceListSubjects, s.Subject, p.Template)
 	default:
 		keep := cmp.Or(p.KeepNs, int64(ApplicantRetention))
@@ -456,7 +456,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 		found++
 	}
 	hasBack := EvidenceIn(s, SlotBack) != nil
-	if why := again[SlotBack]; why != "" && !hasBack && s.Retakes && a.IsVersionActive(sinceApplicantChecks) {
+	if why := again[SlotBack]; why != "" && !hasBack && s.Retakes && !rule.IsLegacy(a, sinceApplicantChecks) {
 		s.BackMissing = why
 		found++
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/rule"
 )
 
 // sinceSetAside is the version from which a document is kept when the customer replaces it, and from which a
@@ -50,7 +51,7 @@ func isOfDocument(e *command.Evidence) bool {
 // asksForOtherDocument reports whether a reason makes the customer of a capture link replace the whole document.
 func (a *applier) asksForOtherDocument(s *command.Session, reason string) bool {
 	front := EvidenceIn(s, SlotFront)
-	return a.IsVersionActive(sinceSetAside) && (reason == ReasonExpired || reason == ReasonNotTaken) &&
+	return !rule.IsLegacy(a, sinceSetAside) && (reason == ReasonExpired || reason == ReasonNotTaken) &&
 		s.Ticket != nil && s.Retakes && front != nil && front.Specimen == ""
 }
 
@@ -85,15 +86,15 @@ const maxSetAside = 8
 
 // keepsReplaced reports whether evidence that has left its slot may show a name, which must still be screened, or an attack.
 func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
-	if s.Ticket == nil && !a.IsVersionActive(sinceRecords) {
+	if s.Ticket == nil && rule.IsLegacy(a, sinceRecords) {
 		return false
 	}
 	isSentAgain := len(e.Request) > 0 && bytes.Equal(e.Request, EvidenceIn(s, e.Slot).GetRequest())
-	if isSentAgain && a.IsVersionActive(sinceRecords) {
+	if isSentAgain && !rule.IsLegacy(a, sinceRecords) {
 		return false
 	}
 	if mayShowAttack(e) {
-		return a.IsVersionActive(sinceRecords)
+		return !rule.IsLegacy(a, sinceRecords)
 	}
 
 	kept := 0
@@ -102,7 +103,7 @@ func (a *applier) keepsReplaced(s *command.Session, e *command.Evidence) bool {
 			kept++
 		}
 	}
-	return a.IsVersionActive(sinceSetAside) && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
+	return !rule.IsLegacy(a, sinceSetAside) && MayShowName(e) && (e.Slot == SlotFront || kept < maxSetAside)
 }
 
 // MayShowName reports whether evidence is a side of a real document, and not a file that the decoder has refused.
@@ -144,7 +145,7 @@ func HasChangedDocument(s *command.Session) bool {
 // leaveToVerification withdraws the refusals on arrival that a program of an earlier release does not expect, and so submits
 // anyway: those of a customer's document, and those for liveness. The verification judges the pictures, and asks again.
 func (a *applier) leaveToVerification(s *command.Session) {
-	takesSides := a.IsVersionActive(sinceSetAside) && a.Actor.GetType() == ActorCustomer
+	takesSides := !rule.IsLegacy(a, sinceSetAside) && a.Actor.GetType() == ActorCustomer
 	for _, e := range s.Evidence {
 		if (takesSides && IsRefusedSide(e)) || IsAdvised(e) {
 			e.Refused, e.OnArrival = "", false

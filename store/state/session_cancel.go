@@ -43,7 +43,7 @@ func (a *applier) cancelSession(p *command.CancelSession) error {
 		return rule.Refuse(SubjectErased)
 	case !IsCancellable(s):
 		return rule.Refuse(SessionClosed)
-	case a.IsVersionActive(sinceRecords) && p.Examined != 0 && p.Examined != s.Revision:
+	case !rule.IsLegacy(a, sinceRecords) && p.Examined != 0 && p.Examined != s.Revision:
 		return rule.Refuse(SearchAgain)
 	}
 	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))

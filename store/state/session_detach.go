@@ -137,7 +137,7 @@ const sinceJudgementsFollowAlerts = 8
 // the case counts only if the entry has come up in both s and another session, or in none.
 func recordsOf(r db.Reader, s *command.Session, history []*command.ScreeningRecord) func(*command.ScreeningRecord) bool {
 	isRaisedHere, isRaisedElsewhere := map[entryKey]bool{}, map[entryKey]bool{}
-	if db.MetaUint64(r, table.MetaVersion) >= sinceJudgementsFollowAlerts {
+	if !rule.IsLegacy(r, sinceJudgementsFollowAlerts) {
 		for _, h := range history {
 			switch k := (entryKey{h.List, h.Entry}); {
 			case !isAlertRecord(h):

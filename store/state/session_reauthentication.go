@@ -130,10 +130,10 @@ const sinceFreeOutages = 6
 // settleAttempts updates a person's count when a session ends. The approval of their face clears it. A failure, which
 // compared nothing, gives its attempt back, and so does a matching face that lacks only a connector's answer.
 func (a *applier) settleAttempts(s *command.Session) error {
-	isOutage := s.State == InReview && a.IsVersionActive(sinceFreeOutages) &&
+	isOutage := s.State == InReview && !rule.IsLegacy(a, sinceFreeOutages) &&
 		slices.Equal(slices.Compact(slices.Clone(s.Reasons)), []string{ReasonNoConnector})
 	approved, failed := s.State == Approved && NeedsSelfie(s.Kind) && !LacksSignedFace(s), (s.State == Failed || isOutage) && IsReauthentication(s)
-	if (!approved && !failed) || !a.IsVersionActive(sinceKinds) {
+	if (!approved && !failed) || rule.IsLegacy(a, sinceKinds) {
 		return nil
 	}
 	u, err := loadFirstSubject(a, s.Tenant, s.Subject)

@@ -77,7 +77,7 @@ func (a *applier) isRecordingCommand(s *command.Session, p *command.Attach) bool
 	if p.Remove != "" {
 		e = EvidenceIn(s, AttachmentSlot(p.Remove))
 	}
-	return a.IsVersionActive(sinceRecordings) && e != nil && IsRecording(e)
+	return !rule.IsLegacy(a, sinceRecordings) && e != nil && IsRecording(e)
 }
 
 // addLaterParts adds the rest of a recording whose first part the session has.

@@ -146,7 +146,7 @@ func (a *applier) redeemLink(p *command.RedeemLink) error {
 	}
 	if t.Holder == "" { // a move does not restart TicketLife
 		t.RedeemedNs = a.ProposedAtNs
-	} else if a.IsVersionActive(sinceJourneys) {
+	} else if !rule.IsLegacy(a, sinceJourneys) {
 		t.Follower = cmp.Or(t.Follower, t.Holder)
 	}
 	if err := a.dropWalletResponse(s); err != nil { // it was for another browser

@@ -64,7 +64,7 @@ func (a *applier) closeEvidence(s *command.Session) error {
 // isSubmittedByNode reports whether the command is a node's submission of a session in which it has found something.
 func (a *applier) isSubmittedByNode(s *command.Session) bool {
 	isByNode := a.Type == command.Type_SUBMIT && a.Actor.GetType() == actorNode
-	return isByNode && a.IsVersionActive(sinceRecords) && MayHoldFinding(s)
+	return isByNode && !rule.IsLegacy(a, sinceRecords) && MayHoldFinding(s)
 }
 
 func withdrawRefusals(s *command.Session) {
@@ -81,7 +81,7 @@ func withdrawRefusals(s *command.Session) {
 func (v *View) AwaitsExamination(s *command.Session) bool { return awaitsExamination(v, s) }
 
 func awaitsExamination(r db.Reader, s *command.Session) bool {
-	if s.GetState() != Collecting || db.MetaUint64(r, table.MetaVersion) < sinceRecords || !MayHoldFinding(s) {
+	if s.GetState() != Collecting || rule.IsLegacy(r, sinceRecords) || !MayHoldFinding(s) {
 		return false
 	}
 	has, err := hasConsent(r, s)

@@ -127,7 +127,7 @@ func (v *View) LastRotatedErasure() uint64 { return lastRotatedErasure(v.Tables)
 func (v *View) CheckFourEyes(first, second *command.Client, ns int64) (Refusal, error) {
 	for _, tenant := range []string{first.Tenant, second.Tenant} {
 		c := &command.Command{Tenant: tenant, ProposedAtNs: ns, Actor: &command.Actor{Type: "client", Id: second.Id}}
-		a := newApplier(db.Tx{Tables: v.Tables, Corrected: true}, c, Entry{})
+		a := newApplier(db.Tx{Tables: v.Tables}, c, Entry{})
 		_, err := a.checkFourEyes(ProposedStandbyPromotion, []*command.Proposal{{By: &command.Actor{Type: "client", Id: first.Id}, AtNs: a.MonotonicTime()}})
 		if r := (rule.RefusalError{}); errors.As(err, &r) {
 			return r.Code, nil

@@ -143,7 +143,8 @@ func (s *State) applyEntry(w db.Writer, e Entry) (*command.Answer, error) {
 			return nil, err
 		}
 	}
-	a := newApplier(db.Tx{Tables: w.Tables()}, c, e)
+	tx := db.Tx{Tables: w.Tables(), LegacyDefects: true} // until run has read the version, and for every refusal
+	a := newApplier(tx, c, e)
 	a.Segments = s.segments
 	a.rowBudget = s.budget
 	err = a.runRecovering(func() error { return a.run(payload) })
@@ -156,7 +157,7 @@ func (s *State) applyEntry(w db.Writer, e Entry) (*command.Answer, error) {
 		if !errors.As(err, &r) {
 			return nil, err
 		}
-		a = newApplier(db.Tx{Tables: w.Tables()}, c, e)
+		a = newApplier(tx, c, e)
 		a.Answer.Refusal = string(r.Code)
 		if err := a.recordRefusal(r.Code); err != nil {
 			return nil, err

@@ -50,10 +50,10 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 
 // activateVersion sets the active command version, and notes the time if that starts the statistics.
 func (a *applier) activateVersion(version uint64) {
-	if version >= tally.SinceStatistics && !a.IsVersionActive(tally.SinceStatistics) && a.hasSessions() {
+	if version >= tally.SinceStatistics && rule.IsLegacy(a, tally.SinceStatistics) && a.hasSessions() {
 		a.Put(table.Meta, table.MetaStatisticsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
-	if version >= sinceCustomerRecords && !a.IsVersionActive(sinceCustomerRecords) && a.hasSessions() {
+	if version >= sinceCustomerRecords && rule.IsLegacy(a, sinceCustomerRecords) && a.hasSessions() {
 		a.Put(table.Meta, table.MetaReviewsSince, []byte(table.Uint64Key(uint64(a.ProposedAtNs))))
 	}
 	a.Put(table.Meta, table.MetaVersion, []byte(table.Uint64Key(version)))
@@ -85,7 +85,7 @@ func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...tally
 
 // countStart counts a new session and fixes its branch, so that a later change of the label rewrites no history.
 func (a *applier) countStart(s *command.Session) error {
-	if !a.IsVersionActive(tally.SinceStatistics) {
+	if rule.IsLegacy(a, tally.SinceStatistics) {
 		return nil
 	}
 	c, err := db.Load[command.Client](a, table.Clients, table.Key(s.Tenant, a.Actor.GetId()))
@@ -105,7 +105,7 @@ func (a *applier) countStart(s *command.Session) error {
 
 // countRetakes counts the reason for each picture that is requested again, and the session the first time.
 func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]string) {
-	if !a.IsVersionActive(tally.SinceStatistics) {
+	if rule.IsLegacy(a, tally.SinceStatistics) {
 		return
 	}
 	if !s.Retaken {
@@ -120,7 +120,7 @@ func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]stri
 
 // countResult counts a decision of the rules. Only a session's first one is a verification.
 func (a *applier) countResult(s *command.Session, p *command.Complete) {
-	if !a.IsVersionActive(tally.SinceStatistics) {
+	if rule.IsLegacy(a, tally.SinceStatistics) {
 		return
 	}
 	tallies := []tally.Tally{tally.Of(tally.CountComputeMS, "", p.Observed.GetComputeMs())}
@@ -189,7 +189,7 @@ func (a *applier) countFailure(s *command.Session) {
 func (a *applier) countDecision(s *command.Session, c *command.Case, outcome string) {
 	if s.InReviewNs == 0 {
 		label := ""
-		if a.IsVersionActive(sinceCustomerRecords) {
+		if !rule.IsLegacy(a, sinceCustomerRecords) {
 			label = DecidedLate
 			if !c.Late && a.MonotonicTime() < c.DueNs {
 				label = DecidedInTime
@@ -216,7 +216,7 @@ func (a *applier) countDecision(s *command.Session, c *command.Case, outcome str
 
 // countClaim counts the time for which a claim that now ends was held. A renewal ends the claim before it.
 func (a *applier) countClaim(c *command.Case) {
-	if !a.IsVersionActive(tally.SinceStatistics) {
+	if rule.IsLegacy(a, tally.SinceStatistics) {
 		return
 	}
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))

@@ -41,7 +41,7 @@ func statisticsPeriod(r db.Reader, tenant string) (days int, sinceNs int64, err 
 // pruneStatistics deletes a bounded number of the rows that have outlived their tenants' periods. Like all retention, it
 // waits while the clock may be wrong.
 func (a *applier) pruneStatistics() error {
-	if !a.IsVersionActive(sinceStatisticsRetention) || !a.clockSteady {
+	if rule.IsLegacy(a, sinceStatisticsRetention) || !a.clockSteady {
 		return nil
 	}
 	var all []string

@@ -93,7 +93,7 @@ func (a *applier) EraseSubjectData(u *command.Subject) error {
 	if err := cmp.Or(a.savePerson(u.Tenant, u.Id, nil), a.forgetLookAlike(u), a.forgetImpostor(u)); err != nil {
 		return err
 	}
-	if a.Corrected { // judgements are not encrypted, so delete them first
+	if !a.LegacyDefects { // judgements are not encrypted, so delete them first
 		a.deleteJudgements(u.Tenant, u.Id)
 	}
 	return a.continueErasure(u)
@@ -145,7 +145,7 @@ func (a *applier) continueErasure(u *command.Subject) error {
 // isErased reports whether a subject is erased. The corrected rules include a subject that an incremental
 // erasure has not reached yet, because that erasure cannot be stopped.
 func (a *applier) isErased(u *command.Subject) bool {
-	if u.ErasedNs == 0 && a.Corrected && u.Person != "" {
+	if u.ErasedNs == 0 && !a.LegacyDefects && u.Person != "" {
 		u, _ = db.Load[command.Subject](a, table.Subjects, table.Key(u.Tenant, u.Person)) // the next use of the row reports the error
 	}
 	return u.GetErasedNs() != 0

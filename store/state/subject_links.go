@@ -26,7 +26,7 @@ func (a *applier) linkSubject(subject, other string) error {
 	if err != nil {
 		return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, subject), err)
 	}
-	if a.Corrected && a.isErased(u) { // an incremental erasure has not reached its session yet
+	if !a.LegacyDefects && a.isErased(u) { // an incremental erasure has not reached its session yet
 		return rule.Refuse(SubjectErased)
 	}
 	if subject == other || u.Person != "" || len(LinkedSubjects(a, a.Tenant, subject)) > 1 { // a new subject cannot have links yet

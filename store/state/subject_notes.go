@@ -77,7 +77,7 @@ func (a *applier) withdrawConsent(subject string) error {
 			return db.CorruptRowError(table.Subjects, table.Key(a.Tenant, id), err)
 		}
 		u.ConsentWithdrawnNs = a.MonotonicTime()
-		if a.IsVersionActive(sinceClock) {
+		if !rule.IsLegacy(a, sinceClock) {
 			u.ConsentWithdrawnThrough = "ses_" // sorts before every session
 			EachRecentID(a, table.SessionsBySubject, table.Key(a.Tenant, id), func(newest string) (skipped, more bool) {
 				u.ConsentWithdrawnThrough = newest
@@ -167,7 +167,7 @@ const maxRiskPeriods = 16
 
 // noteRiskPeriod records that newly activated rules rate customers differently.
 func (a *applier) noteRiskPeriod(kind string, s *command.Standing) error {
-	if kind != Rules || !a.IsVersionActive(sinceCustomerRecords) {
+	if kind != Rules || rule.IsLegacy(a, sinceCustomerRecords) {
 		return nil
 	}
 	p, err := db.LoadOptional[command.Policy](a, table.Policies, table.Key(a.Tenant, kind, table.Uint64Key(s.Number)))

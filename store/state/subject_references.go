@@ -28,7 +28,7 @@ func referencesOf(u *command.Subject) [][]byte {
 
 // addReference lets a customer's other reference find their subject too. It never takes a reference from anybody.
 func (a *applier) addReference(m *command.MonitoredCustomer) error {
-	if len(m.OtherReference) == 0 || !a.IsVersionActive(sinceOtherReferences) {
+	if len(m.OtherReference) == 0 || rule.IsLegacy(a, sinceOtherReferences) {
 		return nil
 	}
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(a.Tenant, m.Subject.Id))

@@ -35,7 +35,7 @@ func (a *applier) SetRelationship(p *command.SetRelationship) error {
 	if p.Relationship == RelationshipActive {
 		return nil
 	}
-	if a.Corrected {
+	if !a.LegacyDefects {
 		return a.rescheduleDeletions(u)
 	}
 	return a.eachLinkedSubject(u, func(subject string) error {

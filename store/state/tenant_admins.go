@@ -18,7 +18,7 @@ const sinceLastTenantAdmin = 6
 // keepTenantAdmin makes a change, and refuses it if it removes the tenant's last administrator. That is allowed once
 // the tenant's deletion is approved. A request is not enough, because it can be withdrawn.
 func (a *applier) keepTenantAdmin(change func() error) error {
-	if !a.IsVersionActive(sinceLastTenantAdmin) {
+	if rule.IsLegacy(a, sinceLastTenantAdmin) {
 		return change()
 	}
 	had, err := a.HasTenantAdmin()

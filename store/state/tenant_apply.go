@@ -39,15 +39,15 @@ func (a *applier) BootstrapCluster(p *command.Found) error {
 	a.Put(table.Meta, table.MetaEpoch, binary.BigEndian.AppendUint64(nil, 1))
 	a.Put(table.Meta, table.MetaVersion, binary.BigEndian.AppendUint64(nil, max(1, uint64(p.Version))))
 	a.Answer.Id = p.Cluster
-	if a.IsVersionActive(sinceChecksums) {
+	if !rule.IsLegacy(a, sinceChecksums) {
 		a.afterFlush = a.BeginWithChecksums
 	}
-	if p.Pack != nil && a.IsVersionActive(sinceModels) {
+	if p.Pack != nil && !rule.IsLegacy(a, sinceModels) {
 		if err := a.saveModels(&command.Models{Active: p.Pack}); err != nil {
 			return err
 		}
 	}
-	if ca := p.ApiAuthority; ca != nil && a.IsVersionActive(sinceClusterTrust) {
+	if ca := p.ApiAuthority; ca != nil && !rule.IsLegacy(a, sinceClusterTrust) {
 		p.ApiAuthority = nil // a key rotation could not reseal it in this row
 		if err := a.Store(table.Meta, table.MetaAPIAuthority, ca); err != nil {
 			return err
@@ -96,16 +96,16 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if t.Id == audit.System || a.Get(table.Tenants, table.Key(t.Id)) != nil || rule.IsImporting(a, t.Id) {
 		return rule.Refuse(Exists)
 	}
-	if a.IsVersionActive(sinceRecords) {
+	if !rule.IsLegacy(a, sinceRecords) {
 		t.CreatedVersion = uint32(db.MetaUint64(a, table.MetaVersion))
 	}
 	if err := a.Store(table.Tenants, table.Key(t.Id), t); err != nil {
 		return err
 	}
-	if a.IsVersionActive(sinceFindings) { // it has no earlier sessions
+	if !rule.IsLegacy(a, sinceFindings) { // it has no earlier sessions
 		a.Put(table.Meta, table.FilingKey(t.Id), nil)
 	}
-	if a.IsVersionActive(sinceRecords) {
+	if !rule.IsLegacy(a, sinceRecords) {
 		a.Put(table.Meta, table.RecordingKey(t.Id), nil)
 	}
 	if err := a.CreateClient(t.Id, admin); err != nil {
@@ -219,7 +219,7 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	default: // the other members support the version
 		return fmt.Errorf("%w: version %d of the commands is not supported (this release supports up to %d)", command.ErrUnknown, p.Version, command.Version)
 	}
-	if p.Version >= sinceShardRotation && db.MetaUint64(a, table.MetaVersion) < sinceShardRotation {
+	if p.Version >= sinceShardRotation && rule.IsLegacy(a, sinceShardRotation) {
 		a.requestRotation() // the old keys still decrypt what earlier releases left in copies
 	}
 	a.activateVersion(uint64(p.Version))

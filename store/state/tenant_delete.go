@@ -111,7 +111,7 @@ func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error
 
 // tenantsBeingDeleted returns the tenants for whose deletion a TICK at time ns has work.
 func tenantsBeingDeleted(r db.Scanner, ns int64) (ids []string) {
-	if db.MetaUint64(r, table.MetaVersion) < rule.SinceTenantLife {
+	if rule.IsLegacy(r, rule.SinceTenantLife) {
 		return nil
 	}
 	r.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {

@@ -124,7 +124,7 @@ func ExportsHolding(t *command.Tenant, u *command.Subject) (all []*command.Tenan
 // nameLinkedSubjects adds the person's other subjects to the event of an erasure. A copy of the tenant may lack the link,
 // and once the tenant is deleted, only its log can say whom to erase there.
 func (a *applier) nameLinkedSubjects(u *command.Subject, e *command.Event) {
-	if !a.IsVersionActive(rule.SinceTenantLife) {
+	if rule.IsLegacy(a, rule.SinceTenantLife) {
 		return
 	}
 	first := PersonID(u)

@@ -86,7 +86,7 @@ func SubmissionsPerMinute(u *command.Usage, ns int64) uint64 {
 
 // countSubmission counts a verification, or refuses it if the tenant is over its rate quota.
 func (a *applier) countSubmission() error {
-	if !a.IsVersionActive(sinceUsage) {
+	if rule.IsLegacy(a, sinceUsage) {
 		return nil
 	}
 	u, err := loadUsage(a, a.Tenant)
@@ -108,7 +108,7 @@ func (a *applier) countSubmission() error {
 // countStoredBytes adds a change in a session's evidence size to the tenant's usage. It skips sessions that
 // backfillUsage has yet to count.
 func (a *applier) countStoredBytes(tenant, session string, bytes int64) error {
-	if !a.IsVersionActive(sinceUsage) ||
+	if rule.IsLegacy(a, sinceUsage) ||
 		(!isBackfillDone(a, table.MetaUsage) && string(table.Key(tenant, session)) > string(a.Get(table.Meta, table.MetaUsage))) {
 		return nil
 	}
@@ -125,36 +125,6 @@ func (a *applier) addUsage(tenant string, bytes int64) error {
 	}
 	u.Bytes = uint64(max(0, int64(u.Bytes)+bytes))
 	return a.Store(table.Usages, table.Key(tenant), u)
-}
-
-// backfillUsage counts the evidence that earlier releases stored, a bounded part per entry.
-func (a *applier) backfillUsage() error {
-	if !a.IsVersionActive(sinceUsage) {
-		return nil
-	}
-	tenant, sum := "", int64(0)
-	err := a.backfill(table.Sessions, table.MetaUsage, func(k []byte) (bool, error) {
-		s, err := db.Load[command.Session](a, table.Sessions, k)
-		if err != nil {
-			return false, err
-		}
-		c, err := db.Load[command.Case](a, table.Cases, k)
-		if err != nil && !errors.Is(err, ErrNotFound) {
-			return false, err
-		}
-		if of := table.SplitKey(k, 2)[0]; of != tenant {
-			if err := a.addUsage(tenant, sum); err != nil {
-				return false, err
-			}
-			tenant, sum = of, 0
-		}
-		sum += StoredBytes(s.Evidence) + StoredBytes(c.GetEarlier())
-		return false, nil
-	})
-	if err != nil {
-		return err
-	}
-	return a.addUsage(tenant, sum)
 }
 
 // StoredBytes returns the bytes that evidence takes in the blob store.

@@ -101,7 +101,7 @@ func (a *applier) scheduleLoadTestExpiry(t *command.Tenant, id string) {
 
 // shortenLoadTestHistory lets the next tick delete what exceeds a subject's LoadTestHistory, if t is a load test tenant.
 func (a *applier) shortenLoadTestHistory(t *command.Tenant, subject string) error {
-	if t.Test != LoadTestTenant || !a.IsVersionActive(sinceShortLoadTests) {
+	if t.Test != LoadTestTenant || rule.IsLegacy(a, sinceShortLoadTests) {
 		return nil
 	}
 	const maxRead = 4096 // older ones are reached once these are deleted
@@ -206,7 +206,7 @@ func (a *applier) deleteUnusedSubject(tenant, id string) error {
 	if err := a.savePerson(tenant, id, nil); err != nil {
 		return err
 	}
-	if a.Corrected && u.ErasedNs != 0 {
+	if !a.LegacyDefects && u.ErasedNs != 0 {
 		a.Del(table.Deadlines, erasureDeadlineKey(u))
 	}
 	a.Del(table.Subjects, table.Key(tenant, id))

@@ -32,7 +32,7 @@ func isNewWork(t command.Type) bool {
 
 // checkTenantStatus refuses new work in a suspended tenant, and everything but a witness's signature in a deleted one.
 func (a *applier) checkTenantStatus() error {
-	if a.Tenant == "" || !a.IsVersionActive(rule.SinceTenantLife) {
+	if a.Tenant == "" || rule.IsLegacy(a, rule.SinceTenantLife) {
 		return nil
 	}
 	t, err := db.LoadShared[command.Tenant](a, table.Tenants, table.Key(a.Tenant))

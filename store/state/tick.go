@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -60,7 +61,7 @@ func (a *applier) applyTick(p *command.Tick) error {
 
 // tick runs the scheduled work that is due. It uses the command's time, never the node's clock.
 func (a *applier) tick() error {
-	if a.IsVersionActive(sinceRetention) {
+	if !rule.IsLegacy(a, sinceRetention) {
 		a.clockSteady = a.trackClock()
 	}
 	for _, s := range tickStages() {
@@ -120,7 +121,7 @@ func (a *applier) anchorLogs() error {
 	for i, tenant := range logs {
 		rows[i] = eventlog.LogRowName(tenant, present)
 	}
-	for epoch := uint64(1); epoch < present && a.IsVersionActive(sinceClosedAnchors); epoch++ {
+	for epoch := uint64(1); epoch < present && !rule.IsLegacy(a, sinceClosedAnchors); epoch++ {
 		for _, tenant := range logs {
 			rows = append(rows, eventlog.LogRowName(tenant, epoch))
 		}

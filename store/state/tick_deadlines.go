@@ -55,7 +55,7 @@ func dueDeadlines(r db.Scanner, ns int64, limit int) (all [][]byte) {
 
 func (a *applier) runDeadlines() error {
 	for i, row := range dueDeadlines(a, a.ProposedAtNs, maxPerTick) {
-		if a.Corrected && a.Get(table.Deadlines, row) == nil { // cancelled by an earlier deadline
+		if !a.LegacyDefects && a.Get(table.Deadlines, row) == nil { // cancelled by an earlier deadline
 			continue
 		}
 		parts := table.SplitKey(row[8:], 3)
@@ -120,7 +120,7 @@ func (a *applier) resumeDeletion(kind string, row []byte, tenant, subject string
 		return a.applyRetention(row, tenant, subject)
 	}
 	u, err := db.Load[command.Subject](a, table.Subjects, table.Key(tenant, subject))
-	if errors.Is(err, ErrNotFound) && a.Corrected { // the load test's cleanup has already deleted the subject
+	if errors.Is(err, ErrNotFound) && !a.LegacyDefects { // the load test's cleanup has already deleted the subject
 		a.Del(table.Deadlines, row)
 		return nil
 	}
@@ -140,7 +140,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 			return nil
 		}
 	}
-	if kind == deadlineFace && a.Corrected && (HasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
+	if kind == deadlineFace && !a.LegacyDefects && (HasUndecidedCase(s) || awaitsPromotion(a, s)) { // rescheduled if the case is rejected
 		return nil
 	}
 	e := &command.Event{Id: a.DeriveEventID(n), ObjectType: "session", ObjectId: s.Id, Subject: s.Subject, Result: string(audit.OK)}

@@ -103,7 +103,7 @@ func (a *applier) runIsolated(t task, do func() error) (failed bool, err error) 
 	// Nobody can act on a refusal within a TICK, so a refusal is treated as a fault too. Version 4 refuses
 	// the whole TICK instead, unless an earlier fault would have stopped 0.3.0 at this entry anyway.
 	var r rule.RefusalError
-	if !isFault(err) && !(errors.As(err, &r) && (a.Corrected || a.fault != nil)) {
+	if !isFault(err) && !(errors.As(err, &r) && (!a.LegacyDefects || a.fault != nil)) {
 		return false, err
 	}
 	undo()
@@ -169,7 +169,7 @@ func eachParkedTask(r db.Scanner, do func(t task, stale bool) bool) {
 
 // dropStaleParkMarkers deletes the markers of tasks that were cancelled while they were parked.
 func (a *applier) dropStaleParkMarkers() error {
-	if !a.Corrected {
+	if a.LegacyDefects {
 		return nil
 	}
 	n := 0

@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 	"gatehouse/store/state/tiered"
 )
@@ -43,7 +44,7 @@ func coldEvidence(r db.Reader, name string, endedBy int64) (*command.Evidence, e
 	if owner == nil {
 		return nil, nil
 	}
-	movesAll := db.MetaUint64(r, table.MetaVersion) >= sinceTierForAll
+	movesAll := !rule.IsLegacy(r, sinceTierForAll)
 	s, err := db.LoadOptional[command.Session](r, table.Sessions, owner)
 	if err == nil && s == nil && movesAll {
 		return coldBlockedPicture(r, owner, endedBy)

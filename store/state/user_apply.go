@@ -96,7 +96,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	u.Revision = a.serial(a.Tenant)
 	a.Answer.Id = u.Id
 	u.LapsedNs, u.SignedOutNs, u.DeletedNs = old.GetLapsedNs(), old.GetSignedOutNs(), 0
-	if !a.IsVersionActive(sinceProposalLife) || !LosesAuthority(old, u) {
+	if rule.IsLegacy(a, sinceProposalLife) || !LosesAuthority(old, u) {
 		return a.Store(table.Users, k, u)
 	}
 	u.LapsedNs = a.MonotonicTime()
@@ -224,7 +224,7 @@ func (a *applier) endLogins(p *command.EndLogins) error {
 		return cmp.Or(err, rule.Refuse(NoUser))
 	}
 	a.Answer.Id = p.User
-	if len(u.External) > 0 && a.IsVersionActive(sinceSignOut) {
+	if len(u.External) > 0 && !rule.IsLegacy(a, sinceSignOut) {
 		u.SignedOutNs = a.MonotonicTime()
 		if err := a.Store(table.Users, table.Key(a.Tenant, u.Id), u); err != nil {
 			return err

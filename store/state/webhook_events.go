@@ -95,7 +95,7 @@ func (a *applier) notifyWebhooks(s *command.Session) error {
 
 // notifyWebhooksOf queues an event of the given type, if there is one.
 func (a *applier) notifyWebhooksOf(s *command.Session, what string) error {
-	if what == "" || !a.IsVersionActive(sinceWebhooks) {
+	if what == "" || rule.IsLegacy(a, sinceWebhooks) {
 		return nil
 	}
 	n := &command.Notice{Id: a.webhookEventID(s.Id), Type: what, Session: s.Id, State: s.State, AtNs: a.ProposedAtNs, SinceNs: a.ProposedAtNs}

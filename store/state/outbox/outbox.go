@@ -169,7 +169,7 @@ func ResendWebhookEvents(a *rule.Context, p *command.ResendNotices) error {
 	}
 	count := b.GivenUp
 	if len(p.Notices) == 0 {
-		if a.IsVersionActive(sinceResendWaiting) {
+		if !rule.IsLegacy(a, sinceResendWaiting) {
 			b.Resends++
 		}
 		b.Again = b.GivenUp

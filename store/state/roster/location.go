@@ -11,7 +11,7 @@ const sinceLocations = 5
 // AcceptLocation returns the location to store for one that a command carries: nil if it is empty, or if the active
 // version has no locations.
 func AcceptLocation(a *rule.Context, l *command.Location) (*command.Location, error) {
-	if l == nil || !a.IsVersionActive(sinceLocations) {
+	if l == nil || rule.IsLegacy(a, sinceLocations) {
 		return nil, nil
 	}
 	if !isValidLocation(l) {

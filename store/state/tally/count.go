@@ -22,7 +22,7 @@ const (
 // Count adds tallies to the statistics of a session's tenant and branch, at the command's time. The rows name
 // no session and no subject, and so erasure leaves them alone.
 func Count(a *rule.Context, s *command.Session, tallies ...Tally) {
-	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.IsVersionActive(SinceStatistics) {
+	if tallies = sortTallies(tallies); len(tallies) == 0 || rule.IsLegacy(a, SinceStatistics) {
 		return
 	}
 	add := func(k []byte) {

@@ -7,8 +7,8 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// Scan is like Tables.Scan, but runs within a command. Under the corrected rules it sees the command's
-// own writes, as Get does. Under the old rules it sees only the writes of earlier commands.
+// Scan is like Tables.Scan, but runs within a command. It sees the command's own writes, as Get
+// does. With LegacyDefects it sees only the writes of earlier commands.
 func (t *Tx) Scan(tb table.Table, prefix, from []byte, do func(k, v []byte) bool) {
 	own := t.writtenKeys(tb, prefix, func(k []byte) bool { return bytes.Compare(k, from) >= 0 })
 	t.mergeScan(tb, own, bytes.Compare, func(do func(k, v []byte) bool) { t.Tables.Scan(tb, prefix, from, do) }, do)
@@ -23,7 +23,7 @@ func (t *Tx) ScanReverse(tb table.Table, prefix, to []byte, do func(k, v []byte)
 
 // writtenKeys returns the keys in a range that the command has written or deleted.
 func (t *Tx) writtenKeys(tb table.Table, prefix []byte, inRange func(k []byte) bool) (keys [][]byte) {
-	if !t.Corrected {
+	if t.LegacyDefects {
 		return nil
 	}
 	for i := range t.writes {
@@ -37,7 +37,7 @@ func (t *Tx) writtenKeys(tb table.Table, prefix []byte, inRange func(k []byte) b
 // mergeScan calls do, in key order, for the stored rows merged with the command's own writes. The scan sees
 // deletions and changes that do makes, but does not visit rows that do adds.
 func (t *Tx) mergeScan(tb table.Table, own [][]byte, order func(a, b []byte) int, stored func(func(k, v []byte) bool), do func(k, v []byte) bool) {
-	if !t.Corrected {
+	if t.LegacyDefects {
 		stored(do)
 		return
 	}

@@ -133,8 +133,8 @@ type Tx struct {
 	*Tables
 	writes  []pendingWrite
 	pending map[string]int // table and key → last write; nil up to maxUnindexedWrites
-	// Corrected selects the rules of version 5 over those of 0.3.0: see sinceRuleFixes.
-	Corrected bool
+	// LegacyDefects reproduces the defects of 0.3.0, which version 5 has corrected. One is that scans miss these writes.
+	LegacyDefects bool
 }
 
 // maxUnindexedWrites is the number of writes up to which a linear search beats a map. An event makes six.

@@ -33,7 +33,7 @@ func (a *Context) IsVersionActive(version uint32) bool {
 // caller numbers the event within the entry. The corrected rules use a counter instead, so that no two events
 // get the same id.
 func (a *Context) DeriveEventID(n uint64) string {
-	if a.Corrected {
+	if !a.LegacyDefects {
 		n = a.EventIDs
 		a.EventIDs++
 	}
@@ -60,3 +60,7 @@ func AddFact(e *command.Event, name, value string) {
 func DeadlineKey(ns int64, kind string, s *command.Session) []byte {
 	return table.Key(table.Uint64Key(uint64(ns))+kind, s.Tenant, s.Id)
 }
+
+// IsLegacy reports whether the active version is below since, which is at most 8. No node serves under such a version, so
+// what this selects only replays old logs, and must write the same bytes for good. A newer rule uses IsVersionActive.
+func IsLegacy(r db.Reader, since uint64) bool { return db.MetaUint64(r, table.MetaVersion) < since }

@@ -24,7 +24,7 @@ func (a *Context) LoadTenant() (*command.Tenant, error) {
 
 // IsTenantDeleted reports whether a tenant's row is a tombstone. The next use of a damaged row reports the damage.
 func IsTenantDeleted(r db.Reader, tenant string) bool {
-	if db.MetaUint64(r, table.MetaVersion) < SinceTenantLife {
+	if IsLegacy(r, SinceTenantLife) {
 		return false
 	}
 	t, _ := db.LoadShared[command.Tenant](r, table.Tenants, table.Key(tenant))

@@ -7,6 +7,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/eventlog"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
@@ -18,7 +19,7 @@ const sinceRuleFixes = 5
 // isRepairPending reports whether the repair can run and is not finished. It follows the migrations of
 // version 4, so that it finds every face and case in its final place.
 func isRepairPending(r db.Reader) bool {
-	return db.MetaUint64(r, table.MetaVersion) >= sinceRuleFixes && isFaceMigrationDone(r) && isBackfillDone(r, table.MetaCasesMigrated) &&
+	return !rule.IsLegacy(r, sinceRuleFixes) && isFaceMigrationDone(r) && isBackfillDone(r, table.MetaCasesMigrated) &&
 		!isBackfillDone(r, table.MetaRepaired)
 }
 
