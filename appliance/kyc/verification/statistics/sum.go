@@ -59,25 +59,47 @@ func (s *sum) addCode(c tally.Counter, label []byte, n uint64) {
 func (s *sum) totals() Totals {
 	p := &s.plain
 	return Totals{
-		Started: p[tally.CountStarted], Verifications: p[tally.CountApproved] + p[tally.CountReview] + p[tally.CountRejected],
-		Approved: p[tally.CountApproved], Review: p[tally.CountReview], Rejected: p[tally.CountRejected],
-		Retaken: p[tally.CountRetaken], Expired: p[tally.CountExpired], Failed: p[tally.CountFailed], Errors: p[tally.CountErrors],
-		Reauthentications: p[tally.CountReauthentications], ReauthenticationsApproved: p[tally.CountReauthenticationsApproved],
-		DocumentChecks: p[tally.CountDocumentChecks], DocumentChecksApproved: p[tally.CountDocumentChecksApproved], Cancelled: p[tally.CountCancelled],
-		ReviewApproved: p[tally.CountReviewApproved], ReviewRejected: p[tally.CountReviewRejected],
-		DeadlinesMet: p[tally.CountDeadlinesMet], OtherDecisions: p[tally.CountOtherDecisions], OtherInTime: s.otherInTime, OtherLate: s.otherLate,
-		Suspected: p[tally.CountSuspected], Attacks: p[tally.CountAttacks],
-		TimeToDecide: s.timeToDecide.quantiles(), TimeToResult: s.timeToResult.quantiles(),
-		ComputeTime: time.Duration(p[tally.CountComputeMS]) * time.Millisecond, ReviewTime: time.Duration(p[tally.CountReviewMS]) * time.Millisecond,
-		AddedBytes: p[tally.CountAddedBytes],
+		Started:                   p[tally.CountStarted],
+		Verifications:             p[tally.CountApproved] + p[tally.CountReview] + p[tally.CountRejected],
+		Approved:                  p[tally.CountApproved],
+		Review:                    p[tally.CountReview],
+		Rejected:                  p[tally.CountRejected],
+		Retaken:                   p[tally.CountRetaken],
+		Expired:                   p[tally.CountExpired],
+		Failed:                    p[tally.CountFailed],
+		Errors:                    p[tally.CountErrors],
+		Reauthentications:         p[tally.CountReauthentications],
+		ReauthenticationsApproved: p[tally.CountReauthenticationsApproved],
+		DocumentChecks:            p[tally.CountDocumentChecks],
+		DocumentChecksApproved:    p[tally.CountDocumentChecksApproved],
+		Cancelled:                 p[tally.CountCancelled],
+		ReviewApproved:            p[tally.CountReviewApproved],
+		ReviewRejected:            p[tally.CountReviewRejected],
+		DeadlinesMet:              p[tally.CountDeadlinesMet],
+		OtherDecisions:            p[tally.CountOtherDecisions],
+		OtherInTime:               s.otherInTime,
+		OtherLate:                 s.otherLate,
+		Suspected:                 p[tally.CountSuspected],
+		Attacks:                   p[tally.CountAttacks],
+		TimeToDecide:              s.timeToDecide.quantiles(),
+		TimeToResult:              s.timeToResult.quantiles(),
+		ComputeTime:               time.Duration(p[tally.CountComputeMS]) * time.Millisecond,
+		ReviewTime:                time.Duration(p[tally.CountReviewMS]) * time.Millisecond,
+		AddedBytes:                p[tally.CountAddedBytes],
 	}
 }
 
 func (s *sum) period(start, end time.Time) Period {
-	return Period{Interval: Interval{start, end, s.totals()}, ReviewReasons: s.counts(tally.CountReviewReason),
-		RejectionReasons: s.counts(tally.CountRejectionReason), ReviewerReasons: s.counts(tally.CountReviewerReason),
-		RetakeReasons: s.counts(tally.CountRetakeReason), FailureReasons: s.counts(tally.CountFailureReason),
-		FraudSignals: s.counts(tally.CountFraudSignal), Scores: s.histograms()}
+	return Period{
+		Interval:         Interval{start, end, s.totals()},
+		ReviewReasons:    s.counts(tally.CountReviewReason),
+		RejectionReasons: s.counts(tally.CountRejectionReason),
+		ReviewerReasons:  s.counts(tally.CountReviewerReason),
+		RetakeReasons:    s.counts(tally.CountRetakeReason),
+		FailureReasons:   s.counts(tally.CountFailureReason),
+		FraudSignals:     s.counts(tally.CountFraudSignal),
+		Scores:           s.histograms(),
+	}
 }
 
 func (s *sum) counts(c tally.Counter) (all []Count) {
