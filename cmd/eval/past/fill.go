@@ -69,6 +69,7 @@ type decider struct {
 	model   string
 	outcome string
 	addBlob addBlob
+	sample  *sample   // nil: results are filler
 	tellers sync.Pool // event generators, which are not safe for concurrent use
 }
 
@@ -103,6 +104,7 @@ func blobPath(blobs string, sum []byte) (string, error) {
 	return filepath.Join(dir, name), os.MkdirAll(dir, 0o700)
 }
 
+// fill adds the customers. Without an owner, they resemble the directory's first session.
 func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcome string, customers, visits int, blobs addBlob) (added int, err error) {
 	var owner struct{ Cluster, Node string }
 	b, err := os.ReadFile(filepath.Join(data, "node.json"))
@@ -118,6 +120,11 @@ func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 	k, err := keys.Open(data, owner.Cluster)
 	if err != nil {
 		return 0, err
+	}
+	if by == (Owner{}) { // a recorded directory was written elsewhere
+		if err := k.SetKeyFilePath(data + ".seal"); err != nil {
+			return 0, err
+		}
 	}
 	if err := k.UnsealFile(); err != nil {
 		return 0, err
@@ -180,6 +187,16 @@ func newDecider(m *Direct, node string, k *keys.Store, blobs addBlob, by Owner, 
 	if err != nil {
 		return nil, err
 	}
+	var like string
+	if by == (Owner{}) {
+		err = m.State.View(func(v *state.View) (err error) {
+			by, like, err = firstSession(v)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
 	d := &decider{Direct: m, model: p.Calibration.Match.EmbeddingID, outcome: outcome, addBlob: blobs,
 		acts:   &proposal.Proposer{Node: node, Cluster: m, Now: time.Now, Rand: rand.Reader},
 		caller: access.Caller{Tenant: by.Tenant, Client: by.Client, Authn: access.ByKey}}
@@ -193,6 +210,9 @@ func newDecider(m *Direct, node string, k *keys.Store, blobs addBlob, by Owner, 
 	})
 	if err == nil {
 		d.key, err = k.Tenant(by.Tenant, wrapped)
+	}
+	if err == nil && like != "" {
+		err = m.State.View(func(v *state.View) error { return d.loadSample(v, like) })
 	}
 	if err != nil {
 		return nil, err
@@ -287,9 +307,13 @@ func filler(t *Generator, n int) string { return base64.StdEncoding.EncodeToStri
 // decision builds a decision with its result and its template.
 func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.Complete, error) {
 	const around = 100 // bytes beside the filler, with its code table
-	summary := records.Decision{Outcome: d.outcome, Reasons: []records.Reason{{Rule: "specimen",
+	var summary any = records.Decision{Outcome: d.outcome, Reasons: []records.Reason{{Rule: "specimen",
 		Signal: "face.match", Outcome: d.outcome, Text: filler(t, SummaryBytes-around)}}, Rules: t.Policy}
-	detail := map[string]string{"filler": filler(t, DetailBytes-around/2)}
+	var detail any = map[string]string{"filler": filler(t, DetailBytes-around/2)}
+	if d.sample != nil {
+		summary = d.sample.summary
+		detail = d.sample.newDetail()
+	}
 	vector := make([]float32, rig.Dimension)
 	var sum float64
 	for i := range vector {
@@ -310,7 +334,7 @@ func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.
 	at := func(field string) keys.FieldLocation {
 		return keys.FieldLocation{Table: "results", Field: field, Row: one, Version: 1}
 	}
-	b := proposal.Backend{Proposer: &proposal.Proposer{}, State: d.State}
+	b := proposal.Backend{Proposer: d.acts, State: d.State}
 	var err error
 	if c.Result.Summary, err = b.SealCompact(u, at("summary"), summary); err != nil {
 		return nil, err
