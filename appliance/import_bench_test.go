@@ -101,7 +101,7 @@ func (m *importBench) verify() {
 	document, err := os.ReadFile(filepath.Join(filepath.Dir(m.people[i]), "document.jpg"))
 	require.NoError(m, err)
 	form := appliancetest.VerificationFormOf(m, fmt.Sprint("L-", i), document, selfie)
-	m.operator.Decided(m, m.operator.Do(m, "POST", "/v1/verifications?wait=30s", form, "Gatehouse-Version: 2"))
+	m.operator.Decided(m, m.operator.Do(m, "POST", "/v1/verifications?wait=30s", form))
 }
 
 // repeat calls do until ctx is done, and returns the calls a second and the process's CPU seconds for each.

@@ -104,7 +104,8 @@ func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, 
 		id := op.Create(t)
 		conn := dialHTTP1(t, n)
 		start := time.Now()
-		fmt.Fprintf(conn, "GET /v1/sessions/%s?wait=1500ms HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n", id, op.Key)
+		fmt.Fprintf(conn, "GET /v1/sessions/%s?wait=1500ms HTTP/1.1\r\nHost: x\r\nGatehouse-Version: 3\r\n"+
+			"Authorization: Bearer %s\r\n\r\n", id, op.Key)
 		a := readResponse(t, conn)
 		require.NotNil(t, a, "readResponse")
 		assert.Equal(t, 200, a.Status, "Status: %+v", a)
@@ -116,7 +117,8 @@ func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, 
 		defer in.Jobs().Resume()
 		conn := dialHTTP1(t, n)
 		start := time.Now()
-		fmt.Fprintf(conn, "POST /v1/verifications?wait=30s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
+		fmt.Fprintf(conn, "POST /v1/verifications?wait=30s HTTP/1.1\r\nHost: x\r\nGatehouse-Version: 3\r\n"+
+			"Authorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
 			op.Key, form.Kind, len(form.Bytes), form.Bytes)
 		time.AfterFunc(3*limit/2, in.Jobs().Resume)
 		a := readResponse(t, conn)
@@ -129,7 +131,8 @@ func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, 
 		t.Parallel()
 		id := op.Create(t)
 		conn := dialHTTP1(t, n)
-		fmt.Fprintf(conn, "GET /v1/sessions/%s/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n", id, op.Key)
+		fmt.Fprintf(conn, "GET /v1/sessions/%s/events HTTP/1.1\r\nHost: x\r\nGatehouse-Version: 3\r\n"+
+			"Authorization: Bearer %s\r\n\r\n", id, op.Key)
 		res, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		require.NoError(t, err)
 		lines := bufio.NewScanner(res.Body)

@@ -85,7 +85,8 @@ func TestBodyThatLies(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			id := op.Create(t)
 			conn := dialHTTP1(t, n)
-			fmt.Fprintf(conn, "PUT /v1/sessions/%s/evidence/selfie HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: image/jpeg\r\n%s\r\n%s",
+			fmt.Fprintf(conn, "PUT /v1/sessions/%s/evidence/selfie HTTP/1.1\r\nHost: x\r\nGatehouse-Version: 3\r\n"+
+				"Authorization: Bearer %s\r\nContent-Type: image/jpeg\r\n%s\r\n%s",
 				id, op.Key, c.headers, c.body)
 			if err := conn.CloseWrite(); err != nil {
 				t.Log(err) // the node was faster
@@ -117,7 +118,8 @@ func TestBodyLongerThanItsLength(t *testing.T) {
 	conn := dialHTTP1(t, n)
 	picture := appliancetest.Evidence(t).Selfie
 	fmt.Fprintf(conn,
-		"PUT /v1/sessions/%s/evidence/selfie HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: image/jpeg\r\nContent-Length: 1000\r\n\r\n%s",
+		"PUT /v1/sessions/%s/evidence/selfie HTTP/1.1\r\nHost: x\r\nGatehouse-Version: 3\r\n"+
+			"Authorization: Bearer %s\r\nContent-Type: image/jpeg\r\nContent-Length: 1000\r\n\r\n%s",
 		id, op.Key, picture[:3000])
 	in := bufio.NewReader(conn)
 	first, err := http.ReadResponse(in, nil)
@@ -191,7 +193,8 @@ func TestSlowBody(t *testing.T) {
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationForm(t, p.Document, p.Selfie)
 	head := func(method, path, kind string, length int) string {
-		return fmt.Sprintf("%s %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n",
+		return fmt.Sprintf("%s %s HTTP/1.1\r\nHost: x\r\nGatehouse-Version: 3\r\n"+
+			"Authorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n",
 			method, path, op.Key, kind, length)
 	}
 	evidence := "/v1/sessions/" + id + "/evidence/selfie"

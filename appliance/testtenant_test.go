@@ -86,7 +86,6 @@ func TestATestTenant(t *testing.T) {
 	t.Run("other pictures", r.testOtherPictures)
 	t.Run("single capabilities", r.testSingleCapabilities)
 	t.Run("a real tenant", r.testRealTenant)
-	t.Run("a client of version 1", r.testAPIVersion1)
 	t.Run("what is left", r.testAuditLogAndMetrics)
 }
 
@@ -292,16 +291,6 @@ func (r *simulation) testRealTenant(t *testing.T) {
 	a := branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, approved, approved)).Want(t, 200)
 	assert.Equal(t, "collecting", a.Text(t, "state"), "state")
 	assert.Contains(t, string(a.Body), `"code":"picture_specimen"`)
-	assert.Empty(t, a.Text(t, "test"), "test")
-}
-
-func (r *simulation) testAPIVersion1(t *testing.T) {
-	old := *r.app
-	old.Released = true
-	approved := appliancetest.Outcome(t, "approved")
-	a := old.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, approved, approved)).Want(t,
-		200)
-	assert.Equal(t, "approved", a.Text(t, "state"), "state")
 	assert.Empty(t, a.Text(t, "test"), "test")
 }
 

@@ -233,7 +233,7 @@ func TestGoLive(t *testing.T) {
 			return strings.Join(open, " ") == want && !list.Ready
 		}, func() string { return strings.Join(open, " ") })
 	}
-	const tenants = "second_administrator screening retention consent api_version four_eyes"
+	const tenants = "second_administrator screening retention consent four_eyes"
 	await(root, "nodes unseal_secrets backup monitoring "+tenants)
 	await(n.Tenant(t).Admin, tenants)
 

@@ -59,7 +59,6 @@ verify() {
 if [ -n "$code" ]; then
 	{ passport 7 obama.jpg; passport 8 obama.jpg; passport 9 obama3.jpg; } &
 	drawing=$!
-	passport 10 biden.jpg
 	passport 11 obama3.jpg
 	passport 12 obama3.jpg
 	./gatehouse setup --profile "$dir/admin.json" --force --server "$server" --ca "$ca" --code "$code" --organisation 'Specimen Bank' --name 'head office' >/dev/null
@@ -82,8 +81,6 @@ END
 	verify 'The branch expected another name than the passport has.' 11 --selfie "$customer" --expected-name 'Erika Mustermann'
 	verify 'The holder of a specimen passport takes a selfie.' 7 --selfie "$customer"
 	verify 'The customer applies again, with a passport in another name.' 12 --selfie "$customer"
-	# Version 2 of the API would ask for a retake instead of opening a case.
-	verify "The selfie is a copy of the passport's portrait." 10 --selfie "$stranger" --api-version 1
 	verify "Another person presents the customer's passport." 7 --selfie "$stranger"
 	# These have no selfie, because both faces are known by now.
 	verify 'A branch checks a passport whose holder is on a sanctions list.' 8 --kind document

@@ -9,7 +9,6 @@ import (
 
 // Defines values for ApiVersion.
 const (
-	ApiVersionN1 ApiVersion = "1"
 	ApiVersionN2 ApiVersion = "2"
 	ApiVersionN3 ApiVersion = "3"
 )
@@ -17,8 +16,6 @@ const (
 // Valid indicates whether the value is a known member of the ApiVersion enum.
 func (e ApiVersion) Valid() bool {
 	switch e {
-	case ApiVersionN1:
-		return true
 	case ApiVersionN2:
 		return true
 	case ApiVersionN3:

@@ -21,9 +21,8 @@ info:
     Unknown members and query parameters are refused.
 
     **Versions.** This is version 3: send `Gatehouse-Version: 3` with every request. Version 2
-    differs only in showing a cancelled session as `expired`. A
-    client that sends `1` or no version gets the answers of version 1, without the members
-    added since, and its sessions ask for no retakes. A tenant or a client can have a minimum version.
+    differs only in showing a cancelled session as `expired`. A request without the header gets
+    400, except on the routes for monitoring and the seal. A tenant or a client can have a minimum version.
     No enum of a response grows within a version. Paths begin with `/v1` in every version.
 
     **Retakes.** A picture that cannot be judged decides nothing. The selfie is checked
@@ -97,7 +96,6 @@ tags:
 #             note adds a sentence to the method's comment
 paths:
   /livez:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: livez
       x-roles: []
@@ -112,7 +110,6 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         default: {$ref: "#/components/responses/Failure"}
   /readyz:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: readyz
       x-roles: [monitor, platform_admin]
@@ -140,7 +137,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /metrics:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getMetrics
       x-roles: [monitor, platform_admin]
@@ -160,7 +156,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/openapi.yaml:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getDescription
       x-roles: [platform_admin, tenant_admin, operator, reviewer, compliance, auditor, monitor]
@@ -175,7 +170,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/docs:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getDocumentation
       x-roles: [platform_admin, tenant_admin, operator, reviewer, compliance, auditor, monitor]
@@ -190,7 +184,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/status:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getStatus
       x-roles: [monitor, platform_admin, tenant_admin, auditor]
@@ -211,7 +204,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/capture-pins:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getCapturePins
       x-roles: [operator, tenant_admin, platform_admin]
@@ -232,7 +224,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/support:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getSupport
       x-roles: [platform_admin]
@@ -253,7 +244,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/go-live:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: checkGoLive
       x-roles: [platform_admin, tenant_admin, compliance]
@@ -271,7 +261,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/setup:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     post:
       operationId: setup
       x-roles: []
@@ -304,7 +293,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/seal:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getSealStatus
       x-roles: [platform_admin, monitor]
@@ -341,7 +329,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/seal/open:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     post:
       operationId: unsealNode
       x-roles: [platform_admin]
@@ -370,7 +357,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/seal/hsm/reset:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     post:
       operationId: resetHSMLogins
       x-roles: [platform_admin]
@@ -466,7 +452,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/cluster:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getCluster
       x-roles: [platform_admin, monitor]
@@ -1253,7 +1238,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/backup/archives:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: listBackupArchives
       x-roles: [platform_admin]
@@ -1982,7 +1966,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/ClientLimits"}
-            example: {branch: Harbour, own_branch: true, minimum_api_version: 2}
+            example: {branch: Harbour, own_branch: true, minimum_api_version: 3}
       responses:
         "200": {description: The client, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2356,6 +2340,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks:
+    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: listWebhooks
       x-roles: [tenant_admin]
@@ -2403,7 +2388,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}:
-    parameters: [{$ref: "#/components/parameters/WebhookID"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/WebhookID"}]
     put:
       operationId: changeWebhook
       x-roles: [tenant_admin]
@@ -2448,7 +2433,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}/secrets:
-    parameters: [{$ref: "#/components/parameters/WebhookID"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/WebhookID"}]
     post:
       operationId: addWebhookSecret
       x-roles: [tenant_admin]
@@ -2490,7 +2475,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}/test:
-    parameters: [{$ref: "#/components/parameters/WebhookID"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/WebhookID"}]
     post:
       operationId: testWebhook
       x-roles: [tenant_admin]
@@ -2514,7 +2499,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}/deliveries:
-    parameters: [{$ref: "#/components/parameters/WebhookID"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/WebhookID"}]
     get:
       operationId: webhookDeliveries
       x-roles: [tenant_admin]
@@ -2534,7 +2519,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/webhooks/{webhook}/resend:
-    parameters: [{$ref: "#/components/parameters/WebhookID"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/WebhookID"}]
     post:
       operationId: resendWebhook
       x-roles: [tenant_admin]
@@ -2563,6 +2548,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/connectors:
+    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: listConnectors
       x-roles: [tenant_admin, compliance]
@@ -2579,6 +2565,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/connectors/secrets:
+    parameters: [{$ref: "#/components/parameters/Version"}]
     post:
       operationId: addConnectorSecret
       x-roles: [tenant_admin]
@@ -2609,6 +2596,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/connectors/test:
+    parameters: [{$ref: "#/components/parameters/Version"}]
     post:
       operationId: testConnector
       x-roles: [tenant_admin]
@@ -2639,7 +2627,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/connectors/{connector}/secrets:
-    parameters: [{name: connector, in: path, required: true, schema: {type: string, maxLength: 64}}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {name: connector, in: path, required: true, schema: {type: string, maxLength: 64}}]
     delete:
       operationId: dropConnectorSecret
       x-roles: [tenant_admin]
@@ -6114,7 +6102,7 @@ components:
   parameters:
     ProposalID: {name: proposal, in: path, required: true, schema: {type: string, maxLength: 64}}
     ClientID: {name: client, in: path, required: true, schema: {type: string, maxLength: 64}}
-    Version: {name: Gatehouse-Version, in: header, description: "The version of this description. Without it, answers are those of version 1", schema: {$ref: "#/components/schemas/ApiVersion"}}
+    Version: {name: Gatehouse-Version, in: header, required: true, description: The version of this description, schema: {$ref: "#/components/schemas/ApiVersion"}}
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
     CustomerStatusFilter: {name: status, in: query, description: "One of the values of `status`", schema: {type: string, maxLength: 16}}
@@ -9363,7 +9351,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/AuditSigningKey"}
     Log: {type: string, enum: [tenant, system]}
-    ApiVersion: {type: string, enum: ["1", "2", "3"], default: "3"}
+    ApiVersion: {type: string, enum: ["2", "3"], default: "3"}
     SessionKind: {type: string, enum: [identity, reauthentication, document], description: "`identity`: a document and a selfie; only this verifies a person. `reauthentication`: a selfie, compared with the face of the customer's approved identity verification. `document`: a document alone"}
     SessionFilter: {type: string, enum: [created, collecting, submitted, approved, rejected, review, failed, expired, cancelled, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`"}
     SessionOrder: {type: string, enum: [oldest, newest], default: oldest}

@@ -24,8 +24,8 @@ type Client struct {
 	Key  string       // empty: no credential
 	ID   string       // the API client's ID
 	HTTP *http.Client // if nil, the node's pinned client
-	// Released marks a client written against version 1 of the OpenAPI description, which sends no version.
-	Released bool
+	// NoVersion leaves out the header that names the API version.
+	NoVersion bool
 
 	node *Node
 }
@@ -166,11 +166,7 @@ func (c *Client) Do(t testing.TB, method, path string, body *Body, headers ...st
 	r := c.Request(t, method, path, body, headers...)
 	a, err := c.Send(r)
 	require.NoError(t, err)
-	if c.Released {
-		c.node.released.check(t, r, a)
-	} else {
-		c.node.contract.check(t, r, a)
-	}
+	c.node.contract.check(t, r, a)
 	if method == http.MethodGet || method == http.MethodPut || r.Header.Get("Idempotency-Key") != "" {
 		a.repeat = func(t testing.TB) *Response { return c.Do(t, method, path, body, headers...) }
 	}
@@ -205,6 +201,19 @@ func (c *Client) Decided(t testing.TB, a *Response) *Response {
 	return c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"?"+longestWait, nil)
 }
 
+// UseUpRetakes sends a selfie again for as long as the session in a response asks for another, which leaves it to a reviewer.
+func (c *Client) UseUpRetakes(t testing.TB, a *Response, selfie []byte) *Response {
+	t.Helper()
+	session := a.Text(t, "id")
+	for try := 1; a.Text(t, "state") == "collecting"; try++ {
+		c.Put(t, session, "selfie", Commented(selfie, fmt.Sprint("try ", try))).Want(t, 200)
+		if answer := c.Do(t, "POST", "/v1/sessions/"+session+"/submit?"+longestWait, nil); answer.Status == http.StatusOK {
+			a = answer
+		}
+	}
+	return a
+}
+
 // Request builds the request that Do sends.
 func (c *Client) Request(t testing.TB, method, path string, body *Body, headers ...string) *http.Request {
 	t.Helper()
@@ -220,7 +229,7 @@ func (c *Client) Request(t testing.TB, method, path string, body *Body, headers 
 	if c.Key != "" {
 		r.Header.Set("Authorization", "Bearer "+c.Key)
 	}
-	if !c.Released {
+	if !c.NoVersion {
 		r.Header.Set("Gatehouse-Version", "2")
 	}
 	for _, h := range headers {

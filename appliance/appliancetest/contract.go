@@ -17,14 +17,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"gatehouse/appliance/api/released"
 	"gatehouse/engine/picture/format"
 )
 
 // contract is the API's OpenAPI description.
 type contract struct {
-	doc      *openapi3.T
-	released bool // version 1, which lacks later additions
+	doc *openapi3.T
 }
 
 // Description reads appliance/api/openapi.yaml, wherever in the tree the test
@@ -82,14 +80,6 @@ func describe(t testing.TB) *contract {
 	return &contract{doc: doc}
 }
 
-// Released returns version 1 of the description, whose responses allow no additional fields.
-func Released(t testing.TB) *openapi3.T {
-	t.Helper()
-	doc, err := openapi3.NewLoader().LoadFromData(released.Description)
-	require.NoError(t, err)
-	return doc
-}
-
 // route returns the operation for a request, or nil if the description has none.
 func (c *contract) route(method, path string) *routers.Route {
 	parts := strings.Split(path, "/")
@@ -121,7 +111,7 @@ func (c *contract) check(t testing.TB, r *http.Request, a *Response) {
 	}
 	route := c.route(r.Method, r.URL.EscapedPath())
 	if route == nil {
-		if r.Method != http.MethodHead && !c.released {
+		if r.Method != http.MethodHead {
 			c.checkProblem(t, r, a)
 		}
 		return
@@ -135,7 +125,7 @@ func (c *contract) check(t testing.TB, r *http.Request, a *Response) {
 	if a.Status == http.StatusNotModified { // without a body
 		in.Options.ExcludeResponseBody = true
 	}
-	if !c.released && a.Status < 500 && a.Status != http.StatusRequestTimeout && a.Status != http.StatusMethodNotAllowed &&
+	if a.Status < 500 && a.Status != http.StatusRequestTimeout && a.Status != http.StatusMethodNotAllowed &&
 		route.Operation.Responses.Status(a.Status) == nil {
 		t.Errorf("%s %s: the description does not name %d: %.300s", r.Method, r.URL, a.Status, a.Body)
 	}

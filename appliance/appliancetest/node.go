@@ -53,7 +53,6 @@ type Node struct {
 
 	config   appliance.Config
 	contract *contract
-	released *contract
 	log      *logBuffer
 	opened   func(*appliance.Node)
 	node     *appliance.Node
@@ -74,7 +73,6 @@ func Open(t testing.TB, options ...Option) *Node {
 	t.Helper()
 	n := &Node{Data: filepath.Join(t.TempDir(), "data"), Clock: &Clock{}, log: &logBuffer{}}
 	n.contract = contracts.get("current", func() *contract { return describe(t) })
-	n.released = contracts.get("released", func() *contract { return &contract{Released(t), true} })
 	models := modelConfigs.get("default", func() appliance.Config { return openModels(t) })
 	n.config = appliance.Config{
 		Data: n.Data, Listen: "127.0.0.1:0", Version: "test", Engine: models.Engine, Builtin: models.Builtin,

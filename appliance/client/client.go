@@ -43,19 +43,13 @@ type Config struct {
 	Once bool
 	// Dial connects to the node. If nil, a net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Version1 requests the responses of API version 1, as release 0.2.0 returned them: without retakes,
-	// withheld reasons and fields that were added since.
-	Version1 bool
 	// Version3 requests the responses of API version 3, which has the state "cancelled". The default is
 	// version 2, so that a program meets no value that it was not written for.
 	Version3 bool
 }
 
 func (c Config) apiVersion() api.ApiVersion {
-	switch {
-	case c.Version1:
-		return ""
-	case c.Version3:
+	if c.Version3 {
 		return api.ApiVersionN3
 	}
 	return api.ApiVersionN2
@@ -67,8 +61,8 @@ type Client struct {
 	current atomic.Uint32 // selects the current server
 	key     string
 	token   func(context.Context) (string, error)
-	noRetry bool           // sends each request once
-	version api.ApiVersion // empty for version 1
+	noRetry bool // sends each request once
+	version api.ApiVersion
 	http    *http.Client
 }
 

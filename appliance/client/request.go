@@ -125,9 +125,7 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	for name, values := range r.header {
 		req.Header[name] = values
 	}
-	if c.version != "" { // version 1 is selected by omitting the header
-		req.Header.Set("Gatehouse-Version", string(c.version))
-	}
+	req.Header.Set("Gatehouse-Version", string(c.version))
 	if credential != "" {
 		req.Header.Set("Authorization", "Bearer "+credential)
 	}

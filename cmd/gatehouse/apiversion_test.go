@@ -1,50 +1,24 @@
 package main_test
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"gatehouse/store/testtier"
 )
 
-// Version 1 gives the exit codes and fields of release 0.2.0; the default does not.
-func TestAPIVersion1(t *testing.T) {
-	testtier.Full(t)
-	s := startNode(t)
-	s.runAs(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")).requireSuccess(t)
-	s.runAs(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")).requireSuccess(t)
-	mustRun(t, "specimen", "test", "--out", s.dir, "approved", "rejected", "selfie.no_face", "picture_cut_off")
-	specimen := func(name string) string { return filepath.Join(s.dir, name+".jpg") }
-	for _, c := range []struct {
-		selfie, variable, flag string
-		code                   int
-		want                   string
-	}{
-		{"selfie.no_face", "", "", 3, `"retakes"`},
-		{"selfie.no_face", "", "1", 0, `"state": "review"`},
-		{"selfie.no_face", "1", "", 0, `"decision"`},
-		{"selfie.no_face", "1", "2", 3, `"retakes"`},
-		{"picture_cut_off", "1", "", 0, `"failure": "picture_cut_off:selfie"`},
-		{"rejected", "", "", 0, `"withheld"`},
-		{"rejected", "1", "", 0, `"face.match"`},
-		{"approved", "4", "", 2, "GATEHOUSE_API_VERSION must be 1, 2 or 3"},
-		{"approved", "", "v1", 2, "--api-version must be 1, 2 or 3"},
-	} {
-		t.Setenv("GATEHOUSE_API_VERSION", c.variable)
-		o := s.runAs(t, "app", slices.Concat([]string{"session", "verify", "--document", specimen("approved"), "--selfie", specimen(c.selfie),
-			"--wait", "30s", "--json", "--api-version=" + c.flag}, consentFlags)...)
-		assert.Equal(t, c.code, o.code, "%+v: exit code: %+v", c, o)
-		assert.Contains(t, o.stdout+o.stderr, c.want, "%+v", c)
+func TestAPIVersionFlag(t *testing.T) {
+	t.Parallel()
+	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/ses_1": {200, map[string]string{"id": "ses_1", "state": "review"}}})
+	for flag, sent := range map[string]string{"": "2", "2": "2", "3": "3"} {
+		n.run(t, "session", "get", "ses_1", "--api-version="+flag).requireSuccess(t)
+		assert.Equal(t, sent, n.lastRequest(t).header.Get("Gatehouse-Version"), "the version for %q", flag)
 	}
-	t.Setenv("GATEHOUSE_API_VERSION", "1")
-	id := runJSON[sessionJSON](t, s, "app", append([]string{"session", "create"}, consentFlags...)...).ID
-	s.runAs(t, "app", "session", "put", id, "selfie", specimen("selfie.no_face")).requireSuccess(t)
-	s.runAs(t, "admin", "status", "--json").requireSuccess(t)
-	s.stop(t)
+
+	refused := n.run(t, words("session get ses_1 --api-version 1")...)
+	assert.Equal(t, 2, refused.code, "exit code for version 1")
+	assert.Contains(t, refused.stderr, "--api-version must be 2 or 3", "message for version 1")
 }
 
 func TestUntilFlag(t *testing.T) {

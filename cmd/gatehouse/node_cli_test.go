@@ -158,6 +158,7 @@ func (s *testNode) get(t *testing.T, path, key string) (int, string) {
 	require.NoError(t, err)
 	if key != "" {
 		r.Header.Set("Authorization", "Bearer "+key)
+		r.Header.Set("Gatehouse-Version", "3")
 	}
 	a, err := h.Do(r)
 	require.NoError(t, err)

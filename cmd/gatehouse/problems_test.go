@@ -39,10 +39,9 @@ func TestReadyAdviceWorksOnTheFirstDay(t *testing.T) {
 			shell(`printf 'id,type,name\np-1,organisation,Utopia Trading\n' >own.csv`)
 			shell("echo 'format: 1' >edited.yaml")
 			edits := map[string]string{
-				"consent":     `capture: {consent: {en: {version: "1", text: I agree.}}}`,
-				"api_version": "api: {minimum_version: 2}",
-				"presence":    "minimum_presence: {web: challenge, app: challenge, phone: challenge}",
-				"four_eyes":   "changes: {second_person: true}",
+				"consent":   `capture: {consent: {en: {version: "1", text: I agree.}}}`,
+				"presence":  "minimum_presence: {web: challenge, app: challenge, phone: challenge}",
+				"four_eyes": "changes: {second_person: true}",
 			}
 			for _, item := range tenantItems() {
 				require.NotNil(t, item.Fix, "fix of %s", item.Name)

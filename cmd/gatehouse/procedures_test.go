@@ -15,7 +15,7 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// TestQuickStart also follows the page on chips, which continues the quick start.
+// TestQuickStart also follows the pages on chips and recordings, which continue the quick start.
 func TestQuickStart(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
@@ -23,6 +23,13 @@ func TestQuickStart(t *testing.T) {
 	term.addPhotographs()
 	term.follow("evaluate/quick-start.md", nil)
 	term.follow("integrate/chip.md", nil)
+
+	term.values["gatehouse.bank.example:8443"] = term.values["127.0.0.1:8443"]
+	term.run(`KEY=$(jq -r .key branch.json)
+		cp data/tls/cert.pem cluster.pem
+		printf '\0\0\0\030ftypisom\0\0\2\0isommp41' >call.mp4
+		head -c 4096 /dev/zero >>call.mp4`)
+	term.follow("integrate/recordings.md", nil)
 }
 
 func TestPilotAndImport(t *testing.T) {

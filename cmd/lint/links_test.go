@@ -31,7 +31,7 @@ func TestLinks(t *testing.T) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (file == "build" || file == "appliance/api/released" || d.Name() == ".git" || d.Name() == "node_modules"):
+		case d.IsDir() && (file == "build" || d.Name() == ".git" || d.Name() == "node_modules"):
 			return filepath.SkipDir
 		}
 		switch filepath.Ext(file) {

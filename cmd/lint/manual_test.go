@@ -30,22 +30,29 @@ func TestManualDescribesThePresent(t *testing.T) {
 	}
 }
 
-// A reader who combines two examples must not get the answers of two versions.
-func TestExamplesSendOneAPIVersion(t *testing.T) {
+// A node refuses an API key without a version, and a reader who combines two examples must not get the answers of two versions.
+func TestExamplesSendTheAPIVersion(t *testing.T) {
 	t.Chdir(root)
-	pages, err := filepath.Glob("docs/integrate/*.md")
+	examples := map[string][]string{}
+	for path, page := range handWritten(t, ".md") {
+		examples[path] = regexp.MustCompile("(?ms)^ *```.*?^ *```").FindAllString(page, -1)
+	}
+	programs, err := filepath.Glob("docs/integrate/examples/*")
 	require.NoError(t, err)
-	examples, err := filepath.Glob("docs/integrate/examples/*")
-	require.NoError(t, err)
-
-	sends := regexp.MustCompile(`(?:Gatehouse-Version[":, ]+|ApiVersion\._)(\d)`)
-	filesByVersion := map[string][]string{}
-	for _, file := range slices.Concat(pages, examples, []string{"docs/reference/capture-protocol.md", "cmd/run.sh"}) {
-		text, err := os.ReadFile(file)
+	for _, path := range append(programs, "cmd/run.sh", "appliance/api/examples/link.go", "appliance/api/examples/link.py") {
+		program, err := os.ReadFile(path)
 		require.NoError(t, err)
-		for _, found := range sends.FindAllStringSubmatch(string(text), -1) {
-			filesByVersion[found[1]] = append(filesByVersion[found[1]], file)
+		examples[path] = []string{string(program)}
+	}
+
+	sendsKey := regexp.MustCompile(`Authorization[":, ]+Bearer`)
+	sendsVersion := regexp.MustCompile(`Gatehouse-Version[":, ]+3`)
+	for path, blocks := range examples {
+		for _, block := range blocks {
+			isCustomer := strings.Contains(block, "Bearer TOKEN") // the capture protocol has no versions
+			if sendsKey.MatchString(block) && !isCustomer {
+				assert.Regexp(t, sendsVersion, block, "an example in %s", path)
+			}
 		}
 	}
-	assert.Len(t, filesByVersion, 1, "the API versions that the examples send")
 }

@@ -52,7 +52,9 @@ func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client stri
 	if err != nil {
 		return nil, err
 	}
-	if !MayManage(c, row) && to.MinimumApiVersion != nil && uint32(max(1, *to.MinimumApiVersion)) != max(1, row.MinApiVersion) {
+	current := max(access.OldestVersion, int(row.MinApiVersion))
+	changesVersion := to.MinimumApiVersion != nil && max(access.OldestVersion, *to.MinimumApiVersion) != current
+	if changesVersion && !MayManage(c, row) {
 		return nil, problem.New(problem.Forbidden, "only a platform_admin can limit a platform_admin").WithField("client")
 	}
 	l := Limits{access.Branch{Label: *cmp.Or(to.Branch, &row.Branch), Own: *cmp.Or(to.OwnBranch, &row.OwnBranch)},

@@ -73,8 +73,11 @@ func RouteOf(operation string) Route {
 	return route
 }
 
-// NewestVersion is the newest version of the API.
-const NewestVersion = 3
+// The versions of the API that a node serves.
+const (
+	OldestVersion = 2
+	NewestVersion = 3
+)
 
 // Authentication methods.
 const (
@@ -103,7 +106,6 @@ type Caller struct {
 	Request string   // request ID
 	Route   string   // method and path in the route table
 	Purpose string
-	First   bool   // the request names API version 1 or none
 	Test    string // purpose of a test tenant (state.SpecimenTenant, state.LoadTestTenant); empty in production
 	// Suspended is set if the caller's tenant is suspended.
 	Suspended bool

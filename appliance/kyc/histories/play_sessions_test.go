@@ -41,8 +41,10 @@ func (w *world) create(s step, hasRetakes bool) (*visit, error) {
 		v.kind = state.KindReauthentication
 	}
 
-	request := session.Request{Kind: v.kind, Reference: v.reference, Consent: w.consent(), Retakes: hasRetakes}
+	request := session.Request{Kind: v.kind, Reference: v.reference, Consent: w.consent()}
+	w.bank.Cluster.NoRetakes = !hasRetakes
 	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, request, nil)
+	w.bank.Cluster.NoRetakes = false
 	if err != nil {
 		w.checkRefusal(v, err)
 		w.checkTurnedAway(v, err)

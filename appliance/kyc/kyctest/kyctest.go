@@ -39,6 +39,8 @@ const Bank, OtherBank = "ten_a", "ten_b"
 type Cluster struct {
 	Store *records.Store
 	Dir   string
+	// NoRetakes creates sessions that ask for no retakes, such as those that 0.7.0 has left behind for clients of API version 1.
+	NoRetakes bool
 
 	t     testing.TB
 	mu    sync.Mutex
@@ -94,6 +96,10 @@ func (c *Cluster) Read(ctx context.Context) error { return ctx.Err() }
 
 // Propose implements proposal.Cluster.
 func (c *Cluster) Propose(_ context.Context, cmd *command.Command) (*command.Answer, error) {
+	if c.NoRetakes && cmd.Type == command.Type_CREATE_SESSION {
+		cmd.Payload = c.withoutRetakes(cmd.Payload)
+	}
+
 	b, err := command.Encode(cmd)
 	if err != nil {
 		return nil, err
@@ -106,6 +112,15 @@ func (c *Cluster) Propose(_ context.Context, cmd *command.Command) (*command.Ans
 		return nil, err
 	}
 	return answers[0], nil
+}
+
+func (c *Cluster) withoutRetakes(payload []byte) []byte {
+	var create command.CreateSession
+	c.must(proto.Unmarshal(payload, &create))
+	create.Session.Retakes = false
+	payload, err := proto.Marshal(&create)
+	c.must(err)
+	return payload
 }
 
 // Now returns the cluster's time.

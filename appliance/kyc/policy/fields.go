@@ -233,7 +233,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()},
 				{Key: "kinds", Label: "Kinds", Kind: Several, Choices: state.WebhookKinds()}}},
 		{Path: "api/minimum_version", Label: "Minimum API version", Inputs: period(1, ""),
-			Help: "Requests for an older version are refused. Version 1 tells operators the score and most suspicions."},
+			Help: "Set it to 3 to refuse requests for version 2."},
 		{Path: "connectors", Label: "Connectors", Layout: Listed, Otherwise: "none",
 			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",
 			Inputs: []Input{{Key: "name", Label: "Name", Kind: Text}, {Key: "url", Label: "URL", Kind: Text},

@@ -20,11 +20,7 @@ func TestAnotherFaceUnderTheSameReference(t *testing.T) {
 	require.Equal(t, state.InReview, stranger.State, "state of the stranger")
 	assert.Contains(t, banktest.Rules(stranger), "duty.same_face", "rules against the stranger")
 	assert.Equal(t, state.Rejected, b.Reauthenticate("K-1", rafael.Selfie()).State, "the stranger's re-authentication")
-	for _, firstVersion := range []bool{true, false} {
-		operator := b.Operator
-		operator.First = firstVersion
-		assert.NotContains(t, decisionText(t, b.Get(operator, stranger)), "same_face", "the operator's view; first version: %v", firstVersion)
-	}
+	assert.NotContains(t, decisionText(t, b.Get(b.Operator, stranger)), "same_face", "the operator's view")
 	changes, err := b.Faces.FindChanges(t.Context(), b.Officer)
 	require.NoError(t, err)
 	assert.Zero(t, changes.Compared, "faces compared before the approval")

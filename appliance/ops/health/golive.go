@@ -26,8 +26,6 @@ import (
 const (
 	// scrapedWithin is twice the longest interval that Prometheus handles without marking a series stale.
 	scrapedWithin = 10 * time.Minute
-	// withholdingVersion is the first API version that withholds scores and suspicions from operators.
-	withholdingVersion = 2
 
 	asOfficer    = " --profile compliance.json"
 	editSettings = "gatehouse settings show >settings.yaml && $EDITOR settings.yaml && gatehouse settings activate settings.yaml"
@@ -232,15 +230,6 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 		l.add("retention", "Data is deleted in time", periods)
 		l.add("consent", "Customers consent to the bank's own text",
 			failIf(len(settings.Capture.Consent) == 0, "the built-in text is shown: set capture.consent", editSettings))
-		limited := settings.API.MinimumVersion >= withholdingVersion
-		if !limited {
-			branches := slices.DeleteFunc(clients, func(c *command.Client) bool {
-				return c.RevokedNs != 0 || !slices.Contains(c.Roles, string(access.Operator))
-			})
-			limited = len(branches) > 0 && !slices.ContainsFunc(branches, func(c *command.Client) bool { return c.MinApiVersion < withholdingVersion })
-		}
-		l.add("api_version", "Branch systems cannot use API version 1",
-			failIf(!limited, "version 1 shows operators the scores that later versions withhold: set api.minimum_version to 2 or 3", editSettings))
 		remote := settings.Presence.RemoteChannelsWithPhoto()
 		l.advise("presence", "Remote channels should require the challenge",
 			failIf(len(remote) > 0, "a screen that fills the frame can pass as a selfie: send capture links, and set minimum_presence to challenge for "+

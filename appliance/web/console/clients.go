@@ -73,7 +73,7 @@ func (v *requestContext) clientPage() (*ui.ClientDetail, error) {
 
 func (v *requestContext) clientDetail(c api.Client) *ui.ClientDetail {
 	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: v.clientView(c), TypedBranch: opt.Value(c.Branch)}
-	p.Versions = selectOption(strconv.Itoa(max(1, opt.Value(c.MinimumApiVersion))), ui.Option{Value: "1", Text: "Any"},
+	p.Versions = selectOption(strconv.Itoa(max(access.OldestVersion, opt.Value(c.MinimumApiVersion))),
 		ui.Option{Value: "2", Text: "2 or later"},
 		ui.Option{Value: "3", Text: "3 or later"})
 	p.Overlaps = selectOption(cmp.Or(v.typed("overlap_hours"), strconv.Itoa(admin.DefaultOverlapHours)),

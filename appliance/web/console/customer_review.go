@@ -112,7 +112,7 @@ func (v *requestContext) sendReviewLink(p *ui.Customer) error {
 	if err != nil {
 		return err
 	}
-	made, _, err := v.Capture.Create(v.ctx(), v.who, session.Request{Kind: state.KindIdentity, Subject: p.ID, Retakes: true}, life, v.idem)
+	made, _, err := v.Capture.Create(v.ctx(), v.who, session.Request{Kind: state.KindIdentity, Subject: p.ID}, life, v.idem)
 	if err != nil {
 		return err
 	}

@@ -21,10 +21,11 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	home := n.Tenant(t)
 	p, branch := newUser(t, n, home, "Carla", access.Compliance), *home.Key(t, access.Operator)
 	second := newUser(t, n, home, "Dora", access.Compliance)
-	branch.Released = true // so that a selfie that equals the portrait goes to review, not to a retake
 	verify := func(portrait, selfie string) string {
-		form := appliancetest.VerificationFormOf(t, "K-1", appliancetest.PassportOf(t, portrait, 7), enginetest.Asset(t, "samples/"+selfie+".jpg"))
-		return branch.Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200).Text(t, "id")
+		file := enginetest.Asset(t, "samples/"+selfie+".jpg")
+		form := appliancetest.VerificationFormOf(t, "K-1", appliancetest.PassportOf(t, portrait, 7), file)
+		answer := branch.Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)
+		return branch.UseUpRetakes(t, answer, file).Text(t, "id") // the stranger's selfie equals his portrait
 	}
 	customer, stranger := verify("obama", "obama2"), verify("biden", "biden")
 	const report = "/console/reports/face-changes"

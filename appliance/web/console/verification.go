@@ -171,7 +171,7 @@ func (v *requestContext) sessionRequest(u *upload, in api.SessionRequest) sessio
 	} else {
 		u.blame("", err)
 	}
-	r.Retakes, r.Attended = true, u.text(attendedField) == "yes"
+	r.Attended = u.text(attendedField) == "yes"
 	return r
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/web/rest"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -26,12 +27,16 @@ func (g *gate) checkSetUp(route access.Route, r *http.Request) error {
 	})
 }
 
-// checkMinimumVersion refuses an API version that the credential or its tenant has ruled out. Monitoring and the seal
-// are exempt: their tools send no version, and they say nothing about customers.
-func (g *gate) checkMinimumVersion(route access.Route, c access.Caller, version int) error {
+// checkVersion refuses a request without an API version that this node serves, and one whose version the credential or its
+// tenant has ruled out. Monitoring and the seal are exempt: their tools send no version, and they say nothing about customers.
+func (g *gate) checkVersion(route access.Route, c access.Caller, version int) error {
 	if c.Client == "" || version >= access.NewestVersion || route.HasTrait(access.Local|access.Sealed) {
 		return nil
 	}
+	if version < access.OldestVersion {
+		return rest.VersionMissing(version)
+	}
+
 	least, err := g.Policies.MinimumAPIVersion(c.Tenant)
 	// Administrators must be able to replace settings that cannot be read. A locked tenant's results cannot be read either.
 	locked := errors.Is(err, keys.ErrLocked) || errors.Is(err, problem.New(problem.TenantLocked, ""))

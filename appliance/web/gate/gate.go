@@ -20,7 +20,6 @@ import (
 	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/api/released"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/web/console"
@@ -50,7 +49,6 @@ type gate struct {
 	Config
 	router  *router
 	routes  map[string]route // keyed by the router's pattern
-	legacy  *released.Responses
 	clients *rateLimiter
 	tenants *rateLimiter
 	denials *denialRecorder
@@ -66,12 +64,16 @@ type route struct {
 }
 
 func newGate(c Config, t *router, d *denialRecorder, pages *console.Console) (*gate, error) {
-	before, err := released.Read()
-	if err != nil {
-		return nil, err
+	g := &gate{
+		Config:  c,
+		router:  t,
+		routes:  map[string]route{},
+		clients: d.limiter,
+		tenants: newRateLimiter("tenant", tenantShare*c.Rate, tenantShare*c.Concurrent),
+		denials: d,
+		console: pages,
+		origins: http.NewCrossOriginProtection(),
 	}
-	g := &gate{Config: c, router: t, routes: map[string]route{}, legacy: before, clients: d.limiter,
-		tenants: newRateLimiter("tenant", tenantShare*c.Rate, tenantShare*c.Concurrent), denials: d, console: pages, origins: http.NewCrossOriginProtection()}
 	// An identity provider posts its response from its own site. The handler only redirects.
 	g.origins.AddInsecureBypassPattern(http.MethodPost + " " + staff.ProviderPath)
 	for _, r := range access.Routes() {
@@ -107,10 +109,8 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := &responseWriter{ResponseWriter: w}
 	if console.OwnsPath(r.URL.Path) {
 		console.SetSecurityHeaders(out.Header())
-	} else if rest.VersionOf(r) == 1 {
-		out.legacy = g.legacy
 	}
-	c := access.Caller{Authn: access.ByNothing, Request: r.Header.Get("X-Request-Id"), Purpose: r.Header.Get("Purpose"), First: out.legacy != nil}
+	c := access.Caller{Authn: access.ByNothing, Request: r.Header.Get("X-Request-Id"), Purpose: r.Header.Get("Purpose")}
 	if !api.Purpose(c.Purpose).Valid() { // free text must not get into the log
 		c.Purpose = ""
 	}
@@ -195,7 +195,6 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	route, known := g.routes[pattern]
 	if known {
 		*name, c.Route = pattern, pattern
-		w.pattern = pattern
 	}
 	if !known || !route.HasTrait(access.Local) {
 		// Catch up with the leader first, because another node may just have granted or revoked access.
@@ -259,7 +258,7 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		if err := rest.CheckRequest(r, route.queries); err != nil {
 			return err
 		}
-		if err := g.checkMinimumVersion(route.Route, *c, rest.VersionOf(r)); err != nil {
+		if err := g.checkVersion(route.Route, *c, rest.VersionOf(r)); err != nil {
 			return err
 		}
 	}

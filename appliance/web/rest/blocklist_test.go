@@ -41,7 +41,6 @@ func TestBlockedFaceIsFound(t *testing.T) {
 	assert.Equal(t, "review", made.Text(t, "decision.outcome"), "a blocked face: decision.outcome")
 	assert.NotContains(t, string(made.Body), "not_listed", "a blocked face")
 	assert.Contains(t, string(officer.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body), "face.not_listed.failed", "what compliance sees")
-	assert.NotContains(t, string(firstVersion(op).Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body), "not_listed", "what an operator sees in version 1")
 	f := search(t, officer, p.Selfie)
 	c := f.Blocklist.Candidates
 	assert.Equal(t, "found", f.Blocklist.Outcome, "Blocklist.Outcome")

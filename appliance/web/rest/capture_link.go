@@ -19,10 +19,6 @@ import (
 
 // createWithLink creates a session and answers with its capture link.
 func (s *Server) createWithLink(r *request, req session.Request, in api.CaptureRequest) (*api.Session, error) {
-	if VersionOf(r.Request) == 1 { // the gate would remove the link from the response
-		return nil, problem.New(problem.BadValue, "version 1 of the API has no capture links").WithField("capture").
-			WithAdvice("send the header " + versionHeader + ": " + string(api.ApiVersionN3))
-	}
 	life, err := parseLinkLife(in, "capture.expires_in")
 	if err != nil {
 		return nil, err

@@ -71,8 +71,7 @@ func postToCase(t *testing.T, c *appliancetest.Client, id, path string, in any, 
 
 var approve = map[string]string{"outcome": "approved", "reason": "other_on_file", "note": "They are twins: Ann & <b>Bea</b>"}
 
-// A reviewer decides what the rules left open. Both decisions are kept, and a client of the first API version
-// sees the effective one.
+// A reviewer decides what the rules left open. Both decisions are kept.
 func TestPersonDecides(t *testing.T) {
 	t.Parallel()
 	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
@@ -136,12 +135,6 @@ func TestPersonDecides(t *testing.T) {
 	assert.Equal(t, "same_person", s.Review.Reason, "Review.Reason")
 	assert.Equal(t, staff.ID, s.Review.DecidedBy, "Review.DecidedBy")
 	assert.Len(t, s.Review.Votes, 1, "Review.Votes")
-	old := *op
-	old.Released, s.Review = true, nil
-	old.Do(t, "GET", path, nil).Want(t, 200).JSON(t, &s)
-	assert.Equal(t, "approved", s.State, "as version 1: State")
-	assert.Equal(t, "approved", s.Decision.Outcome, "as version 1: Decision.Outcome")
-	assert.Nil(t, s.Review, "as version 1: Review")
 	a = staff.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200)
 	assert.Equal(t, "approved", a.Text(t, "review.outcome"), "review.outcome: %s", a.Body)
 	got = decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c, nil, purpose))

@@ -62,9 +62,6 @@ func TestChipExchange(t *testing.T) {
 	assert.Equal(t, "chip", a.Text(t, "decision.assurance.document"), "decision.assurance.document")
 	assert.Equal(t, "true", a.Text(t, "decision.assurance.cloning_excluded"), "decision.assurance.cloning_excluded")
 	assert.Equal(t, evidence, a.Text(t, "chip.id"), "chip.id")
-	if old := firstVersion(op).Do(t, "GET", path, nil).Want(t, 200); bytes.Contains(old.Body, []byte(`"slot":"chip"`)) {
-		t.Errorf("a released client sees an unknown slot: %s", old.Body)
-	}
 
 	staff.Do(t, "GET", path+"/evidence/chip", nil, purpose).Refused(t, "not-found")
 	staff.Do(t, "GET", path+"/evidence/selfie?evidence="+evidence, nil, purpose).Refused(t, "not-found")

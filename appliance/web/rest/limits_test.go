@@ -58,20 +58,21 @@ func TestMinimumVersion(t *testing.T) {
 	oldest := func(of *appliancetest.Client, want int) {
 		t.Helper()
 		client := *of
-		client.Released = true
-		for version, headers := range [][]string{1: nil, {"Gatehouse-Version: 2"}, {"Gatehouse-Version: 3"}} {
-			if a := client.Do(t, "GET", "/v1/sessions", nil, headers...); (a.Status == 200) != (max(1, version) >= want) {
+		client.NoVersion = true
+		for version, headers := range [][]string{nil, {"Gatehouse-Version: 1"}, {"Gatehouse-Version: 2"}, {"Gatehouse-Version: 3"}} {
+			if a := client.Do(t, "GET", "/v1/sessions", nil, headers...); (a.Status == 200) != (version >= want) {
 				t.Errorf("version %d with a minimum of %d: %s", version, want, a.Body)
 			}
 		}
 	}
-	oldest(c.branch, 1)
+	oldest(c.branch, 2)
 	c.tenant.Admin.Do(t, "PUT", "/v1/clients/"+c.branch.ID+"/limits", appliancetest.JSON(`{"minimum_api_version":3}`)).Want(t, 200)
 	oldest(c.branch, 3)
-	oldest(c.officer, 1)
-	c.setSettings("api: {minimum_version: 2}")
-	oldest(c.branch, 3)
 	oldest(c.officer, 2)
+	c.setSettings("api: {minimum_version: 1}") // as a tenant may have stored it
+	oldest(c.officer, 2)
+	c.setSettings("api: {minimum_version: 3}")
+	oldest(c.officer, 3)
 }
 
 func TestLastTenantAdminStays(t *testing.T) {

@@ -43,11 +43,9 @@ func TestOperatorCannotInferTheSuspicion(t *testing.T) {
 		require.Len(t, d.Reasons, 1, "an operator sees %+v: Reasons", d)
 		assert.Equal(t, "withheld", d.Reasons[0].Rule, "an operator sees %+v: Reasons[0].Rule", d)
 		assert.NotEmpty(t, d.Reasons[0].Customer, "an operator sees %+v: Reasons[0].Customer", d)
-		for _, c := range []*appliancetest.Client{reviewer, firstVersion(op)} {
-			d := sessionAs(t, c, id).Decision
-			require.NotNil(t, d.Score, "staff, or a client of version 1, sees %+v: Score", d)
-			assert.NotEqual(t, "withheld", d.Reasons[0].Rule, "staff, or a client of version 1, sees %+v: Reasons[0].Rule", d)
-		}
+		d = sessionAs(t, reviewer, id).Decision
+		require.NotNil(t, d.Score, "staff see %+v: Score", d)
+		assert.NotEqual(t, "withheld", d.Reasons[0].Rule, "staff see %+v: Reasons[0].Rule", d)
 	}
 	of := "cas_" + strings.TrimPrefix(duplicate, "ses_")
 	postToCase(t, reviewer, of, "claim", nil).Want(t, 200)
@@ -80,7 +78,4 @@ func TestLaterHitHasAReason(t *testing.T) {
 		assert.Equal(t, rule, d.Reasons[0].Rule, "Reasons[0].Rule")
 		assert.NotEmpty(t, d.Reasons[0].Customer, "Reasons[0].Customer")
 	}
-	d := sessionAs(t, firstVersion(op), id).Decision
-	assert.Equal(t, "review", d.Outcome, "version 1: Outcome")
-	assert.Len(t, d.Reasons, 1, "version 1: Reasons")
 }

@@ -4,14 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/appliance/base/access"
 	"gatehouse/engine"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -144,79 +142,4 @@ func TestRetakeAfterOneCall(t *testing.T) {
 	op.Put(t, first.ID, "selfie", p.Selfie).Want(t, 200)
 	s := decodeSession(t, op.Do(t, "POST", "/v1/sessions/"+first.ID+"/submit?wait=30s", nil))
 	assert.Equal(t, "approved", s.State, "State")
-}
-
-// firstVersion returns a client of API version 1.
-func firstVersion(c *appliancetest.Client) *appliancetest.Client {
-	old := *c
-	old.Released = true
-	return &old
-}
-
-// For a client of the first release, sessions end in review, and no selfie is refused on upload.
-func TestReleasedSession(t *testing.T) {
-	t.Parallel()
-	_, op := newOperator(t)
-	old := firstVersion(op)
-	id := old.Create(t)
-	old.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
-	a := old.Put(t, id, "selfie", facelessSelfie(t)).Want(t, 200)
-	assert.Empty(t, a.Text(t, "refused"), "refused: %s", a.Body)
-	path := "/v1/sessions/" + id
-	states := streamStatesBy(t, appliancetest.Released(t), old, path, func() { old.Do(t, "POST", path+"/submit", nil).Want(t, 202) })
-	if states[len(states)-1] != "review" {
-		t.Errorf("told %v", states)
-	}
-	a = old.Do(t, "GET", path, nil).Want(t, 200)
-	assert.Equal(t, "review", a.Text(t, "state"), "state")
-	assert.NotContains(t, string(a.Body), "customer")
-	assert.NotContains(t, string(a.Body), "retake")
-	old.Put(t, id, "selfie", appliancetest.Evidence(t).Selfie).Refused(t, "session-closed")
-}
-
-// On every route, the response fits the API version that the client knows.
-func TestReleasedAnswers(t *testing.T) {
-	testtier.Full(t)
-	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Port())
-	all := n.Home.NewKey(t, access.Roles()...)
-	session := all.Filled(t)
-	all.Do(t, "POST", "/v1/sessions/"+session+"/submit?wait=30s", nil).Want(t, 200)
-	have := appliancetest.UnknownIDs()
-	have["session"] = session
-	have["subject"] = all.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
-	have["entry"] = blockFace(t, all, appliancetest.Evidence(t).Stranger)
-	w := appliancetest.Witness(t)
-	have["witness"], have["checkpoint"] = w.Vkey(), all.Cosigned(t, w, "tenant")
-	have["client"] = n.Home.NewKey(t, access.Operator).ID
-	old, last := firstVersion(all), []string{"removeBlocked", "eraseSubject", "sealNode", "unsealNode", "getSealStatus"}
-	routes := slices.DeleteFunc(appliancetest.Routes(), appliancetest.ChangesModels)
-	slices.SortStableFunc(routes, func(a, b access.Route) int { return slices.Index(last, a.Operation) - slices.Index(last, b.Operation) })
-	good := 0
-	for _, r := range routes {
-		path, body, headers := appliancetest.Example(t, r, have)
-		if r.Operation == "streamSession" {
-			continue // TestReleasedSession
-		}
-		if a := old.Do(t, r.Method, path, body, headers...); a.Status < 300 { // Do compares
-			good++
-		}
-	}
-	if good < 115 { // the others need more than this node has, such as a case, a second tenant or an HSM
-		t.Errorf("%d of %d routes gave more than a problem", good, len(routes))
-	}
-}
-
-func TestUnknownVersion(t *testing.T) {
-	t.Parallel()
-	_, op := newOperator(t)
-	for _, v := range []string{"4", "0", "", "2.0", "two"} {
-		r := op.Request(t, "GET", "/v1/sessions", nil)
-		r.Header.Set("Gatehouse-Version", v)
-		a, err := op.Send(r)
-		require.NoError(t, err)
-		a.Refused(t, "bad-value")
-		assert.Equal(t, "Gatehouse-Version", a.Text(t, "field"), "%q: field", v)
-		assert.Contains(t, a.Text(t, "detail"), "knows 1 to 3", "%q", v)
-	}
 }

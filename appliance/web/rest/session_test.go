@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -194,19 +193,13 @@ func TestWait(t *testing.T) {
 // streamStates reads a stream to its end and returns the states in it.
 func streamStates(t *testing.T, op *appliancetest.Client, path string, first func()) []string {
 	t.Helper()
-	return streamStatesBy(t, appliancetest.Description(t), op, path, first)
-}
-
-// streamStatesBy validates the events against an OpenAPI description.
-func streamStatesBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, path string, first func()) []string {
-	t.Helper()
 	r := op.Request(t, "GET", path+"/events", nil)
 	res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r)
 	require.NoError(t, err)
 	defer res.Body.Close()
 	require.Equal(t, 200, res.StatusCode, "res.StatusCode: %v", res.Header)
 	require.Equal(t, "text/event-stream", res.Header.Get("Content-Type"), "Content-Type")
-	schema := doc.Components.Schemas["Session"].Value
+	schema := appliancetest.Description(t).Components.Schemas["Session"].Value
 	var states []string
 	for lines := bufio.NewScanner(res.Body); lines.Scan(); {
 		data, ok := strings.CutPrefix(lines.Text(), "data: ")

@@ -109,7 +109,7 @@ func TestCancelSession(t *testing.T) {
 	path := "/v1/sessions/" + id
 	wantFields(t, op.Do(t, "POST", path+"/cancel", nil, version3).Want(t, 200), "state", "cancelled")
 	wantFields(t, op.Do(t, "POST", path+"/cancel", nil).Want(t, 200), "state", "expired")
-	wantFields(t, firstVersion(op).Do(t, "GET", path+"?wait=30s", nil), "state", "expired")
+	wantFields(t, op.Do(t, "GET", path+"?wait=30s", nil), "state", "expired")
 	op.Put(t, id, "selfie", appliancetest.Evidence(t).Selfie).Refused(t, "session-expired")
 	for _, c := range []struct {
 		state, version string

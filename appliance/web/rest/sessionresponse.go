@@ -15,22 +15,18 @@ import (
 )
 
 // responseOptions holds what shapes a response for its recipient: the language for customer texts, whether
-// the client uses API version 2 or later, whether it uses version 3, and whether it belongs to a test tenant.
+// the client uses API version 3, and whether it belongs to a test tenant.
 type responseOptions struct {
 	ruleset.CustomerLanguage
-	currentVersion, version3, test bool
+	version3, test bool
 }
 
 func (s *Server) responseOptionsFor(r *request) responseOptions {
-	test := r.who.Test != ""
-	if VersionOf(r.Request) == 1 {
-		return responseOptions{s.texts.English(), false, false, test}
-	}
 	said := s.texts.Negotiate(strings.Join(r.Header.Values("Accept-Language"), ","))
 	if p, err := s.Policies.Active(r.who.Tenant); err == nil { // on error, use the built-in texts
 		said = said.WithOverrides(p.Settings.Branding.Texts[said.Tag])
 	}
-	return responseOptions{said, true, VersionOf(r.Request) >= 3, test}
+	return responseOptions{CustomerLanguage: said, version3: VersionOf(r.Request) >= 3, test: r.who.Test != ""}
 }
 
 // sessionResponse converts a session to its API form.
@@ -47,9 +43,8 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	if x.Batch {
 		out.Priority = api.SessionPriorityBatch
 	}
-	if said.currentVersion {
-		out.CancelledAt, out.FaceSession = opt.Time(x.CancelledNs), opt.Of(x.FaceSession)
-	}
+	out.CancelledAt = opt.Time(x.CancelledNs)
+	out.FaceSession = opt.Of(x.FaceSession)
 	if said.version3 {
 		out.State = api.SessionState(state.ShownState(x.Session))
 	}
@@ -69,13 +64,6 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	if x.Decision != nil {
 		out.Decision = decisionResponse(x.Decision, x.Reasons, said)
 		out.Case, out.Review = opt.Of(x.Case), reviewResponse(x.Votes)
-		switch { // version 1 has a single outcome: the current one
-		case said.currentVersion:
-		case x.State == state.InReview:
-			out.Decision.Outcome = api.DecisionOutcomeReview
-		case out.Review != nil:
-			out.Decision.Outcome = api.DecisionOutcome(out.Review.Outcome)
-		}
 		updateCustomerTexts(out.Decision, out.State, said)
 	}
 	return out

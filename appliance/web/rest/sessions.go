@@ -37,7 +37,6 @@ func (s *Server) createSession(r *request, in api.SessionRequest) (*api.Session,
 	if err := r.checkKey(); err != nil {
 		return nil, err
 	}
-	req.Retakes = VersionOf(r.Request) > 1
 	if in.Capture != nil {
 		return s.createWithLink(r, req, *in.Capture)
 	}
@@ -422,9 +421,7 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 	}
 	out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Identity: kept.Identity, Review: reviewResponse(x.Votes),
 		Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: opt.Of(r.who.Test != "")}
-	if VersionOf(r.Request) > 1 {
-		out.Kind = &x.Kind
-	}
+	out.Kind = &x.Kind
 	if state.IsReauthentication(x.Session) {
 		out.Document = map[string]any{}
 	}

@@ -30,9 +30,8 @@ func (c *branchOffice) verify(reference string, seed uint64, portrait, selfie st
 	c.Helper()
 	file := appliancetest.Commented(enginetest.Asset(c, "samples/"+selfie+".jpg"), reference)
 	form := appliancetest.VerificationFormOf(c, reference, appliancetest.PassportOf(c, portrait, seed), file)
-	branch := *c.branch
-	branch.Released = true // so that a selfie that equals the portrait goes to review, not to a retake
-	return c.session(branch.Do(c, "POST", "/v1/verifications?wait=30s", form).Want(c, 200))
+	answer := c.branch.Do(c, "POST", "/v1/verifications?wait=30s", form).Want(c, 200)
+	return c.session(c.branch.UseUpRetakes(c, answer, file)) // a selfie may equal its portrait
 }
 
 func (c *branchOffice) session(s *appliancetest.Response) *appliancetest.Response {

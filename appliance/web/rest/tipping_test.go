@@ -33,8 +33,8 @@ func (c *branchOffice) operatorsView(s *appliancetest.Response) (all []string) {
 		}
 	}
 	client := *c.branch
-	client.Released = true
-	for _, version := range [][]string{nil, {"Gatehouse-Version: 1"}, {"Gatehouse-Version: 2"}, {"Gatehouse-Version: 3"}} {
+	client.NoVersion = true
+	for _, version := range [][]string{{"Gatehouse-Version: 2"}, {"Gatehouse-Version: 3"}} {
 		for _, one := range paths {
 			method, path, _ := strings.Cut(one, " ")
 			a, err := client.Send(client.Request(c, method, path, nil, append(version, "Purpose: verification")...))

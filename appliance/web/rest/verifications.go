@@ -126,7 +126,6 @@ func (s *Server) createFormSession(r *request, b []byte) (id string, repeated bo
 	if again != nil {
 		return again.Id, true, nil
 	}
-	req.Retakes = VersionOf(r.Request) > 1
 	if err := s.Sessions.Admit(r.who, req.Batch); err != nil {
 		return "", false, err
 	}

@@ -240,11 +240,12 @@ func (t *testCluster) attachBallast(ctx context.Context, key, session string) (i
 		}
 		name := fmt.Sprint(len(ids), ".jpg")
 		r.Header = http.Header{
-			"Authorization":   {"Bearer " + key},
-			"Content-Type":    {"application/octet-stream"},
-			"File-Name":       {name},
-			"Idempotency-Key": {session + name},
-			"Purpose":         {string(api.PurposeReview)},
+			"Authorization":     {"Bearer " + key},
+			"Gatehouse-Version": {"3"},
+			"Content-Type":      {"application/octet-stream"},
+			"File-Name":         {name},
+			"Idempotency-Key":   {session + name},
+			"Purpose":           {string(api.PurposeReview)},
 		}
 		response, err := c.Do(r)
 		if err != nil {

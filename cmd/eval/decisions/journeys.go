@@ -100,7 +100,7 @@ func newBranch(ctx context.Context, n *rig.Node, number int, needsChallenge bool
 		const settings = `{"document": "{format: 1, minimum_presence: {capture_link: photo}}"}`
 		c := &http.Client{Transport: n.Transport()}
 		defer c.CloseIdleConnections()
-		header := http.Header{"Authorization": {"Bearer " + *tenant.Key}, "Content-Type": {"application/json"}}
+		header := http.Header{"Authorization": {"Bearer " + *tenant.Key}, "Gatehouse-Version": {"3"}, "Content-Type": {"application/json"}}
 		if _, err := rig.Fetch(ctx, c, http.MethodPost, n.Address+"/v1/settings", header, strings.NewReader(settings)); err != nil {
 			return nil, err
 		}

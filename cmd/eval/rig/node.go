@@ -133,7 +133,7 @@ func (n *Node) Transport() *http.Transport {
 func (n *Node) Get(ctx context.Context, key, path string) ([]byte, error) {
 	c := &http.Client{Transport: n.Transport(), Timeout: time.Minute}
 	defer c.CloseIdleConnections()
-	return Fetch(ctx, c, http.MethodGet, n.Address+path, http.Header{"Authorization": {"Bearer " + key}}, nil)
+	return Fetch(ctx, c, http.MethodGet, n.Address+path, http.Header{"Authorization": {"Bearer " + key}, "Gatehouse-Version": {"3"}}, nil)
 }
 
 // Fetch makes a request, which must get a status from 200 to 299, and returns the answer's body.

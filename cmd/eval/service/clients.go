@@ -95,7 +95,7 @@ type language struct {
 }
 
 func languages() []language {
-	return []language{{"python", 3, pythonClient}, {"typescript", 3, typescriptClient}, {"java", 3, javaClient}, {"released", 2, releasedClient}}
+	return []language{{"python", 3, pythonClient}, {"typescript", 3, typescriptClient}, {"java", 3, javaClient}}
 }
 
 func (l *language) approved() string { return "client_" + l.name + "_approved" }

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"gatehouse/appliance/api/released"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
 )
@@ -97,8 +96,6 @@ var (
 	javaProject []byte
 	//go:embed clients/Verify.java
 	javaProgram []byte
-	//go:embed clients/Released.java
-	releasedProgram []byte
 )
 
 func javaClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, error) {
@@ -107,12 +104,6 @@ func javaClient(ctx context.Context, m *clientsRun, dir string) (*exec.Cmd, erro
 		return nil, err
 	}
 	return maven(ctx, dir, "Verify", javaProgram, description)
-}
-
-// releasedClient builds the client that a bank would have generated from the first release of the API.
-// Generated Java clients are the strictest.
-func releasedClient(ctx context.Context, _ *clientsRun, dir string) (*exec.Cmd, error) {
-	return maven(ctx, dir, "Released", releasedProgram, released.Description)
 }
 
 // maven builds a program with the client generated from a description.

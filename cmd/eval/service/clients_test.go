@@ -14,7 +14,7 @@ import (
 func TestMissingToolFailsTheRun(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	m := &clientsRun{dir: t.TempDir()}
-	assert.ErrorContains(t, m.verify(t.Context(), language{"released", 2, releasedClient}), `"mvn": executable file not found`)
+	assert.ErrorContains(t, m.verify(t.Context(), language{"java", 3, javaClient}), `"mvn": executable file not found`)
 }
 
 func TestInstallEndsWithItsChildren(t *testing.T) {

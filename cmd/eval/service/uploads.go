@@ -115,6 +115,7 @@ func upload(ctx context.Context, n *rig.Node, session string, body io.Reader) er
 	}
 	r.ContentLength = uploadBytes
 	r.Header.Set("Authorization", "Bearer "+n.Who.Key)
+	r.Header.Set("Gatehouse-Version", "3")
 	r.Header.Set("Content-Type", "image/jpeg")
 	resp, err := (&http.Client{Transport: t}).Do(r)
 	if err != nil {

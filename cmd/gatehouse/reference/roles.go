@@ -38,8 +38,8 @@ the tenant: another tenant's data is treated as if it did not exist.`)
 		}
 		p.row(code(string(r)), wording.Role(r), wording.RolePurpose(r))
 	}
-	p.text(`An operator is [not told](session-details.md#what-an-operator-is-not-told) of screening findings or, from API version 2 on,
-of other suspicions. Operators can be [limited to their branch](../integrate/clients.md#limit-a-credential).
+	p.text(`An operator is [not told](session-details.md#what-an-operator-is-not-told) of screening findings
+or other suspicions. Operators can be [limited to their branch](../integrate/clients.md#limit-a-credential).
 
 ## Four eyes
 
@@ -60,7 +60,7 @@ These operations take effect only after a second, independent person has approve
 	p.text(`## API operations
 
 The command line uses these operations too. A tick admits a role to the operation; some operations then limit what it sees or
-does. For example, an operator is not shown [signals that suggest fraud](signals.md) in API versions 2 and 3.`)
+does. For example, an operator is not shown [signals that suggest fraud](signals.md).`)
 	for _, tag := range tags {
 		p.text("### " + strings.ToUpper(tag[:1]) + tag[1:])
 		startMatrix(p, "operation")

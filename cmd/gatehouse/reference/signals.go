@@ -21,7 +21,7 @@ A signal is one result of a verification: ‹passed›, ‹failed› or ‹unava
 - **Value** is what ‹value("signal")› returns. A boolean is 1 if it passed, and 0 if it failed.
 - **Default rules** names the rules that begin with the signal, and counts the others that use it.
 - **Hidden** signals may suggest fraud. Branch staff (the role ‹operator›) do not see them, or the reasons that they cause, unless the
-  session was approved without a review. The categories of alerts stay hidden even then. Clients of API version 1 see more, as they always have.`)
+  session was approved without a review. The categories of alerts stay hidden even then.`)
 	described, signals := rules.Describe(), ruleset.SignalTerms(nil)
 	titles := map[string]string{
 		"document":  "Document",

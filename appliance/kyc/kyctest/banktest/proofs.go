@@ -95,7 +95,7 @@ func (b *Bank) OpenLink(reference string) *Phone {
 	b.t.Helper()
 	b.Cluster.Advance(time.Second)
 	consent := &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: b.Cluster.Now().UnixNano()}
-	request := session.Request{Kind: state.KindIdentity, Reference: reference, Consent: consent, Retakes: true, Attended: true}
+	request := session.Request{Kind: state.KindIdentity, Reference: reference, Consent: consent, Attended: true}
 	created, link, err := b.Capture.Create(b.t.Context(), b.Operator, request, 0, nil)
 	require.NoError(b.t, err, "creating a session with a link")
 	token, err := b.Capture.Redeem(b.t.Context(), capture.Visit{Ticket: link.Ticket})

@@ -54,7 +54,6 @@ func (b *Bank) Create(kind, reference string) *session.Session {
 func (b *Bank) TryCreate(r session.Request) (*session.Session, error) {
 	b.Cluster.Advance(time.Second)
 	r.Consent = &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: b.Cluster.Now().UnixNano()}
-	r.Retakes = true
 	return b.Sessions.Create(b.t.Context(), b.Operator, r, nil)
 }
 

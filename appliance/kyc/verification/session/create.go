@@ -31,7 +31,6 @@ type Request struct {
 	Consent   *command.Consent // may be nil if there is a ticket
 	Ticket    *command.Ticket  // the first capture link; see package capture
 	Journey   Journey          // only with a ticket
-	Retakes   bool             // the client can handle retake requests
 	Attended  bool             // the caller vouches that the customer is with staff; see Attend
 }
 
@@ -143,7 +142,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 		CreatedNs: now.UnixNano(),
 		ExpiresNs: now.Add(TTL).UnixNano(),
 		TtlNs:     int64(TTL),
-		Retakes:   r.Retakes,
+		Retakes:   true,
 		Ticket:    r.Ticket,
 		Attended:  r.Attended,
 		Ambiguous: isAmbiguous,

@@ -18,20 +18,17 @@ import (
 // checkVisible hides a monitoring record from a branch system, which would take it for a verification and
 // could tell from its state that there is an alert.
 func checkVisible(c access.Caller, row *command.Session) error {
-	switch {
-	case state.IsMonitoring(row) && !IsStaff(c), !c.Reaches(row):
+	isHidden := state.IsMonitoring(row) && !IsStaff(c)
+	if isHidden || !c.Reaches(row) {
 		return proposal.Refusal(state.NoSession)
-	case c.First && (row.State == state.Monitored || row.State == state.Unmonitored):
-		return problem.New(problem.NotFound, "the session is a monitoring record, whose state version 1 of the API does not have").
-			WithAdvice("send the header Gatehouse-Version: 2")
 	}
 	return nil
 }
 
 // wantsMonitoring reports whether monitoring records belong among the results. Unasked, they would bury the
-// verifications, and a client of API version 1 does not know their states.
+// verifications.
 func (q *Query) wantsMonitoring(c access.Caller) bool {
-	return IsStaff(c) && !c.First && (q.Monitoring || q.Reference != "" || q.State == state.Monitored || q.State == state.Unmonitored)
+	return IsStaff(c) && (q.Monitoring || q.Reference != "" || q.State == state.Monitored || q.State == state.Unmonitored)
 }
 
 // monitoringResult returns the customer and the hits of a monitoring record, in place of a verification's result.

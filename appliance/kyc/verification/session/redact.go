@@ -28,7 +28,7 @@ const withheld = "withheld"
 // mustRedact reports whether suspicions in a session are hidden from the caller. A session
 // that the rules approved, and that is still approved without a review, has none.
 func mustRedact(c access.Caller, x *Session) bool {
-	return !IsStaff(c) && !c.First && x.Decision != nil && !isApprovedByRules(x)
+	return !IsStaff(c) && x.Decision != nil && !isApprovedByRules(x)
 }
 
 func isApprovedByRules(x *Session) bool {
@@ -39,18 +39,6 @@ func isApprovedByRules(x *Session) bool {
 func IsOpenSignal(name string) bool {
 	s := ruleset.Lookup(name)
 	return s.Name != "" && !s.Suspicious
-}
-
-// isOpenInFirstVersion reports whether version 1 of the API shows a suspicious signal to operators. Its clients rely on
-// these, and the list must not grow. A rule on the score has no signal.
-func isOpenInFirstVersion(signal string) bool {
-	switch signal {
-	case "", ruleset.Print, ruleset.PrintConfirmed, ruleset.Ghost, ruleset.NotPhotocopy, ruleset.NotScreen, ruleset.Validity, ruleset.AdultPortrait,
-		ruleset.SamePerson, ruleset.NotDocument, ruleset.PossibleFace, ruleset.Match, ruleset.NoAttack, ruleset.Liveness,
-		ruleset.Unique, ruleset.Attempts, ruleset.Reference, ruleset.SameIdentity:
-		return true
-	}
-	return false
 }
 
 // TellsOfFinding reports whether a reason comes from what the bank knows of a person, and not from the session's evidence.
@@ -69,31 +57,27 @@ func redact(c access.Caller, x *Session) *Session {
 		x.Case = state.CaseID(x.Id)
 	}
 	if isApprovedByRules(x) {
-		d.Signals = redactApprovedSignals(c, d.Signals)
+		d.Signals = redactApprovedSignals(d.Signals)
 		return x
 	}
 	if d.Outcome == state.Approved { // a revoked approval must look like any other review
 		d.Outcome = state.InReview
 	}
 	d.Assurance.Proof, d.Assurance.Statement = "", nil // it would tell which checks have passed
-	if !c.First {
-		d.Score = nil // it is computed mostly from the face match and liveness
-	}
-	isOpen := func(signal string) bool { return IsOpenSignal(signal) || c.First && isOpenInFirstVersion(signal) }
-	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return !isOpen(s.Name) })
-	d.Reasons, x.Reasons = redactReasons(d, x.Reasons, isOpen)
+	d.Score = nil                                      // it is computed mostly from the face match and liveness
+	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return !IsOpenSignal(s.Name) })
+	d.Reasons, x.Reasons = redactReasons(d, x.Reasons)
 	return x
 }
 
 // redactApprovedSignals removes what the bank's services know of a customer, and the categories of screening, of which an
 // accepted true match fails one although the session is approved.
-func redactApprovedSignals(c access.Caller, all []engine.Signal) (shown []engine.Signal) {
+func redactApprovedSignals(all []engine.Signal) (shown []engine.Signal) {
 	for _, s := range all {
-		isConnector := ruleset.ConnectorOf(s.Name) != ""
-		if ruleset.IsCategorySignal(s.Name) || isConnector && c.First {
+		if ruleset.IsCategorySignal(s.Name) {
 			continue
 		}
-		if isConnector {
+		if ruleset.ConnectorOf(s.Name) != "" {
 			s.Value, s.Note = nil, ""
 		}
 		shown = append(shown, s)
@@ -103,14 +87,14 @@ func redactApprovedSignals(c access.Caller, all []engine.Signal) (shown []engine
 
 // redactReasons returns the open reasons of a decision with their codes, which select the texts for the customer. Only if they
 // do not explain the outcome does one general reason stand for the others, whose number, class and position would each give them away.
-func redactReasons(d *records.Decision, codes []string, isOpen func(signal string) bool) (shown []records.Reason, shownCodes []string) {
+func redactReasons(d *records.Decision, codes []string) (shown []records.Reason, shownCodes []string) {
 	codes = append(codes, make([]string, len(d.Reasons))...) // sessions of 0.2.0 may have none
 	general, generalCode := withheldReason(d.Outcome), withheld
 	explained := false
 	for i, r := range d.Reasons {
 		switch {
 		case TellsOfFinding(r):
-		case isOpen(r.Signal):
+		case IsOpenSignal(r.Signal):
 			shown, shownCodes = append(shown, r), append(shownCodes, codes[i])
 			explained = explained || r.Outcome == state.Rejected || d.Outcome != state.Rejected
 		case r.Class == general.Class && generalCode == withheld: // the tenant may have written its own text for the customer

@@ -131,10 +131,9 @@ func (s *Service) Admit(c access.Caller, batch bool) error {
 	return s.shedLoad(c, batch)
 }
 
-// shedLoad refuses a session that would wait too long. It exempts batch sessions, which nobody waits for, and
-// clients of the first release, which rely on a long queue.
+// shedLoad refuses a session that would wait too long. It exempts batch sessions, which nobody waits for.
 func (s *Service) shedLoad(c access.Caller, batch bool) error {
-	if batch || c.First {
+	if batch {
 		return nil
 	}
 	if after, slow := s.jobs.ShouldShed(c.Tenant, verification.IsLowPriority(c.Test, batch)); slow {

@@ -13,8 +13,7 @@ import (
 	"gatehouse/appliance/kyc/verification/jobs"
 )
 
-// Under sustained overload, interactive requests are refused at once. Batches and clients of the first
-// release are still queued.
+// Under sustained overload, interactive requests are refused at once. Batches are still queued.
 func TestWhoKeepsTheLongQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pool, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 1, Limit: 64, ShedLoad: true})
@@ -32,9 +31,6 @@ func TestWhoKeepsTheLongQueue(t *testing.T) {
 		}
 		if err := s.shedLoad(access.Caller{Tenant: "bank"}, true); err != nil {
 			t.Errorf("a batch: %v", err)
-		}
-		if err := s.shedLoad(access.Caller{Tenant: "bank", First: true}, false); err != nil {
-			t.Errorf("a client of the first release: %v", err)
 		}
 		time.Sleep(time.Minute) // until all is done
 	})

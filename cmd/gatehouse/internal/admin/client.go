@@ -75,11 +75,11 @@ Example:
 		Summary: "limit a client to its branch, or to newer API versions",
 		Manual: `
 With --own-branch, the client reaches only the sessions and figures of its branch, and
-can have no role but operator. --own-branch=false and --minimum-api-version 1 lift the
+can have no role but operator. --own-branch=false and --minimum-api-version 2 lift the
 limits. What you leave out stays as it is.
 
 Example:
-  gatehouse client limit cli_06c2t0e6o1qk5f3b2a1s9d8f7g --own-branch --minimum-api-version 2`,
+  gatehouse client limit cli_06c2t0e6o1qk5f3b2a1s9d8f7g --own-branch --minimum-api-version 3`,
 		Flags: func(fs *flag.FlagSet) {
 			cli.OptionalVar(fs, &o.limits.Branch, "branch", "`LABEL` of the client's branch")
 			defineLimits(fs, &o.limits.OwnBranch, &o.limits.MinimumApiVersion)

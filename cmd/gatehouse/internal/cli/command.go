@@ -171,7 +171,7 @@ func (c *Command) Execute(ctx context.Context, call *Call, args []string) error 
 	case err != nil:
 		return Usagef("%v", err)
 	case c.Online:
-		err = call.Node.chooseVersion(c.Name)
+		err = call.Node.chooseVersion()
 	}
 	if err := cmp.Or(err, c.checkUsage(call, args)); err != nil {
 		return err

@@ -29,7 +29,7 @@ const (
 // NodeFlags holds the flags of every command that calls a node.
 type NodeFlags struct {
 	Profile, Server, CA, KeyFile, apiVersion string
-	Version1, Version3                       bool // set by chooseVersion
+	Version3                                 bool // set by chooseVersion
 
 	clients []*client.Client  // created by Client, Each and All
 	piped   map[string][]byte // what readOnce has read
@@ -41,22 +41,18 @@ func (n *NodeFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&n.CA, "ca", "", "trust this PEM `FILE` instead of the profile's CA")
 	fs.StringVar(&n.KeyFile, "key-file", "", "read the API key from this `FILE` (- is stdin) instead of the profile")
 	fs.StringVar(&n.apiVersion, "api-version", "",
-		"use this API `VERSION` (1 to 3). With version 1 the session commands ask for no retakes; "+
-			"version 3 tells cancelled from expired (default: $"+apiVersionVariable+", else 2)")
+		"use this API `VERSION`, 2 or 3; version 3 tells cancelled from expired (default: $"+apiVersionVariable+", else 2)")
 }
 
-// chooseVersion reads --api-version or its variable. Version 1 applies to the session commands
-// only. The others have merely gained fields since 0.2.0, such as alarms, which a variable that
-// was set for an old script must not hide.
-func (n *NodeFlags) chooseVersion(command string) error {
+// chooseVersion reads --api-version or its variable.
+func (n *NodeFlags) chooseVersion() error {
 	source, version := "--api-version", n.apiVersion
 	if version == "" {
 		source, version = apiVersionVariable, os.Getenv(apiVersionVariable)
 	}
-	if version != "" && version != "1" && version != "2" && version != "3" {
-		return Usagef("%s must be 1, 2 or 3, not %q", source, version)
+	if version != "" && version != "2" && version != "3" {
+		return Usagef("%s must be 2 or 3, not %q", source, version)
 	}
-	n.Version1 = version == "1" && strings.HasPrefix(command, "session ")
 	n.Version3 = version == "3"
 	return nil
 }
@@ -127,7 +123,7 @@ func (n *NodeFlags) Client() (*client.Client, error) {
 		return nil, err
 	}
 	config := p.Config()
-	config.Version1, config.Version3 = n.Version1, n.Version3
+	config.Version3 = n.Version3
 	node, err := client.New(config)
 	if err == nil {
 		n.clients = append(n.clients, node)

@@ -97,8 +97,7 @@ For the slot chip, FILE is a directory with EF.SOD and the data groups of the do
 chip. Its file ` + chip.ResponseFile + `, if there is one, must be the chip's response to the chip nonce
 that 'session create' printed. A specimen chip answers the nonce by itself.
 
-Exits with 3 if the evidence or the slot is refused. Unless you use --api-version 1, it
-also exits with 3 if a selfie must be retaken.
+Exits with 3 if the evidence or the slot is refused, or if a selfie must be retaken.
 
 Example:
   gatehouse session put ses_06c2t0e6o1qk5f3b2a1s9d8f7g selfie selfie.jpg`,
@@ -156,10 +155,6 @@ of a new session, so its recorded response is left out and cloning is not exclud
 that, use 'session create' and 'session put'. A specimen chip answers the nonce by itself.
 
 ` + local.ExpectedManual + `
-
-With --api-version 1 the command behaves as in release 0.2.0 and never asks for a
-retake. The session goes to review instead, or fails if the file is unusable. The exit
-code is then 0.
 
 If the node's response was lost, run the same command again with the same
 --idempotency-key and --consent-given-at. It continues where the first run stopped.
@@ -284,7 +279,7 @@ func (o *sessionOptions) runVerify(ctx context.Context, c *cli.Call, args []stri
 	if err == nil && read.hasAnswered {
 		c.Warn("this is a specimen chip, so the command answered the nonce in its place; saved files of a real chip cannot answer")
 	}
-	if err != nil || c.Node.Version1 { // 0.2.0 exits with 0 if a picture is returned
+	if err != nil {
 		return err
 	}
 	return reportRetakes(&o.files, c, done)
