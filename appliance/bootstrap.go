@@ -100,6 +100,9 @@ func (n *Node) announceStart(ctx context.Context) error {
 	if err := n.proposeAsNode(ctx, command.Type_RECORD, nil, events...); err != nil {
 		return err
 	}
+	if !n.isFinalised() { // its jobs are queued afterwards
+		return nil
+	}
 	return n.pipeline.Resume(ctx)
 }
 

@@ -47,9 +47,6 @@ func (n *Node) checkCommandTime(c *command.Command) error {
 	if c.Proposer == n.proposer.Node || -clock.MaxStep < ahead && ahead < clock.Tolerance {
 		return nil
 	}
-	if c.Type == command.Type_TICK && c.ProposedAtNs == n.stateTime().UnixNano() { // as a follower of an earlier release ticks
-		return nil
-	}
 	return fmt.Errorf("the clock of %s is %s: correct it", n.directory.Name(c.Proposer), clock.Describe(ahead))
 }
 

@@ -40,7 +40,7 @@ type Config struct {
 	// moved to. By default it is created next to the data directory, so that a copy of the directory does not
 	// include it, and later starts use the previous path.
 	SealFile string
-	// HSM names the token for HSM slots and tenants' keys. The node sets its LoginFile, Counter and MayRollBack.
+	// HSM names the token for HSM slots and tenants' keys. The node sets its LoginFile and Counter.
 	HSM hsm.Config
 	// Engine.Pack is the pack of --models, unless it is the first of Builtin.
 	Engine engine.Config

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
@@ -165,10 +166,12 @@ func (n *Node) localReport() membership.Report {
 		r.Missing, r.CopyTime = s.Missing, n.pictureCopyTime()
 	}
 	if n.open.Load() {
+		r.Migrations = n.describeMigrations()
 		s := n.jobs.Stats()
 		r.Waiting, r.Running, r.Service, r.Sizing = s.Waiting+s.Batch, s.Running, s.Service, n.sizing.Load()
 		r.Packs = n.models.Status()
-		if !n.seal.Sealed() && n.distributor.HasCurrentRing() && r.Packs.Active.Loaded { // otherwise it cannot decrypt or measure any picture
+		canMeasure := !n.seal.Sealed() && n.distributor.HasCurrentRing() && r.Packs.Active.Loaded
+		if canMeasure && n.isFinalised() {
 			r.Workers = s.Workers
 		}
 	}
@@ -218,6 +221,21 @@ func (n *Node) minPeerApplied(wait bool) uint64 {
 		}
 	}
 	return has
+}
+
+// describeMigrations says, by tenant, how far the migrations are that this node runs.
+func (n *Node) describeMigrations() map[string]string {
+	progress := map[string]string{}
+	for _, job := range n.walks.Jobs() {
+		switch {
+		case job.Kind != standing.MigrationKind:
+		case job.Failure != nil:
+			progress[job.Tenant] = fmt.Sprintf("%s: %s, and the last try has failed: %.300s", job.Name, job.Progress(), job.Failure)
+		default:
+			progress[job.Tenant] = job.Name + ": " + job.Progress()
+		}
+	}
+	return progress
 }
 
 // reassignJobs moves the jobs of an unreachable node to the remaining nodes.

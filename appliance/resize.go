@@ -44,7 +44,7 @@ func (n *Node) changeCapacity(ctx context.Context, c access.Caller, change membe
 	if change.Workers < 0 || change.Workers > MaxWorkers {
 		return nil, problem.New(problem.BadValue, "a node can have 1 to %d workers", MaxWorkers).WithField("workers")
 	}
-	if err := cmp.Or(n.raft.Read(ctx), n.members.CheckResizable()); err != nil {
+	if err := n.raft.Read(ctx); err != nil {
 		return nil, err
 	}
 	n.resizing.Lock()

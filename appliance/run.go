@@ -102,7 +102,7 @@ func (n *Node) Run(ctx context.Context) error {
 	workers.Wait() // wait before the handover, or the workers' jobs would stall until the other nodes notice that this node is down
 	led, last := n.raft.IsLeader(), &command.Tick{}
 	n.handOver()
-	if led { // its successor may not have seen the time since the last tick
+	if led && n.isFinalised() { // its successor may not have seen the time since the last tick
 		last = n.probeReport(inner)
 	}
 	stopped := &command.Event{Action: string(audit.NodeStop), ObjectType: "node", ObjectId: n.proposer.Node, Result: string(audit.OK)}

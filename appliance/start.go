@@ -203,7 +203,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	n.proposer.Cluster = rollbackGuard{n.raft, n}
+	n.proposer.Cluster = servingGuard{n.raft, n}
 	n.backend = proposal.Backend{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Log: n.Log}
 
 	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
@@ -249,10 +249,6 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 
 	if c := n.HSM; c.IsSet() { // after Raft, which counts the logins
 		c.LoginFile, c.Counter = n.hsmLoginFile(), hsmseal.Counter{Backend: n.backend, Peers: n.rpc}
-		c.MayRollBack = func() bool {
-			active, err := n.state.ActiveVersion()
-			return err != nil || active < hsm.FormsVersion
-		}
 		n.hsm, err = hsm.New(c)
 	}
 	return errors.Join(n.resumeClock(), n.members.CheckMember(), n.checkQuarantine(), err)
@@ -319,7 +315,7 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	}
 	n.goLive.LocateKeyFiles(ctx)
 	n.open.Store(true)
-	n.walks.Add(n.kyc.Subjects.IndexJobs, n.kyc.Standing.Migrations(n.raft.IsLeader), n.kyc.Recompute.Jobs(n.raft.IsLeader))
+	n.walks.Add(n.kyc.Subjects.IndexJobs, n.kyc.Standing.Migrations(n.raft.IsLeader), n.kyc.Recompute.Jobs(n.isServingLeader))
 	n.replica.Wake() // fetch what the node missed while it was down
 	return nil
 }
@@ -464,7 +460,7 @@ func (n *Node) openAPI() error {
 		HasCurrentRing: n.distributor.HasCurrentRing,
 		Expiry:         n.cert.Expiry,
 		Tier:           n.tier,
-		CheckServing:   n.archive.CheckServing,
+		CheckServing:   n.checkServing,
 		Walks:          n.walks,
 		Alarms:         n.watchdog.Alarms,
 		Anomalies:      n.anomalies,

@@ -53,13 +53,13 @@ func (n *Node) coreTasks() []task.Task {
 // workerTasks returns the tasks that start when the services are open. They stop first, before the node
 // transfers its jobs and leadership to another node.
 func (n *Node) workerTasks() []task.Task {
-	return []task.Task{
+	tasks := task.Once(n.isFinalised,
 		task.Loop("verifications", func(ctx context.Context) { n.jobs.Run(ctx, n.pipeline) }),
 		task.Loop("shadow and canary", n.rollout.Run), // the rollback acts on the leader
 		task.Loop("repeated verifications", n.rollout.RunRepeats),
 		task.Loop("webhook delivery", n.webhooks.Run), // acts on the leader
-		task.Loop("alarm log", n.alarms.Run),
-	}
+	)
+	return append(tasks, task.Loop("alarm log", n.alarms.Run))
 }
 
 // serviceTasks returns the work that starts when the services are open, and stops with coreTasks.
@@ -72,8 +72,29 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("emergency access", func(ctx context.Context) { offline.ServeEmergency(ctx, n.Data, n.Log, n.issueEmergency) }),
 		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),
-		task.Loop("HNSW indexes", n.faces.RunIndexes),
 		task.Periodic("memos", task.Schedule{On: task.EveryNode, Every: time.Second}, func(context.Context) { n.pipeline.Memos().Sweep() }),
+		task.Loop("audit segments", n.auditLog.Run),
+		task.Loop("backup", n.archive.Run),
+		task.Periodic("blocked workers", task.Schedule{On: task.EveryNode, Every: time.Second}, func(context.Context) { n.blockWorkers() }),
+		task.Critical("audit forwarding", n.forwarder.Run), // acts on the leader
+		task.Loop("applied entries", n.runFollowUps),
+		task.Periodic("member marker", task.Schedule{On: task.EveryNode, First: time.Nanosecond, Every: time.Second}, n.markMember),
+	}
+	tasks = append(tasks, task.Once(n.isFinalised, n.finalisedTasks()...)...)
+	if n.port == nil {
+		return tasks
+	}
+	return append(tasks,
+		task.Periodic("forwarding positions", task.Schedule{On: task.EveryNode, Every: forwarding.FollowEvery}, n.syncForwardPositions),
+		task.Periodic("cosigning", task.Schedule{On: task.Leader, Every: auditlog.CosignEvery, First: auditlog.FirstCosign}, n.auditLog.Cosigner()),
+		task.Loop("received snapshots", n.runSnapshotFollowUps),
+	)
+}
+
+// finalisedTasks returns the service tasks that read customers' data or change the state, and so wait while the data is too old.
+func (n *Node) finalisedTasks() []task.Task {
+	return []task.Task{
+		task.Loop("HNSW indexes", n.faces.RunIndexes),
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),
 		task.Loop("due reviews", n.kyc.Subjects.Announcer(n.raft.IsLeader).Run),                       // acts on the leader
 		task.Loop("findings", func(ctx context.Context) { n.kyc.Standing.Run(ctx, n.raft.IsLeader) }), // acts on the leader
@@ -84,24 +105,10 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),
 		task.Periodic("checksums", task.Schedule{On: task.EveryNode, Every: time.Second}, n.checksums.Advance), // acts on the leader
-		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
-		task.Loop("backup", n.archive.Run),
-		task.Periodic("blocked workers", task.Schedule{On: task.EveryNode, Every: time.Second}, func(context.Context) { n.blockWorkers() }),
 		task.Loop("storage tier", func(ctx context.Context) { n.tier.Run(ctx, n.isServingLeader) }), // acts on the leader
-		task.Loop("key rotation", n.keyRotator.Run),        // acts on the leader
-		task.Critical("audit forwarding", n.forwarder.Run), // acts on the leader
-		task.Loop("applied entries", n.runFollowUps),
-		task.Periodic("member marker", task.Schedule{On: task.EveryNode, First: time.Nanosecond, Every: time.Second}, n.markMember),
+		task.Loop("key rotation", n.keyRotator.Run),                                                 // acts on the leader
 	}
-	if n.port == nil {
-		return tasks
-	}
-	return append(tasks,
-		task.Periodic("forwarding positions", task.Schedule{On: task.EveryNode, Every: forwarding.FollowEvery}, n.syncForwardPositions),
-		task.Periodic("cosigning", task.Schedule{On: task.Leader, Every: auditlog.CosignEvery, First: auditlog.FirstCosign}, n.auditLog.Cosigner()),
-		task.Loop("received snapshots", n.runSnapshotFollowUps),
-	)
 }
 
 // isHalfBusy reports whether verifications occupy at least half of the workers, or of the cores if those are fewer.

@@ -122,14 +122,10 @@ func (n *Node) fetchOutcome(ctx context.Context, id string, index uint64) string
 	}
 	path := fmt.Sprintf("%s?index=%d", faultPath, index)
 	b, _, err := peer.Call(ctx, n.config.Port.On(peer.RPC), id, peer.Request{Method: http.MethodGet, Path: path, Limit: maxHandshakeSize})
-	var status *peer.StatusError
-	switch {
-	case err == nil:
-		return string(b)
-	case errors.As(err, &status) && status.Code == http.StatusNotFound && n.config.AppliedBy != nil && n.config.AppliedBy(id) >= index:
-		return noFault // an earlier release stops at a fault, so this member had none
+	if err != nil {
+		return notReached
 	}
-	return notReached
+	return string(b)
 }
 
 func (n *Node) serveFault(w http.ResponseWriter, r *http.Request) {

@@ -103,7 +103,6 @@ func (n *Node) greet(ctx context.Context, id string) error {
 	case err == nil:
 	case !errors.As(err, &status):
 		return err
-	case status.Code == http.StatusNotFound: // an earlier release records no promises
 	case status.Code == http.StatusConflict:
 		err := fmt.Errorf("%w at %s: one of the two data directories is a copy, and only one may run. Delete the copy", ErrDuplicateNode, status.Body)
 		n.reportFatal(err)
@@ -191,14 +190,11 @@ func (n *Node) isRunningElsewhere(ctx context.Context, id, run string) bool {
 	}
 }
 
-// fetchRunID returns the run ID of a member's process, or "" for an earlier release.
+// fetchRunID returns the run ID of a member's process.
 func (n *Node) fetchRunID(ctx context.Context, id string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	b, _, err := peer.Call(ctx, n.config.Port.On(peer.RPC), id, peer.Request{Method: http.MethodGet, Path: runPath, Limit: maxHandshakeSize})
-	if errors.As(err, new(*peer.StatusError)) {
-		return "", nil
-	}
 	return string(b), err
 }
 

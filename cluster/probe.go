@@ -19,8 +19,8 @@ const (
 )
 
 // CheckCommit returns nil if a write through this node can commit now: the leader answers, a majority confirms it, it
-// has just committed an entry, and this node keeps up. A leader of release 0.5.0 cannot be asked for the entry, so the
-// rest must do. CheckCommit returns within five seconds, or when ctx is done. Error: ErrUnavailable.
+// has just committed an entry, and this node keeps up.
+// CheckCommit returns within five seconds, or when ctx is done. Error: ErrUnavailable.
 func (n *Node) CheckCommit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.config.leaderTimeout)
 	defer cancel()

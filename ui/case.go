@@ -29,8 +29,7 @@ type Case struct {
 	Second                bool // there is a first vote, hidden from the user
 	Voted                 bool // the user has a vote on the open case
 	MayWithdraw           bool
-	FirstOfTwo            bool // the user's vote would be the first of two
-	MayNote               bool
+	FirstOfTwo            bool           // the user's vote would be the first of two
 	Assignees             []Option       // empty if the user cannot assign the case
 	MayBlock, Blocking    bool           // the user may add the face to the blocklist, and has chosen to
 	Purposes              []Option       // set if the evidence of a decided case is shown once a purpose is chosen

@@ -13,8 +13,6 @@ type Integration struct {
 	Tabs []Link
 	// Secret is a key or signing secret that the request has just created. No later page shows it.
 	Secret string
-	// Upgrading means that the cluster's upgrade is not finalised, so keys cannot be rotated and branches not set.
-	Upgrading bool
 }
 
 // IsWrong reports whether the form's error names the field.

@@ -35,7 +35,6 @@ type ModelPack struct {
 type ModelNode struct {
 	Name, Warning string
 	Missing       []string
-	Earlier       bool // it runs a release that does not report its pack
 }
 
 // Recomputation is the progress of giving all stored faces both templates.

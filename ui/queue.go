@@ -14,10 +14,9 @@ type Queue struct {
 	Previous, Next    string   // links, if any
 	Assignees         []Option // empty if the cases cannot be assigned
 
-	Text        string // that was searched for; such a page does not refresh itself
-	Indexing    bool   // the search may have missed customers
-	Decided     bool   // the cases are the latest decided ones
-	NotUpgraded bool   // decided cases cannot be listed yet
+	Text     string // that was searched for; such a page does not refresh itself
+	Indexing bool   // the search may have missed customers
+	Decided  bool   // the cases are the latest decided ones
 
 	Rescreening string // the stage of an unfinished full rescreening
 }

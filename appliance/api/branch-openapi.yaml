@@ -25,9 +25,8 @@ info:
     Unknown members and query parameters are refused.
 
     **Versions.** This is version 3: send `Gatehouse-Version: 3` with every request. Version 2
-    differs only in showing a cancelled session as `expired`. A
-    client that sends `1` or no version gets the answers of version 1, without the members
-    added since, and its sessions ask for no retakes. A tenant or a client can have a minimum version.
+    differs only in showing a cancelled session as `expired`. A request without the header gets
+    400, except on the routes for monitoring and the seal. A tenant or a client can have a minimum version.
     No enum of a response grows within a version. Paths begin with `/v1` in every version.
 
     **Retakes.** A picture that cannot be judged decides nothing. The selfie is checked
@@ -76,7 +75,6 @@ tags:
 - {name: operation}
 paths:
   /v1/openapi.yaml:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getDescription
       tags: [operation]
@@ -88,7 +86,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/docs:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getDocumentation
       tags: [operation]
@@ -100,7 +97,6 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/capture-pins:
-    parameters: [{$ref: "#/components/parameters/Version"}]
     get:
       operationId: getCapturePins
       tags: [operation]
@@ -778,7 +774,7 @@ components:
       headers: {Retry-After: {schema: {type: integer}, description: Seconds}}
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
   parameters:
-    Version: {name: Gatehouse-Version, in: header, description: "The version of this description. Without it, answers are those of version 1", schema: {$ref: "#/components/schemas/ApiVersion"}}
+    Version: {name: Gatehouse-Version, in: header, required: true, description: The version of this description, schema: {$ref: "#/components/schemas/ApiVersion"}}
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
     PurposeHeader: {name: Purpose, in: header, required: true, description: Why the personal data is needed; recorded in the audit log, schema: {$ref: "#/components/schemas/Purpose"}}
@@ -1555,7 +1551,7 @@ components:
         decided_at: {type: string, format: date-time}
         decided_by: {type: string, description: Whose vote decided}
         votes: {type: array, items: {$ref: "#/components/schemas/CaseStep"}, description: "All votes, oldest first, without notes. An operator gets only the last"}
-    ApiVersion: {type: string, enum: ["1", "2", "3"], default: "3"}
+    ApiVersion: {type: string, enum: ["2", "3"], default: "3"}
     SessionKind: {type: string, enum: [identity, reauthentication, document], description: "`identity`: a document and a selfie; only this verifies a person. `reauthentication`: a selfie, compared with the face of the customer's approved identity verification. `document`: a document alone"}
     SessionFilter: {type: string, enum: [created, collecting, submitted, approved, rejected, review, failed, expired, cancelled, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`"}
     SessionOrder: {type: string, enum: [oldest, newest], default: oldest}

@@ -85,6 +85,7 @@ tags:
 #             who does that; it takes on no new work. A locked tenant can do only the part of that which decrypts nothing.
 #             The platform administrators' tenant is never suspended, and its lock does not stop their work
 #             With rolled_back, it also works after a rollback has stopped the cluster, as sealed and local operations do
+#             With old_data, it also works while data of a release before 0.7.0 waits to be finalised, as they do too
 #   x-audit   the audit action that a successful call records, if any
 #   x-traits  special treatment by the server: sealed, local, bulk, probe (see access.Trait)
 #   x-four-eyes  when a second person must approve, for the manual's page of roles; state.ProposalKind must register it
@@ -264,7 +265,7 @@ paths:
     post:
       operationId: setup
       x-roles: []
-      x-while: {suspended: true, locked: true}
+      x-while: {suspended: true, locked: true, old_data: true}
       x-audit: setup.complete
       x-client: Setup
       x-handler: [own-key]
@@ -534,7 +535,7 @@ paths:
     post:
       operationId: transferLeadership
       x-roles: [platform_admin]
-      x-while: {suspended: false, locked: true}
+      x-while: {suspended: false, locked: true, old_data: true}
       x-audit: node.transfer
       x-client: Transfer
       tags: [administration]
@@ -649,7 +650,7 @@ paths:
     post:
       operationId: finaliseVersion
       x-roles: [platform_admin]
-      x-while: {suspended: false, locked: true, rolled_back: true}
+      x-while: {suspended: false, locked: true, rolled_back: true, old_data: true}
       x-audit: cluster.finalise
       x-client: Finalise
       x-handler: [own-body]
@@ -1044,7 +1045,7 @@ paths:
     post:
       operationId: runBackup
       x-roles: [platform_admin]
-      x-while: {suspended: false, locked: true}
+      x-while: {suspended: false, locked: true, old_data: true}
       x-audit: backup.create
       x-handler: [own-body]
       x-client: {name: RunBackup, note: "If the response has Running set, poll Backup until Running is false."}
@@ -1289,7 +1290,7 @@ paths:
     put:
       operationId: changeMember
       x-roles: [platform_admin]
-      x-while: {suspended: false, locked: true}
+      x-while: {suspended: false, locked: true, old_data: true}
       x-audit: node.member.change
       x-client: ChangeMember
       tags: [administration]
@@ -1314,7 +1315,7 @@ paths:
     delete:
       operationId: removeMember
       x-roles: [platform_admin]
-      x-while: {suspended: false, locked: true}
+      x-while: {suspended: false, locked: true, old_data: true}
       x-audit: node.member.remove
       x-client: {name: RemoveMember, long: true}
       tags: [administration]

@@ -21,7 +21,7 @@ type File struct {
 	Encoding string
 }
 
-// parts returns the file as parts of a form. It leaves out the empty ones, which earlier releases refuse.
+// parts returns the file as parts of a form. It leaves out the empty ones, which a node of 0.7.0 may not know.
 func (f *File) parts() (parts []formPart) {
 	if f != nil && f.Columns != "" {
 		parts = append(parts, formPart{name: "columns", text: f.Columns})
@@ -58,7 +58,7 @@ type TrustEdit struct {
 func (c *Client) ChangeTrust(ctx context.Context, e TrustEdit) (*api.TrustStore, error) {
 	parts := []formPart{{name: "uidai", text: strconv.FormatBool(e.UIDAI)}, {name: "root_sha256", text: strings.Join(e.RootSHA256, ",")},
 		{name: "remove", text: strings.Join(e.Remove, " ")}}
-	if e.Wallet != "" { // earlier releases refuse the part
+	if e.Wallet != "" {
 		parts = append(parts, formPart{name: "wallet", text: e.Wallet})
 	}
 	for _, f := range e.Roots {

@@ -77,8 +77,7 @@ func (r request) withWait(d time.Duration) request {
 	return r.withQuery("wait", d.String())
 }
 
-// withUntil sets the until parameter. It omits the default, because nodes of 0.3.0 and earlier refuse the
-// parameter.
+// withUntil sets the until parameter. It omits the default.
 func (r request) withUntil(u api.WaitUntil) request {
 	if u == api.WaitUntilDecided {
 		return r

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/backup"
@@ -66,8 +67,8 @@ func (r *RestoreOptions) createStandby(ctx context.Context, o *openedBackup, slo
 		SealFile: r.SealFile}
 	out := &StandbyInitResult{Cluster: f.Cluster, ID: f.ID, Name: name, Data: r.Data, SealFile: r.SealFile, Index: s.index, Until: s.until}
 	err = s.View(func(v *state.View) (err error) {
-		if !v.SupportsStandbys() {
-			return errors.New("the cluster's nodes could not be stopped by a standby yet: finalise the upgrade first, and run 'gatehouse backup now'")
+		if barrier.CheckCluster(v) != nil {
+			return errors.New("the backup is of a release before 0.7.0: finalise the cluster's upgrade first, and run 'gatehouse backup now'")
 		}
 		if required, err := v.RequiresHSM(); err != nil || required && slot.Kind() != keys.HSM {
 			return cmp.Or(err, errHSMRequired)

@@ -46,22 +46,6 @@ func TestResizeAndReload(t *testing.T) {
 	s.stop(t)
 }
 
-func TestEarlierReleaseGetsAdviceToUpgrade(t *testing.T) {
-	t.Parallel()
-	refusal := func(status int, kind string) reply {
-		return reply{status, map[string]any{"type": "urn:gatehouse:problem:" + kind, "status": status, "detail": "not known", "next": "see /v1/openapi.yaml"}}
-	}
-	n := newFakeNode(t, map[string]reply{
-		"POST /v1/cluster/invitations":       refusal(400, "unknown-member"),
-		"PUT /v1/cluster/members/a/capacity": refusal(404, "no-such-route"),
-	})
-	for _, line := range []string{"cluster invite --no-vote", "cluster resize a --workers 1"} {
-		o := n.run(t, words(line)...)
-		assert.Equal(t, 3, o.code, "%s: exit code: %+v", line, o)
-		assert.Contains(t, o.stderr, "upgrade all nodes", line)
-	}
-}
-
 func TestNodeWithALostCUDAPackServesOnTheCPU(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()

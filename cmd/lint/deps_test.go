@@ -36,7 +36,7 @@ var mayImport = map[string][]string{
 	"appliance/offline":     {"appliance/ops", "appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/diagnostics": {"appliance/offline", "appliance/client", "appliance/api", "engine", "store", "ui/printable"},
 	// The tools of a workstation, which no part of a node may import: one of them downloads models.
-	"appliance/workstation": {"appliance/base/strictyaml", "appliance/base/usertext", "appliance/kyc/policy",
+	"appliance/workstation": {"appliance/base/strictyaml", "appliance/base/usertext", "appliance/kyc/policy", "appliance/kyc/ruleset",
 		"appliance/kyc/customerfile", "appliance/kyc/party", "appliance/kyc/table",
 		"appliance/kyc/measurement", "appliance/kyc/person", "appliance/kyc/standing", "appliance/kyc/connector",
 		"engine", "store/disk", "store/state", "store/textfile", "ui/printable"},

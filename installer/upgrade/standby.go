@@ -3,7 +3,6 @@ package upgrade
 import (
 	"context"
 	"errors"
-	"fmt"
 )
 
 // ApplyToStandby is Apply for a server that is a standby. It serves nobody and is no member of the cluster, so
@@ -27,20 +26,8 @@ func (s *Server) RollBackStandby(ctx context.Context) error {
 
 // switchStandby relies on Restart to fail if the standby does not start, as systemctl does.
 func (s *Server) switchStandby(ctx context.Context, to string) error {
-	was, err := s.Current()
+	was, err := s.testAndSwitch(ctx, to)
 	if err != nil {
-		return err
-	}
-	if was == "" {
-		return fmt.Errorf("%w that the service runs: run 'gatehouse install' first", ErrNoRelease)
-	}
-	if err := s.Test(ctx, s.Binary(to)); err != nil {
-		return fmt.Errorf("release %s %w: %w", to, ErrUnfit, err)
-	}
-	if err := s.Prepare(ctx, to); err != nil {
-		return err
-	}
-	if err := s.SwitchRelease(to); err != nil {
 		return err
 	}
 	if err := s.Restart(ctx); err != nil {

@@ -211,7 +211,7 @@ func unfitError(release string, cause error) error {
 	return fmt.Errorf("release %s %w, so the node keeps its current one; fix this, and run the command again: %w", release, ErrUnfit, cause)
 }
 
-// checkCompatible returns an error unless the release supports the cluster's active version.
+// checkCompatible returns an error unless the release serves under the cluster's active version: its own, or the one before.
 func (s *Server) checkCompatible(ctx context.Context, to string, now *ClusterStatus) error {
 	known, err := s.MaxVersion(ctx, s.Binary(to))
 	if err != nil {
@@ -220,6 +220,10 @@ func (s *Server) checkCompatible(ctx context.Context, to string, now *ClusterSta
 	if known < now.Active {
 		return fmt.Errorf("%w than %s, which would stop at the first log entry that it does not support: keep the current release, or upgrade to a newer one",
 			ErrFinalised, to)
+	}
+	if now.Active < known-1 {
+		return fmt.Errorf("%w: release %s serves only from command version %d on, and %d is active: finalise the release that runs now, "+
+			"or see 'gatehouse manual older-releases'", ErrNotNow, to, known-1, now.Active)
 	}
 	return nil
 }

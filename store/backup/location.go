@@ -78,9 +78,6 @@ func parseProxy(text string) *url.URL {
 	return u
 }
 
-// ProxyVersion is the command version from which every node can read an address with a proxy.
-const ProxyVersion = 6
-
 // HasProxy reports whether l is a store that is reached through a proxy.
 func (l Location) HasProxy() bool {
 	u, err := l.parse()

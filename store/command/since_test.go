@@ -60,7 +60,7 @@ func TestNewsIsListed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for version := uint32(3); version <= command.Version; version++ { // 3 was the first that was released
+	for version := uint32(command.OldestServed); version <= command.Version; version++ {
 		b, err := os.ReadFile(fmt.Sprintf("testdata/known.v%d", version))
 		if errors.Is(err, os.ErrNotExist) && version == command.Version {
 			break // it is not released yet

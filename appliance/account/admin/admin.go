@@ -12,7 +12,6 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -26,7 +25,6 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/usertext"
-	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -225,14 +223,6 @@ func (s *Service) CreateTenant(ctx context.Context, c access.Caller, organisatio
 	if again, err := s.replayResponse(c, idem); again != nil || err != nil {
 		return again, err
 	}
-	if err := s.State.View(func(v *state.View) error {
-		if test != "" && !v.SupportsTestTenants() { // an older node would create a production tenant
-			return fmt.Errorf("%w: test tenants require the upgrade to be completed", cluster.ErrVersion)
-		}
-		return nil
-	}); err != nil {
-		return nil, err
-	}
 	t, client, key, err := s.newTenant(ctx, organisation, test, name, []access.Role{access.TenantAdmin})
 	if err != nil {
 		return nil, err
@@ -262,7 +252,7 @@ func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string
 	}
 	e := proposal.Event(c, audit.ClientCreate, "client", client.Id)
 	e.Facts = map[string]string{"roles": strings.Join(client.Roles, " ")}
-	if err := s.State.View(func(v *state.View) error { return limits.apply(v, client, e) }); err != nil {
+	if err := limits.apply(client, e); err != nil {
 		return nil, err
 	}
 	made, err := s.enrolClient(ctx, c, command.Type_CREATE_CLIENT, &command.CreateClient{Client: client}, client, key, idem, e)

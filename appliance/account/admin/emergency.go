@@ -144,15 +144,16 @@ func (s *Service) checkRecoverySecret(tenant, text string) (ns int64, err error)
 
 // prepareEmergency does what would otherwise need the lost credential: it finalises an upgrade, and unseals the node.
 func (s *Service) prepareEmergency(ctx context.Context, in Emergency) error {
-	if s.requireClusterTrust("") != nil {
+	isRecordable, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsClusterTrust(), nil })
+	if err != nil {
+		return err
+	}
+	if !isRecordable { // the data is of 0.4.0 or earlier
 		if !in.Finalise {
 			return problem.New(problem.ClusterState, "emergency access needs the upgrade to be finalised, after which no node can go back").
 				WithAdvice("upgrade all nodes, and repeat the command with --finalise")
 		}
 		if _, err := s.Finalise(ctx, access.Caller{}); err != nil {
-			return err
-		}
-		if err := s.requireClusterTrust("emergency access"); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
 // Limits are the optional properties of a new client.
@@ -21,8 +20,8 @@ type Limits struct {
 }
 
 // apply checks the limits and gives them to a client.
-func (l Limits) apply(v *state.View, row *command.Client, e *command.Event) error {
-	b, err := l.Branch.Check(v, row.Roles)
+func (l Limits) apply(row *command.Client, e *command.Event) error {
+	b, err := l.Branch.Check(row.Roles)
 	if err != nil {
 		return err
 	}
@@ -36,9 +35,6 @@ func (l Limits) apply(v *state.View, row *command.Client, e *command.Event) erro
 		b.AddTo(e)
 	}
 	if uint32(l.MinVersion) != row.MinApiVersion {
-		if err := access.RequireLimits(v, "a minimum API version"); err != nil {
-			return err
-		}
 		e.Facts["minimum_api_version"] = strconv.Itoa(max(1, l.MinVersion))
 	}
 	row.Branch, row.OwnBranch, row.MinApiVersion = b.Label, b.Own, uint32(l.MinVersion)
@@ -61,7 +57,7 @@ func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client stri
 		*cmp.Or(to.MinimumApiVersion, new(int(row.MinApiVersion)))}
 	e := proposal.Event(c, audit.ClientBranch, "client", client)
 	e.Facts = map[string]string{}
-	if err := s.State.View(func(v *state.View) error { return l.apply(v, row, e) }); err != nil {
+	if err := l.apply(row, e); err != nil {
 		return nil, err
 	}
 	p := &command.SetBranch{Client: client, Branch: row.Branch}

@@ -112,10 +112,5 @@ func (s *Service) rotatableClient(ctx context.Context, c access.Caller, client s
 		return nil, problem.New(problem.BadValue, "the client has a certificate, not an API key").WithField("client").
 			WithAdvice("renew the certificate with the same key pair, or create a client for the new one and then revoke this one")
 	}
-	return row, s.State.View(func(v *state.View) error {
-		if v.SupportsKeyRotation() {
-			return nil
-		}
-		return problem.NotFinalised("keys cannot be rotated", "")
-	})
+	return row, nil
 }

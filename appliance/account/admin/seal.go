@@ -16,7 +16,6 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
 )
 
 // SealStatus reports whether the node is sealed and how it can be unsealed.
@@ -133,25 +132,12 @@ func (s *Service) AddSlot(ctx context.Context, c access.Caller, m keys.Method) (
 
 // AddClusterSlot adds a set of shares that unseals every node.
 func (s *Service) AddClusterSlot(ctx context.Context, c access.Caller, m keys.Shares) (keys.Slot, []string, error) {
-	if err := s.requireClusterTrust("shares for the whole cluster"); err != nil {
-		return keys.Slot{}, nil, err
-	}
 	return s.addSlot(ctx, c, m, func() (keys.Slot, []string, error) {
 		info, slot, texts, err := s.Keys.NewClusterSlot(m.Threshold, m.Count)
 		if err == nil {
 			err = s.Distributor.AddClusterSlot(ctx, slot)
 		}
 		return info, texts, err
-	})
-}
-
-func (s *Service) requireClusterTrust(what string) error {
-	return s.State.View(func(v *state.View) error {
-		if v.SupportsClusterTrust() {
-			return nil
-		}
-		return problem.New(problem.ClusterState, "there can be no %s until the upgrade is finalised", what).
-			WithAdvice("upgrade all nodes, then run 'gatehouse cluster finalise'")
 	})
 }
 

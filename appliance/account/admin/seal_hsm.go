@@ -24,9 +24,6 @@ func (s *Service) HSMMethod(label string) (keys.Method, error) {
 	if label != "" && hsm.CheckLabel(label) != nil {
 		return nil, problem.New(problem.BadValue, "%v", hsm.ErrLabel).WithField("hsm_key")
 	}
-	if err := s.State.View(requireHSMVersion); err != nil {
-		return nil, err
-	}
 	if err := s.State.View(func(v *state.View) error { return refuseTenantKey(v, label) }); err != nil {
 		return nil, err
 	}
@@ -42,14 +39,6 @@ func refuseTenantKey(v *state.View, label string) error {
 			WithAdvice("give the seal a key of its own")
 	}
 	return err
-}
-
-func requireHSMVersion(v *state.View) error {
-	if v.Version() >= uint64(command.MinVersion(command.Type_RESERVE_LOGIN)) {
-		return nil
-	}
-	return problem.New(problem.ClusterState, "an HSM cannot be used during an upgrade").
-		WithAdvice("finalise the upgrade first, with 'gatehouse cluster finalise'")
 }
 
 // AutoUnseal unseals the node with its HSM on the node's own behalf, unless an operator has sealed it.
@@ -111,9 +100,6 @@ func (s *Service) EnforceSealPolicy(ctx context.Context) error {
 
 // ResetHSMLogins clears the cluster's count of failed HSM logins.
 func (s *Service) ResetHSMLogins(ctx context.Context, c access.Caller) error {
-	if err := s.State.View(requireHSMVersion); err != nil {
-		return err
-	}
 	e := proposal.Event(c, audit.SealHSMReset, "node", s.Node)
 	c.Tenant = ""
 	if _, err := s.Propose(ctx, c, command.Type_RESET_LOGINS, &command.ResetLogins{}, nil, e); err != nil {

@@ -15,7 +15,6 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
-	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -76,9 +75,6 @@ func (s *Service) tenantRecord(tenant string) (t *command.Tenant, err error) {
 		if t, err = v.TenantRecord(tenant); err != nil {
 			return err
 		}
-		if !v.SupportsTenantLife() {
-			return fmt.Errorf("%w: to suspend, export or delete a tenant, finalise the upgrade first", cluster.ErrVersion)
-		}
 		t.Requests, err = v.TenantRequests(t, s.Now().UnixNano())
 		return err
 	})
@@ -128,7 +124,7 @@ func (s *Service) ResumeTenant(ctx context.Context, c access.Caller, tenant stri
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	// Only a restore sets the mark, before any node runs. So it is checked here, which also covers a cluster that is not finalised.
+	// Only a restore sets the mark, before any node runs. So it can be checked here.
 	if t, err := s.tenantRecord(tenant); err == nil && t.Deletion == nil && t.Imported.GetEmptied() {
 		return nil, problem.New(problem.ClusterState,
 			"a restore to a time before its import has left the tenant without data, rules and lists, so it would approve customers unscreened").

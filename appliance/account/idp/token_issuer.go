@@ -91,13 +91,9 @@ func checkSettings(n *command.TokenIssuer) error {
 	return cmp.Or(CheckAuthority(n.Authority), CheckRoles("roles", n.Roles))
 }
 
-// checkState refuses an issuer that the cluster cannot store yet, or whose ID tokens for the console would pass
-// as access tokens.
+// checkState refuses an issuer whose ID tokens for the console would pass as access tokens.
 func (s *Tokens) checkState(c access.Caller, n *command.TokenIssuer) error {
 	return s.State.View(func(v *state.View) error {
-		if v.Version() < uint64(command.MinVersion(command.Type_SET_TOKEN_ISSUER)) {
-			return problem.NotFinalised("access tokens cannot be accepted", "")
-		}
 		p, err := v.Provider(c.Tenant)
 		if p.GetIssuer() == n.Issuer && p.GetClient() == n.Audience {
 			return problem.New(problem.BadValue, "the audience is the console's client id, so ID tokens would pass as access tokens").

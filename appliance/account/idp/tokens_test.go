@@ -358,8 +358,7 @@ func TestBadSettingsAreRefused(t *testing.T) {
 	b.accepts(b.token(nil))
 	elsewhere := b.newService(netip.MustParsePrefix("10.0.0.0/8"))
 	wantProblem(t, elsewhere.SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.BadValue, "--provider-allow")
-	old := &bank{Cluster: kyctest.NewAt(t, 4), network: b.network}
-	wantProblem(t, old.newService().SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.ClusterState, "finalised")
+
 }
 
 func TestIssuerOfADFS(t *testing.T) {

@@ -23,7 +23,6 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
 // ProviderFinding is something that a check found wrong with a provider's settings.
@@ -75,15 +74,6 @@ func (s *Service) CheckProvider(ctx context.Context, c access.Caller, n Provider
 
 // recordCheck writes the audit event of a check, before the node connects to anything.
 func (s *Service) recordCheck(ctx context.Context, c access.Caller, row *command.Provider, idem *proposal.Idempotency) error {
-	if err := s.State.View(func(v *state.View) error {
-		if v.Version() < uint64(command.MinVersion(audit.ProviderTest)) {
-			return problem.New(problem.ClusterState, "a provider cannot be checked before the cluster's upgrade is finalised").
-				WithAdvice("save it without the check, or upgrade all nodes and run 'gatehouse cluster finalise'")
-		}
-		return nil
-	}); err != nil {
-		return err
-	}
 	e := proposal.Event(c, audit.ProviderTest, "provider", "")
 	e.Facts = map[string]string{"host": issuerHost(row)}
 	a, err := s.Propose(ctx, c, command.Type_RECORD, nil, idem, e)

@@ -51,9 +51,6 @@ func (s *Service) checkDeletable(ctx context.Context, u *User) error {
 	customers := 0
 	for after, more := "", true; more; {
 		err := s.State.View(func(v *state.View) error {
-			if !v.SupportsCustomerRecords() {
-				return problem.NotFinalised("a user cannot be deleted", "")
-			}
 			rows, err := v.Subjects(u.Tenant, after, subjectBatch)
 			more = len(rows) == subjectBatch
 			for _, row := range rows {

@@ -104,9 +104,6 @@ func (s *Service) providerRow(c access.Caller, n ProviderSettings) (*command.Pro
 	if p.Scopes, err = checkScopes(n.Scopes); err != nil {
 		return nil, err
 	}
-	if err := s.checkClusterKeeps(p); err != nil {
-		return nil, err
-	}
 	p.Secret, err = s.providerSecret(c, n)
 	return p, err
 }
@@ -131,18 +128,6 @@ func checkScopes(scopes []string) ([]string, error) {
 		}
 	}
 	return all, nil
-}
-
-// checkClusterKeeps refuses settings that would be dropped silently, because nodes of an earlier release
-// cannot read them.
-func (s *Service) checkClusterKeeps(p *command.Provider) error {
-	const since = 5 // the command version of Provider.scopes and Provider.form_post
-	return s.State.View(func(v *state.View) error {
-		if v.Version() < since && (len(p.Scopes) > 0 || p.FormPost) {
-			return problem.NotFinalised("scopes and form_post cannot be set", "")
-		}
-		return nil
-	})
 }
 
 func providerChangeEvent(c access.Caller, how string) *command.Event {

@@ -95,7 +95,7 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, n Invitee, idem *
 	}
 	e := proposal.Event(c, audit.UserCreate, "user", p.Id)
 	e.Facts = map[string]string{"roles": strings.Join(roles, " ")}
-	if err := s.setBranch(p, n.Branch, e); err != nil {
+	if err := setBranch(p, n.Branch, e); err != nil {
 		return nil, err
 	}
 	a, err := s.saveUser(ctx, c, p, &userUpdate{SaveUser: &command.SaveUser{}, idem: idem, events: []*command.Event{e}})
@@ -245,7 +245,7 @@ func (s *Service) ChangeRoles(ctx context.Context, c access.Caller, user string,
 		p.Roles = all
 		e := userChangeEvent(c, p.Id, "roles")
 		e.Facts["roles"] = strings.Join(all, " ")
-		return e, s.setBranch(p, access.Branch{Label: p.Branch, Own: p.OwnBranch}, e)
+		return e, setBranch(p, access.Branch{Label: p.Branch, Own: p.OwnBranch}, e)
 	})
 	if err != nil {
 		return nil, err
@@ -258,7 +258,7 @@ func (s *Service) ChangeRoles(ctx context.Context, c access.Caller, user string,
 func (s *Service) ChangeBranch(ctx context.Context, c access.Caller, user, label string, own *bool) (*User, error) {
 	err := s.updateUserAsAdmin(ctx, c, user, nil, func(p *userRecord) (*command.Event, error) {
 		e := userChangeEvent(c, p.Id, "branch")
-		return e, s.setBranch(p, access.Branch{Label: label, Own: *cmp.Or(own, &p.OwnBranch)}, e)
+		return e, setBranch(p, access.Branch{Label: label, Own: *cmp.Or(own, &p.OwnBranch)}, e)
 	})
 	if err != nil {
 		return nil, err
@@ -267,19 +267,17 @@ func (s *Service) ChangeBranch(ctx context.Context, c access.Caller, user, label
 }
 
 // setBranch checks a branch against the user's roles, and gives it to the user.
-func (s *Service) setBranch(p *userRecord, b access.Branch, e *command.Event) error {
-	return s.State.View(func(v *state.View) (err error) {
-		if b, err = b.Check(v, p.Roles); err != nil {
-			return err
-		}
-		if b.Own || p.OwnBranch {
-			b.AddTo(e)
-		}
-		if p.Branch, p.OwnBranch = b.Label, b.Own; b.Label == "" {
-			return nil
-		}
-		return access.RequireLimits(v, "a user's branch")
-	})
+func setBranch(p *userRecord, b access.Branch, e *command.Event) error {
+	b, err := b.Check(p.Roles)
+	if err != nil {
+		return err
+	}
+
+	if b.Own || p.OwnBranch {
+		b.AddTo(e)
+	}
+	p.Branch, p.OwnBranch = b.Label, b.Own
+	return nil
 }
 
 // Disable disables a user immediately on all nodes. The row is kept, because the audit log refers to it.

@@ -11,7 +11,6 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
 // maxBranch is the length of a branch's label in characters. Its bytes always fit into a key of the state.
@@ -25,7 +24,7 @@ type Branch struct {
 
 // Check returns b with its label in normal form, so that spacing and the encoding of accents do not split a branch in
 // two. Only operators can be limited: every other role has pages and routes that cover the whole tenant.
-func (b Branch) Check(v *state.View, roles []string) (Branch, error) {
+func (b Branch) Check(roles []string) (Branch, error) {
 	b.Label = norm.NFC.String(strings.Join(strings.Fields(b.Label), " "))
 	bad := func(field, format string, args ...any) (Branch, error) {
 		return b, problem.New(problem.BadValue, format, args...).WithField(field)
@@ -41,10 +40,6 @@ func (b Branch) Check(v *state.View, roles []string) (Branch, error) {
 		return bad("branch", "a branch cannot begin with a parenthesis, which marks the built-in ones")
 	case b.Own && slices.ContainsFunc(roles, func(r string) bool { return r != string(Operator) }):
 		return bad("own_branch", "a credential that is limited to its branch can have no role but operator")
-	case b.Own:
-		return b, RequireLimits(v, "a limit to a branch")
-	case !v.SupportsStatistics(): // the label would be dropped
-		return b, RequireLimits(v, "a branch")
 	}
 	return b, nil
 }
@@ -55,14 +50,6 @@ func (b Branch) AddTo(e *command.Event) {
 		e.Facts = map[string]string{}
 	}
 	e.Facts["own_branch"] = fmt.Sprint(b.Own)
-}
-
-// RequireLimits refuses what nodes of release 0.4.0 would drop or ignore.
-func RequireLimits(v *state.View, what string) error {
-	if v.SupportsCredentialLimits() {
-		return nil
-	}
-	return problem.NotFinalised(what+" cannot be set", "")
 }
 
 // SetBranch applies a credential's branch to its caller. A limited caller keeps only the role operator, whatever an

@@ -37,7 +37,7 @@ type Route struct {
 }
 
 // Trait is a flag for a route that needs special handling.
-type Trait uint8
+type Trait uint16
 
 const (
 	Sealed          Trait = 1 << iota // also served by a sealed node
@@ -48,6 +48,7 @@ const (
 	WhileSuspended                    // also served while the caller's tenant is suspended
 	WhileLocked                       // also served while the caller's tenant is locked
 	WhileRolledBack                   // also served after a rollback has stopped the cluster, as are Sealed and Local routes
+	WhileOldData                      // also served while data of an earlier release waits to be finalised, as are Sealed and Local routes
 )
 
 // HasTrait reports whether the route has any of the traits in t.

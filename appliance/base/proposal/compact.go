@@ -23,23 +23,18 @@ var compactDictionary []byte
 const (
 	// compactMark is the first byte of compact JSON. No JSON text begins with it.
 	compactMark = 1
-	// sinceCompact is the command version from which every member can read compact JSON.
-	sinceCompact = 6
 	// maxExpanded is far above any result. It bounds what an imported row can make a node allocate.
 	maxExpanded = 16 << 20
 )
 
-// SealCompact encrypts v as JSON under a subject's key, in a sixth of its size if the cluster's version allows. It is for what
+// SealCompact encrypts v as JSON under a subject's key, in a sixth of its size. It is for what
 // every session stores. OpenCompact reads it.
 func (b *Backend) SealCompact(u *keys.Subject, at keys.FieldLocation, v any) ([]byte, error) {
 	text, err := json.Marshal(v)
 	if err != nil {
 		return nil, err
 	}
-	version, err := b.State.ActiveVersion()
-	if err == nil && version >= sinceCompact {
-		text, err = b.compact(text)
-	}
+	text, err = b.compact(text)
 	if err != nil {
 		return nil, err
 	}

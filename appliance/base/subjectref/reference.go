@@ -22,14 +22,10 @@ import (
 	"gatehouse/store/textfile"
 )
 
-// normalisedVersion is the first command version at which all nodes look up every form. Older nodes would
-// miss a subject indexed in another form.
-const normalisedVersion = 4
-
 // BlindIndexes returns the blind indexes under which a reference may be stored. A new reference uses the
 // first.
 func BlindIndexes(v *state.View, t *keys.Tenant, reference string) (all [][]byte, err error) {
-	for _, form := range formsOf(v, reference) {
+	for _, form := range formsOf(reference) {
 		b, err := t.BlindIndex("subject_ref", []byte(form))
 		if err != nil {
 			return nil, err
@@ -65,10 +61,7 @@ func Text(reference string) string {
 }
 
 // formsOf returns the forms of a reference as it was given, and then those that differ from them by a byte order mark.
-func formsOf(v *state.View, reference string) []string {
-	if v.Version() < normalisedVersion {
-		return []string{reference}
-	}
+func formsOf(reference string) []string {
 
 	text := Text(reference)
 	plain := unicodeForms(text)

@@ -65,6 +65,22 @@ func Periodic(name string, s Schedule, step func(context.Context)) Task {
 	}}
 }
 
+// Once returns tasks that each wait until isReady reports true, and then run as they would have.
+func Once(isReady func() bool, tasks ...Task) (waiting []Task) {
+	const pollEvery = 200 * time.Millisecond
+	for _, t := range tasks {
+		waiting = append(waiting, Task{t.name, func(ctx context.Context, leading func() bool) error {
+			for !isReady() {
+				if Sleep(ctx, pollEvery) != nil {
+					return nil
+				}
+			}
+			return t.run(ctx, leading)
+		}})
+	}
+	return waiting
+}
+
 // Runner runs tasks that are stopped together.
 type Runner struct {
 	Leading func() bool // reports whether this node is the leader

@@ -14,7 +14,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -29,16 +28,14 @@ import (
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
-	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
 // otherNode takes every job, so that a test decides what becomes of it.
 type otherNode struct{}
 
-func (otherNode) Assign() string                   { return "nod_b" }
-func (otherNode) TakesJobs() bool                  { return false }
-func (otherNode) PictureLimits() ([]string, int64) { return []string{"image/png"}, 1 << 20 }
+func (otherNode) Assign() string  { return "nod_b" }
+func (otherNode) TakesJobs() bool { return false }
 
 // Current has no models, so that pictures are not checked on arrival.
 func (otherNode) Current() (*packs.Set, error) { return nil, packs.ErrNotLoaded }
@@ -51,8 +48,8 @@ type bank struct {
 	branch   access.Caller
 }
 
-func newBank(t *testing.T, version uint32) *bank {
-	c := kyctest.NewAt(t, version)
+func newBank(t *testing.T) *bank {
+	c := kyctest.New(t)
 	pool, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 1, Limit: 100})
 	must(t, err)
 	policies, err := policy.New(policy.Config{Backend: c.Store.Backend})
@@ -133,7 +130,7 @@ func (b *bank) askAgain(c capture.Caller, slot, code string) {
 }
 
 func TestJourney(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	id, ticket := b.create(state.KindDocument)
 	for range 2 { // as the preview of a message does
 		seen, err := b.Peek(ctx, capture.Visit{Ticket: ticket})
@@ -175,7 +172,7 @@ func TestJourney(t *testing.T) {
 }
 
 func TestSubmittedOnce(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	c, _ := b.consented()
 	must(t, b.Put(t.Context(), c, picture(state.SlotFront, 1)))
 	var tabs sync.WaitGroup
@@ -193,7 +190,7 @@ func TestSubmittedOnce(t *testing.T) {
 }
 
 func TestResultIsHidden(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	var first *capture.View
 	for _, outcome := range []string{state.Approved, state.Rejected, state.InReview} {
 		c, _ := b.submitted()
@@ -216,7 +213,7 @@ func TestResultIsHidden(t *testing.T) {
 }
 
 func TestOneBrowser(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	_, ticket := b.create(state.KindIdentity)
 	var browsers sync.WaitGroup
 	var winner atomic.Pointer[capture.Visit]
@@ -244,10 +241,10 @@ func TestOneBrowser(t *testing.T) {
 }
 
 func TestForeignSecrets(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	id, ticket := b.create(state.KindIdentity)
 	_, neighbour := b.create(state.KindIdentity)
-	_, elsewhere := newBank(t, command.Version).create(state.KindIdentity)
+	_, elsewhere := newBank(t).create(state.KindIdentity)
 	_, token := b.consented()
 	bad := []string{"", token, elsewhere, ticket[1:], ticket + "a", neighbour[:26] + ticket[26:]}
 	for i := range ticket {
@@ -265,7 +262,7 @@ func TestForeignSecrets(t *testing.T) {
 }
 
 func TestTimeLimits(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	id, ticket := b.create(state.KindIdentity)
 	b.Advance(capture.DefaultLife)
 	_, err := b.Redeem(ctx, capture.Visit{Ticket: ticket})
@@ -298,7 +295,7 @@ func TestTimeLimits(t *testing.T) {
 }
 
 func TestAnotherDevice(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	laptop, token := b.consented()
 	link, err := b.Move(ctx, laptop)
 	must(t, err)
@@ -321,7 +318,7 @@ func TestAnotherDevice(t *testing.T) {
 }
 
 func TestMovesAndRequestsForStaffAreLimited(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	c, _ := b.consented()
 	for range state.MaxTicketRequests / 2 {
 		must(t, b.AskStaff(ctx, c))
@@ -343,7 +340,7 @@ func TestMovesAndRequestsForStaffAreLimited(t *testing.T) {
 }
 
 func TestMovingDoesNotProlongATicket(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	c, _ := b.consented()
 	end := b.Now().Add(state.TicketLife)
 	for range state.TicketLife / (state.TicketIdle - time.Minute) {
@@ -358,7 +355,7 @@ func TestMovingDoesNotProlongATicket(t *testing.T) {
 }
 
 func TestNewLinkRevokesAPassedChallenge(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	id, ticket := b.create(state.KindIdentity)
 	c, _ := b.open(ticket)
 	must(t, b.Consent(ctx, c, "de", b.at(c, capture.StepConsent).Branding.Consent.Version, capture.ChannelWeb))
@@ -384,7 +381,7 @@ func TestNewLinkRevokesAPassedChallenge(t *testing.T) {
 }
 
 func TestStaffFinish(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	id, ticket := b.create(state.KindDocument)
 	c, _ := b.open(ticket)
 	must(t, b.AskStaff(ctx, c))
@@ -417,7 +414,7 @@ func TestStaffFinish(t *testing.T) {
 }
 
 func TestErasureEndsTheTicket(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	c, token := b.consented()
 	b.Do(command.Type_ERASE_SUBJECT, kyctest.Bank, &command.EraseSubject{Subject: b.Session(c.Session).Subject})
 	_, err := b.Authenticate(t.Context(), token)
@@ -426,29 +423,6 @@ func TestErasureEndsTheTicket(t *testing.T) {
 	kyctest.WantProblem(t, err, problem.SubjectErased)
 	_, err = b.Issue(t.Context(), b.branch, c.Session, 0, session.Journey{}, nil)
 	kyctest.WantProblem(t, err, problem.SubjectErased)
-}
-
-func TestBeforeTheUpgrade(t *testing.T) {
-	b := newBank(t, 4)
-	_, _, err := b.Create(t.Context(), b.branch, session.Request{Kind: state.KindIdentity}, 0, nil)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-
-	ctx, id := t.Context(), b.Store.NewID(id.Session)
-	b.CreateSession("sub_1", id)
-	before := b.Session(id)
-	_, err = b.Issue(ctx, b.branch, id, 0, session.Journey{}, nil)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-	_, err = b.sessions.Cancel(ctx, b.branch, id)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-	kyctest.WantProblem(t, b.sessions.Attend(ctx, b.branch, id), problem.ClusterState)
-	if after := b.Session(id); !proto.Equal(before, after) {
-		t.Errorf("the session has changed to %v", after)
-	}
-	for _, kind := range []string{state.KindDocument, state.KindReauthentication} {
-		_, err = b.sessions.Create(ctx, b.branch, session.Request{Kind: kind, Reference: "anna",
-			Consent: &command.Consent{TextVersion: "1", Channel: "branch", GivenAtNs: b.Now().UnixNano()}}, nil)
-		kyctest.WantProblem(t, err, problem.ClusterState)
-	}
 }
 
 func FuzzSessionOf(f *testing.F) {
@@ -461,7 +435,7 @@ func FuzzSessionOf(f *testing.F) {
 }
 
 func TestBackSentByMistake(t *testing.T) {
-	b, ctx := newBank(t, command.Version), t.Context()
+	b, ctx := newBank(t), t.Context()
 	c, _ := b.consented()
 	must(t, b.Put(ctx, c, picture(state.SlotFront, 1)))
 	must(t, b.SkipBack(ctx, c))

@@ -104,9 +104,6 @@ func (s *Service) Submit(ctx context.Context, c Caller) error {
 		if err := s.checkChallenge(row); err != nil {
 			return err
 		}
-		if StepOf(row) != StepSubmit && hasSentAll(row) && !s.store.SupportsSetAside() {
-			return nil // the state would refuse it; the step asks for the picture again, as it does after a verification
-		}
 		// The customer has done all the work, and would not understand being turned away because the queue is slow.
 		err = s.sessions.SubmitAdmitted(ctx, c.Caller, c.Session)
 	case s.hasEnded(row):

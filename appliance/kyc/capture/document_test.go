@@ -97,14 +97,12 @@ func TestRulesMayLeaveExpiryToAReviewer(t *testing.T) {
 }
 
 func TestExpiredDocumentIsDecidedIfItCannotBeReplaced(t *testing.T) {
-	for version, tries := range map[uint32]int{6: 1, 7: 3} {
-		a := newApplicant(t, banktest.NewAt(t, version), state.KindDocument)
-		for range tries {
-			a.send(expiredPassport(emeka))
-		}
-		assert.Equal(t, capture.StepSubmit, a.view().Step, "step at version %d", version)
-		assert.Equal(t, state.Rejected, a.submit().State, "state at version %d", version)
+	a := newApplicant(t, banktest.New(t), state.KindDocument)
+	for range 3 {
+		a.send(expiredPassport(emeka))
 	}
+	assert.Equal(t, capture.StepSubmit, a.view().Step, "step")
+	assert.Equal(t, state.Rejected, a.submit().State, "state")
 }
 
 func TestFirstDocumentOfAnotherPerson(t *testing.T) {
@@ -165,21 +163,16 @@ func TestAbandonedDocumentsAreDeleted(t *testing.T) {
 }
 
 func TestAppThatIgnoresARefusalIsAskedAgain(t *testing.T) {
-	for _, c := range []struct {
-		version uint32
-		fault   string
-		kept    int
-	}{{6, "document.blurred", 0}, {7, "document.blurred", 1}, {7, state.ReasonExpired, 1}} {
-		a := newApplicant(t, banktest.NewAt(t, c.version), state.KindIdentity)
-		advice := a.send(emeka.Passport().With(c.fault)).Retake
-		require.NotEmpty(t, advice, "%v: advice on arrival", c)
-		assert.False(t, a.view().CanChallenge, "%v: the challenge before the selfie", c)
-		assert.True(t, a.send(emeka.Selfie()).CanChallenge, "%v: the challenge after the selfie", c)
+	for _, fault := range []string{"document.blurred", state.ReasonExpired} {
+		a := newApplicant(t, banktest.New(t), state.KindIdentity)
+		advice := a.send(emeka.Passport().With(fault)).Retake
+		require.NotEmpty(t, advice, "%s: advice on arrival", fault)
+		assert.False(t, a.send(emeka.Selfie()).CanChallenge, "%s: the challenge while a picture is asked for", fault)
 		a.submit()
-		assert.Equal(t, advice, a.view().Retake, "%v: advice after submitting", c)
+		assert.Equal(t, advice, a.view().Retake, "%s: advice after submitting", fault)
 		s := a.submit(emeka.Passport())
-		assert.Equal(t, []string{"presence.insufficient"}, s.Reasons, "%v: reasons without a challenge", c)
-		assert.Len(t, records.SetAsideEvidence(s.Session), c.kept, "%v: pictures that are set aside", c)
+		assert.Equal(t, []string{"presence.insufficient"}, s.Reasons, "%s: reasons without a challenge", fault)
+		assert.Len(t, records.SetAsideEvidence(s.Session), 1, "%s: pictures that are set aside", fault)
 	}
 }
 

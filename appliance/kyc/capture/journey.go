@@ -8,7 +8,6 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
 // checkJourney refuses a return address or a language that the tenant's settings do not have.
@@ -27,12 +26,7 @@ func (s *Service) checkJourney(tenant string, j session.Journey) error {
 		return problem.New(problem.BadValue, "the capture page has no language %.20q", j.Language).WithField("language").
 			WithAdvice("use en, de, fr, es, ar, or one that the setting capture.texts adds")
 	}
-	return s.store.State.View(func(v *state.View) error {
-		if v.SupportsJourneys() {
-			return nil
-		}
-		return problem.NotFinalised("a link cannot have a return address or a language", "leave them out")
-	})
+	return nil
 }
 
 // Visitor is what the page needs to know of somebody whose link or token is genuine, whether or not it still works.

@@ -48,14 +48,6 @@ func (s *Service) newLink(life time.Duration) (*command.Ticket, error) {
 	if life = cmp.Or(life, DefaultLife); life < MinLife || life > MaxLife {
 		return nil, problem.New(problem.BadValue, "a link must be valid for 1 minute to 24 hours").WithField("expires_in")
 	}
-	if err := s.store.State.View(func(v *state.View) error {
-		if v.SupportsTickets() {
-			return nil
-		}
-		return problem.NotFinalised("capture links cannot be issued", "upload the pictures").WithField("capture")
-	}); err != nil {
-		return nil, err
-	}
 	now, err := s.sessions.ClusterTime()
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"io"
 	"strings"
 
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -109,6 +110,9 @@ func (s *Service) verify(ctx context.Context, purpose, secret string) (row *comm
 		return nil, "", unknown
 	case suspended:
 		return nil, "", problem.New(problem.TenantSuspended, "the bank takes no verifications at present")
+	}
+	if err := s.store.State.View(func(v *state.View) error { return barrier.CheckTenant(v, tenant) }); err != nil {
+		return nil, "", err
 	}
 	return row, serial, nil
 }

@@ -97,7 +97,7 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 	v.HasWallet = state.HasWallet(row)
 	v.HasLeftWallet = !v.HasWallet && row.Wallet.GetOutcome() != ""
 	v.WalletFailed = v.HasLeftWallet && row.Wallet.Outcome != walletDeclined
-	v.CanChallenge = v.Challenge && hasSentAll(row)
+	v.CanChallenge = v.Challenge && StepOf(row) == StepSubmit
 	isFirstSelfie := v.Step == StepSelfie && state.EvidenceIn(row, state.SlotSelfie) == nil
 	v.SelfieStartsChallenge = isFirstSelfie && !state.IsChallengeOver(row) && !v.Test // a specimen comes as a file
 	v.CanMove, v.CanResume = state.MayMove(row.Ticket), state.MayResume(row.Ticket)
@@ -126,21 +126,6 @@ func StepOf(row *command.Session) Step {
 		}
 	}
 	return StepSubmit
-}
-
-// hasSentAll reports whether the step would be StepSubmit, had the document not been refused on arrival. An app written for 0.4.0
-// expects no such refusal, and goes on.
-func hasSentAll(row *command.Session) bool {
-	if step := StepOf(row); step != StepFront && step != StepBack {
-		return step == StepSubmit
-	}
-	// A refused front does not tell whether the document has a back. The verification asks for one that it misses.
-	mayLackBack := state.IsRefusedSide(state.EvidenceIn(row, state.SlotFront)) && row.BackMissing == ""
-	return !slices.ContainsFunc(Pictures(row), func(p Picture) bool {
-		e := state.EvidenceIn(row, p.Slot)
-		isSent := p.Done || state.IsRefusedSide(e) || p.Slot == state.SlotBack && e == nil && mayLackBack
-		return !isSent
-	})
 }
 
 // Pictures returns the progress of the pictures that a session's kind takes.

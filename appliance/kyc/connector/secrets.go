@@ -91,20 +91,9 @@ func (s *Service) propose(ctx context.Context, c access.Caller, p *command.Chang
 	if err := s.Store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.Store.State.View(CheckVersion); err != nil {
-		return nil, err
-	}
 	e := proposal.Event(c, audit.ConnectorChange, "connector", p.Name)
 	e.Facts = map[string]string{"change": how}
 	return s.Store.Propose(ctx, c, command.Type_CHANGE_CONNECTOR_SECRET, p, idem, e)
-}
-
-// CheckVersion refuses connectors while a node of an earlier release could decide without them.
-func CheckVersion(v *state.View) error {
-	if v.SupportsConnectors() {
-		return nil
-	}
-	return problem.NotFinalised("connectors cannot be used", "")
 }
 
 func (s *Service) loadTenant(tenant string) (*command.Tenant, error) {

@@ -237,12 +237,6 @@ func TestWhenNothingIsSent(t *testing.T) {
 	}
 }
 
-func TestRefusedBeforeTheUpgradeIsFinalised(t *testing.T) {
-	s := connector.New(connector.Config{Store: kyctest.NewAt(t, 4).Store})
-	_, err := s.AddSecret(t.Context(), kyctest.Caller(kyctest.Bank, "admin"), "registry", nil)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-}
-
 // The check only parses addresses: it resolves no name and opens no connection.
 func TestCheck(t *testing.T) {
 	for says, change := range map[string]func(*connector.Definition){

@@ -49,7 +49,7 @@ func (s *Service) Announce(ctx context.Context) (more bool, err error) {
 		return err
 	})
 	for _, tenant := range listening {
-		if !s.store.IsLocked(tenant) {
+		if !s.store.IsClosed(tenant) {
 			n, failed := s.announce(ctx, tenant)
 			more, err = more || n >= announceBatch && failed == nil, errors.Join(err, failed)
 		}

@@ -72,9 +72,6 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 		strings.ContainsFunc(info.Name, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }) {
 		return nil, problem.New(problem.BadValue, "the name must have 1 to %d characters, and no control characters", maxAttachmentName).WithField("name")
 	}
-	if err := s.store.RequireCustomerRecords("files cannot be attached"); err != nil {
-		return nil, err
-	}
 	row, err := s.liveSession(ctx, c.Tenant, session)
 	switch {
 	case row != nil && (!c.Reaches(row) || (state.IsMonitoring(row) && !maySeeNames(c))):

@@ -22,9 +22,6 @@ func (s *Service) Unlink(ctx context.Context, c access.Caller, subject string, i
 	if id.Check(id.Subject, subject) != nil {
 		return proposal.Refusal(state.NoSubject)
 	}
-	if err := s.store.RequireCustomerRecords("a link cannot be undone"); err != nil {
-		return err
-	}
 	e := proposal.Event(c, audit.SubjectUnlink, "subject", subject)
 	e.Subject = subject
 	_, err := s.store.Propose(ctx, c, command.Type_UNLINK_SUBJECT, &command.UnlinkSubject{Subject: subject}, idem, e)
@@ -35,7 +32,7 @@ func (s *Service) Unlink(ctx context.Context, c access.Caller, subject string, i
 // StepApprove or StepWithdraw. Whoever can see the session may propose that, and a second person from compliance approves.
 // It returns the monitoring record that has taken over the session's alerts, if there is one.
 func (s *Service) Detach(ctx context.Context, c access.Caller, session, step string, idem *proposal.Idempotency) (alertsKeptIn string, err error) {
-	if err := cmp.Or(proposal.CheckStep(step), s.store.RequireCustomerRecords("a verification cannot be detached")); err != nil {
+	if err := proposal.CheckStep(step); err != nil {
 		return "", err
 	}
 	if step == state.StepApprove && !c.HasRole(access.Compliance) {
@@ -72,12 +69,6 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 // addSuccessor adds a new subject with the findings and the screening history of a session, if it has any, sealed under its own key.
 func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *command.Session, p *command.DetachSession) error {
 	finding, err := state.Read(s.store.State, func(v *state.View) (*command.Finding, error) {
-		if !v.SupportsFindings() {
-			return nil, nil
-		}
-		if _, isFiled := v.Filing(row.Tenant); !isFiled && row.Marks == nil && row.Outcome != "" {
-			return nil, problem.New(problem.Unavailable, "the upgrade has not reached this session yet").WithAdvice("try again in a few minutes")
-		}
 		p.Basis = v.Basis(row.Tenant, []string{row.Subject}, nil)
 		return v.Finding(row)
 	})

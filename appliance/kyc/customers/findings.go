@@ -115,16 +115,12 @@ func (s *Service) Objections(against ...standing.Objection) (all []api.Objection
 	return all, nil
 }
 
-// Contradictions returns the approvals that something stands against, the most serious first. It returns nil, and not an empty
-// list, until the upgrade has filed the earlier sessions. The caller records the access.
+// Contradictions returns the approvals that something stands against, the most serious first. The caller records the access.
 func (s *Service) Contradictions(ctx context.Context, c access.Caller) ([]api.Contradiction, error) {
 	if err := cmp.Or(requireStaff(c), s.store.Cluster.Read(ctx)); err != nil {
 		return nil, err
 	}
 	found, err := s.standing.Contradictions(ctx, c.Tenant)
-	if errors.Is(err, standing.ErrNotFiled) {
-		return nil, nil
-	}
 	all := []api.Contradiction{}
 	for _, one := range found {
 		described, err := s.Objections(one.Objection)

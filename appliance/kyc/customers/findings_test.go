@@ -45,10 +45,7 @@ func TestLaterFindingIsExplainedOnlyToStaff(t *testing.T) {
 	b.Reject(b.Officer, b.Onboard("K-2", rafael.WithFaceOf(emeka)), "several_identities")
 
 	assert.Equal(t, []string{"standing"}, banktest.Rules(b.Get(b.Officer, s)), "rules that compliance sees")
-	for _, first := range []bool{false, true} {
-		b.Operator.First = first
-		assert.Equal(t, []string{"withheld"}, banktest.Rules(b.Get(b.Operator, s)), "rules that an operator sees (version 1: %t)", first)
-	}
+	assert.Equal(t, []string{"withheld"}, banktest.Rules(b.Get(b.Operator, s)), "rules that an operator sees")
 	assert.Equal(t, before, b.DataCopy(s)["person.json"], "the data copy")
 }
 

@@ -122,18 +122,9 @@ func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, e
 	return l, nil
 }
 
-// auditLabels records that a list showed names. Until an upgrade is finalised it uses an action that older nodes know.
+// auditLabels records that a list showed names.
 func (s *Service) auditLabels(ctx context.Context, c access.Caller, list string, shown int) error {
-	action := audit.AccessNames
-	if err := s.store.State.View(func(v *state.View) error {
-		if v.Version() < uint64(action.Since()) {
-			action = audit.AccessSubject
-		}
-		return nil
-	}); err != nil {
-		return err
-	}
-	e := proposal.Event(c, action, "tenant", c.Tenant)
+	e := proposal.Event(c, audit.AccessNames, "tenant", c.Tenant)
 	e.Facts = map[string]string{"list": list, "shown": strconv.Itoa(shown)}
 	return s.store.Record(ctx, c, e)
 }

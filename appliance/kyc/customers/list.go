@@ -135,9 +135,6 @@ func (s *Service) ExportList(ctx context.Context, c access.Caller, q Query, sepa
 		p.After = 10 * time.Second
 		return nil, p.WithAdvice("try again in a moment")
 	}
-	if err := s.store.RequireCustomerRecords("the list of customers cannot be exported"); err != nil {
-		return nil, err
-	}
 	e := proposal.Event(c, audit.SubjectListExport, "tenant", c.Tenant)
 	e.Facts = map[string]string{"customers": strconv.Itoa(found.Total)}
 	if err := s.store.Record(ctx, c, e); err != nil {

@@ -42,9 +42,6 @@ func isQuickTimeBox(box string, first byte) bool {
 
 // checkRecordingFits refuses a recording that a session or its tenant has no room for.
 func (s *Service) checkRecordingFits(row *command.Session) error {
-	if err := s.store.RequireRecordings("recordings cannot be added"); err != nil {
-		return err
-	}
 	if !state.AcceptsRecordings(row) {
 		return problem.New(problem.SessionClosed, "the session has ended without a decision, so its evidence is not kept").
 			WithAdvice("add the recording to the customer's next session")

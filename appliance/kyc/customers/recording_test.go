@@ -85,8 +85,6 @@ func TestRefusedRecordingLeavesNothing(t *testing.T) {
 	assert.ErrorContains(t, attach(b, s.Id, bytes.NewReader(file), erase), "erased", "an erasure during the upload")
 	assert.Zero(t, countBlobs(t, b), "blobs after the erasure")
 
-	old := banktest.NewAt(t, 7)
-	assert.ErrorContains(t, attach(old, old.Onboard("K-1", emeka).Id, bytes.NewReader(file)), "recordings cannot be added", "before finalising")
 }
 
 func TestRulesCanAskForARecording(t *testing.T) {

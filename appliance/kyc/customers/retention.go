@@ -99,11 +99,6 @@ func (s *Retention) proposeChange(ctx context.Context, c access.Caller, what aud
 		if err := validatePeriods(p.Periods); err != nil {
 			return nil, err
 		}
-		if p.Periods.Recordings != 0 {
-			if err := s.store.RequireRecordings("recordings cannot have a retention period"); err != nil {
-				return nil, err
-			}
-		}
 		e.Facts = state.PeriodFacts(p.Periods)
 	}
 	a, err := s.store.Propose(ctx, c, command.Type_SET_RETENTION, p, idem, e)

@@ -242,9 +242,6 @@ func (s *Service) WithdrawConsent(ctx context.Context, c access.Caller, subject 
 }
 
 func (s *Service) addNote(ctx context.Context, c access.Caller, subject string, n Note, action audit.Action, idem *proposal.Idempotency) error {
-	if err := s.store.RequireCustomerRecords("ratings, reviews and withdrawals of consent cannot be recorded"); err != nil {
-		return err
-	}
 	u, err := s.store.SubjectKey(c.Tenant, subject)
 	if err != nil {
 		return err

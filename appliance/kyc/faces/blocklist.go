@@ -32,12 +32,9 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 	if again != nil {
 		return s.replayBlock(c, idem, again)
 	}
-	keepsPicture := false
+	keepsPicture := p.Session == "" && c.Test == ""
 	if p.Session == "" {
 		if err := s.store.Cluster.Read(ctx); err != nil {
-			return nil, err
-		}
-		if err := s.store.State.View(func(v *state.View) error { keepsPicture = v.SupportsBlockedPictures() && c.Test == ""; return nil }); err != nil {
 			return nil, err
 		}
 	}

@@ -44,12 +44,8 @@ func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, in api.Re
 	}
 	e := proposal.Event(c, audit.GalleryRebuild, "gallery", c.Tenant)
 	e.Facts = map[string]string{"task": map[bool]string{true: "graph", false: "rebuild"}[graph]}
-	supported, _, err := s.galleries.indexSetting(c.Tenant)
-	if err != nil {
-		return nil, err
-	}
 	typ, payload := command.Type_RECORD, proto.Message(nil)
-	if supported && (graph || noGraph) {
+	if graph || noGraph {
 		typ, payload = command.Type_SET_FACE_INDEX, &command.SetFaceIndex{Enabled: graph}
 		e.Facts["enabled"] = strconv.FormatBool(graph)
 	}

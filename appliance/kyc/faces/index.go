@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/packs"
 	"gatehouse/engine/gallery"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -49,20 +50,16 @@ func (m *Manager) keepIndexes(ctx context.Context, now time.Time) (failed error)
 
 func isInterrupted(err error) bool { return isDropped(err) || errors.Is(err, context.Canceled) }
 
-// indexSetting reports whether the cluster can record a tenant's choice yet, and whether the index is enabled.
-func (m *Manager) indexSetting(tenant string) (supported, enabled bool, err error) {
-	err = m.State.View(func(v *state.View) error {
-		t, err := v.Tenant(tenant)
-		supported, enabled = v.SupportsFaceIndex(), t.GetFaceIndex()
-		return err
-	})
-	return supported, enabled, err
+// isIndexEnabled reports whether a tenant has enabled the index.
+func (m *Manager) isIndexEnabled(tenant string) (bool, error) {
+	t, err := state.Read(m.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
+	return t.GetFaceIndex(), err
 }
 
 // keepIndex builds, updates or drops a tenant's index.
 func (m *Manager) keepIndex(ctx context.Context, t *tenant, now time.Time) error {
-	supported, enabled, err := m.indexSetting(t.id)
-	if err != nil || !supported || t.task.status().Busy {
+	enabled, err := m.isIndexEnabled(t.id)
+	if err != nil || t.task.status().Busy {
 		return err
 	}
 	if !enabled {
@@ -119,7 +116,7 @@ func (m *Manager) updateIndex(ctx context.Context, t *tenant, g *gallery.Gallery
 	defer cancel()
 	c := m.indexConfig(ctx, func(done, of int) {
 		t.indexTask.setProgress(done, of)
-		if _, enabled, _ := m.indexSetting(t.id); !enabled || t.task.status().Busy { // the next poll reports an error
+		if enabled, _ := m.isIndexEnabled(t.id); !enabled || t.task.status().Busy { // the next poll reports an error
 			cancel()
 		}
 	})

@@ -221,11 +221,8 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 	if second != nil {
 		others, f.calibrations[second.probe.Model] = first.missing.countShared(second.missing), second.calibration
 	}
-	to := []*measurement.ListResult{&f.Subjects, &f.Blocklist}
-	if first.separateApplicants {
-		f.Applicants = &measurement.ListResult{}
-		to = append(to, f.Applicants)
-	}
+	f.Applicants = &measurement.ListResult{}
+	to := []*measurement.ListResult{&f.Subjects, &f.Blocklist, f.Applicants}
 	for list, to := range to {
 		if list != subjects {
 			q.Engine = gallery.Exact // these lists are small and have no HNSW index

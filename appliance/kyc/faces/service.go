@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -13,7 +12,6 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/packs"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/cluster"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"
 	"gatehouse/store/audit"
@@ -96,9 +94,6 @@ func (s *Service) SearchFaces(ctx context.Context, c access.Caller, q FaceQuery,
 	found, err := s.galleries.Search(ctx, c.Tenant, Probe{Template: t, Second: func() face.Template { return second }}, query)
 	if err != nil {
 		return nil, err
-	}
-	if q.Applicants && found.Applicants == nil {
-		return nil, fmt.Errorf("%w: cannot search the applicants list yet", cluster.ErrVersion)
 	}
 	out := &SearchResult{SearchResult: found.SearchResult}
 	if query.Engine == gallery.Graph {

@@ -31,8 +31,7 @@ func (m *Manager) sync(t *modelGalleries) error {
 
 // syncPosition holds the newest enrolment and applicant in the galleries.
 type syncPosition struct {
-	enrolled, applied  uint64
-	separateApplicants bool // applicants have their own list
+	enrolled, applied uint64
 }
 
 // syncLocked is sync for a caller that holds t.mu. It returns the position reached.
@@ -47,7 +46,7 @@ func (m *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 		var removed []state.Removal
 		missed := false
 		if err := m.State.View(func(v *state.View) (err error) {
-			n = syncPosition{v.NewestEnrolment(t.id), v.NewestApplicant(t.id), v.SupportsApplicants()}
+			n = syncPosition{v.NewestEnrolment(t.id), v.NewestApplicant(t.id)}
 			if missed = v.RemovalsPrunedUpTo(t.id) > t.removed; missed {
 				return nil
 			}

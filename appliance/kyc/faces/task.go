@@ -190,7 +190,7 @@ func (m *Manager) Stats(id string) (*Stats, error) {
 	// The task's status is read first: if it is reported as finished, the statistics must include its result.
 	active := all[0]
 	s := &Stats{Model: active.model, Task: t.task.status()}
-	_, enabled, err := m.indexSetting(id)
+	enabled, err := m.isIndexEnabled(id)
 	if err != nil {
 		return nil, err
 	}
@@ -211,11 +211,8 @@ func (m *Manager) Stats(id string) (*Stats, error) {
 		}
 		others = own.missing.countShared(other.missing)
 	}
-	lists := []*ListStats{&s.Subjects, &s.Blocklist}
-	if own.separateApplicants {
-		s.Applicants = &ListStats{}
-		lists = append(lists, s.Applicants)
-	}
+	s.Applicants = &ListStats{}
+	lists := []*ListStats{&s.Subjects, &s.Blocklist, s.Applicants}
 	for list, to := range lists {
 		to.Stats, to.Fallback, to.Others = own.lists[list].stats(), max(0, missing[list]-others[list]), others[list]
 		to.Threshold, _ = thresholdOf(active.calibration, list, pack.DefaultFPIR, to.Templates+to.Fallback)

@@ -147,8 +147,6 @@ func (a *attempt) readFile(v *state.View) (err error) {
 		}
 	}
 	switch {
-	case a.row.Status != "" && !v.SupportsImportedStatuses():
-		a.out.Result, a.out.Problem = Skipped, new("only customers can be imported until the upgrade is finalised; repeat the import then")
 	case subject == "" && v.WasErased(tenant, a.found.Index()):
 		a.out.Result = Erased
 	case subject == "":

@@ -71,16 +71,6 @@ func TestBothReferencesFindTheCustomer(t *testing.T) {
 	}
 }
 
-func TestEarlierReferenceBeforeFinalising(t *testing.T) {
-	t.Parallel()
-	b := bank{banktest.NewAt(t, 7), t}
-	first := b.importOne(emeka.Row("00418"))
-	got := b.sendFormatted(b.approveFormatted(emeka))
-	assert.Equal(t, first.Subject, got.Subject, "subject")
-	assert.Contains(t, strings.Join(got.Notes, "\n"), "until the upgrade is finalised", "notes")
-	assert.Equal(t, "00418", b.shownReference(*first.Subject), "the reference in answers")
-}
-
 func TestEarlierReferenceOfSomebodyElse(t *testing.T) {
 	b := newBank(t)
 	other := b.importOne(ingrid.Row("00418"))

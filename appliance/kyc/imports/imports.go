@@ -99,23 +99,12 @@ func (s *Service) describe(m *command.CustomerImport) *api.CustomerImport {
 	return out
 }
 
-// checkSupported refuses a test tenant and a cluster that is not ready. It brings the node's state up to date.
+// checkSupported refuses a test tenant. It brings the node's state up to date.
 func (s *Service) checkSupported(ctx context.Context, c access.Caller) error {
 	if c.Test != "" {
 		return problem.New(problem.Forbidden, "a test tenant holds no real customers, so none can be imported").WithAdvice("use an ordinary tenant")
 	}
-	if err := s.store.Cluster.Read(ctx); err != nil {
-		return err
-	}
-	return s.store.State.View(func(v *state.View) error {
-		if !v.SupportsCustomerImports() {
-			return problem.NotFinalised("customers cannot be imported", "")
-		}
-		if _, isFiled := v.Filing(c.Tenant); !isFiled { // a row would miss their findings
-			return problem.New(problem.Unavailable, "the cluster is still indexing the decisions of the earlier release").WithAdvice("try again later")
-		}
-		return nil
-	})
+	return s.store.Cluster.Read(ctx)
 }
 
 func (s *Service) load(tenant, of string) (*command.CustomerImport, error) {
@@ -134,9 +123,6 @@ func (s *Service) Change(ctx context.Context, c access.Caller, in api.CustomerIm
 	}
 	if err := s.checkSupported(ctx, c); err != nil {
 		return nil, err
-	}
-	if p.Of.Fraud > 0 && !s.supportsStatuses() {
-		return nil, problem.NotFinalised("rows that are marked as fraud cannot be imported", "")
 	}
 	before := p.Of
 	if p.Step == state.StepPropose {
@@ -169,11 +155,6 @@ func (s *Service) Change(ctx context.Context, c access.Caller, in api.CustomerIm
 	}
 	s.Standing.FollowUpAll(ctx, c.Tenant) // before the next step deletes the faces that this needs
 	return out, nil
-}
-
-func (s *Service) supportsStatuses() bool {
-	is, _ := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.SupportsImportedStatuses(), nil })
-	return is // the commit meets any error too
 }
 
 // cleanUp removes from this node the pictures and faces that a command has deleted.

@@ -346,9 +346,3 @@ func TestVerificationEndsTheImportedFace(t *testing.T) {
 	b.Reopen(s)
 	assert.False(t, b.passes("K-1", rafael), "the imported face while the verification is under review")
 }
-
-func TestImportWaitsForTheUpgrade(t *testing.T) {
-	b := banktest.NewAt(t, 6)
-	_, err := b.SendRow(b.Plan(emeka.Row("K-1")), "", 0)
-	assert.ErrorContains(t, err, "finalise", "a row under version 6")
-}

@@ -230,15 +230,6 @@ func TestUndoReturnsTheRelationship(t *testing.T) {
 	assert.True(t, b.passes("K-1", emeka), "whether they re-authenticate again")
 }
 
-func TestStatusesWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	b := bank{banktest.NewAt(t, 7), t}
-	assert.Equal(t, imports.Skipped, b.importOne(emeka.Row("K-1").As(customerfile.StatusApplicant)).Result, "an applicant before the finalisation")
-	plan := b.Plan(emeka.Row("K-1").As(customerfile.StatusFraud))
-	_, err := b.CustomerImports.Change(t.Context(), b.Officer, api.CustomerImportChange{Step: state.StepPropose, Files: &plan.Files}, nil)
-	assert.ErrorContains(t, err, "finalised", "proposing a file with fraud")
-}
-
 func TestCustomerWithAFraudStaysACustomer(t *testing.T) {
 	b := newBank(t)
 	b.AllowImportedFaces()

@@ -110,9 +110,6 @@ func (l *signalList) addScreening(r *screening.Result) {
 		}
 	}
 	count(ruleset.NoHit, r.Alerts(), r.TookMS)
-	if r.Uncategorised {
-		return
-	}
 	count(ruleset.Sanctions, r.CountCategory(screening.Sanctions), 0)
 	count(ruleset.PEP, r.CountCategory(screening.PEP), 0)
 	count(ruleset.AdverseMedia, r.CountCategory(screening.AdverseMedia), 0)

@@ -11,7 +11,6 @@ import (
 	"io"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/packs"
 
 	"gatehouse/appliance/kyc/records"
@@ -56,16 +55,14 @@ func New(c Config) *Service { return &Service{c} }
 // snapshot is the replicated part of a migration at one point in time.
 type snapshot struct {
 	*command.Models
-	supported bool // the upgrade is finalised
-	total     *state.TemplateProgress
-	tenants   []*state.TemplateProgress
-	names     map[string]string // of the tenants, and of a client that has proposed a step, by id
+	total   *state.TemplateProgress
+	tenants []*state.TemplateProgress
+	names   map[string]string // of the tenants, and of a client that has proposed a step, by id
 }
 
 // read returns this node's state of the migration.
 func (s *Service) read() (now snapshot, err error) {
 	err = s.Store.State.View(func(v *state.View) (err error) {
-		now.supported = v.SupportsModels()
 		if now.Models, err = v.Models(); err != nil {
 			return err
 		}
@@ -100,20 +97,13 @@ func readNames(v *state.View, p *command.ModelProposal) (map[string]string, erro
 	return names, nil
 }
 
-// readForChange returns the cluster's newest state of the migration, if that can be changed.
+// readForChange returns the cluster's newest state of the migration.
 func (s *Service) readForChange(ctx context.Context) (snapshot, error) {
 	if err := s.Store.Cluster.Read(ctx); err != nil {
 		return snapshot{}, err
 	}
-	now, err := s.read()
-	if err == nil && !now.supported {
-		err = problem.New(problem.ClusterState, "the model pack cannot be changed while nodes of the earlier release may be in the cluster").
-			WithAdvice(adviceFinalise)
-	}
-	return now, err
+	return s.read()
 }
-
-const adviceFinalise = "finalise the upgrade first, with 'gatehouse cluster finalise'"
 
 // clusterWide returns the caller without a tenant, so that its commands go to the cluster's own audit log.
 func clusterWide(c access.Caller) access.Caller {

@@ -35,8 +35,8 @@ type world struct {
 	discarded int
 }
 
-func newWorld(t *testing.T, version uint32) *world {
-	w := &world{Cluster: kyctest.NewAt(t, version), t: t}
+func newWorld(t *testing.T) *world {
+	w := &world{Cluster: kyctest.New(t), t: t}
 	w.Service = models.New(models.Config{Store: w.Cluster.Store, Packs: loadedPacks{w}, Rollout: noTrial{},
 		Estimate: func() models.Estimate { return models.Estimate{} },
 		Nodes: func() []packs.NodeStatus {
@@ -131,20 +131,8 @@ func (w *world) want(stage, next string) *models.Status {
 	return s
 }
 
-func TestUpgradeMustBeFinalised(t *testing.T) {
-	w := newWorld(t, 4)
-	w.earlier = true
-	w.refused(w.importPack(models.Source{Name: "new"}), "finalise the upgrade first")
-	w.refused(w.take("anna", state.StepShadow), "finalise the upgrade first")
-	s := w.want("", "finalise")
-	assert.Equal(t, "old", s.Active.Name, "Active.Name")
-	assert.False(t, s.Nodes[0].Earlier, "Nodes[0].Earlier")
-	assert.True(t, s.Nodes[1].Earlier, "Nodes[1].Earlier")
-	assert.Contains(t, s.Recommendation, "new")
-}
-
 func TestStatusLeadsThroughTheMigration(t *testing.T) {
-	w := newWorld(t, command.Version)
+	w := newWorld(t)
 	w.want("", "models import new")
 	w.refused(w.take("anna", state.StepPromote), "no model migration")
 	w.missing = "too little memory"
@@ -185,7 +173,7 @@ func TestStatusLeadsThroughTheMigration(t *testing.T) {
 }
 
 func TestLoneAdministratorIsToldHowToFindAnApprover(t *testing.T) {
-	w := newWorld(t, command.Version)
+	w := newWorld(t)
 	w.Do(command.Type_CREATE_CLIENT, kyctest.Bank, &command.CreateClient{Client: &command.Client{Id: "cli_ben", Tenant: kyctest.Bank}})
 	w.must(w.importPack(models.Source{Name: "new"}))
 	w.must(w.take("admin", state.StepPromote)) // who has created ben
@@ -196,7 +184,7 @@ func TestLoneAdministratorIsToldHowToFindAnApprover(t *testing.T) {
 }
 
 func TestRepeatedRequests(t *testing.T) {
-	w := newWorld(t, command.Version)
+	w := newWorld(t)
 	w.refused(w.importPack(models.Source{}), "either")
 	w.refused(w.importPack(models.Source{File: strings.NewReader("old")}), "same name")
 	for range 2 {
@@ -215,7 +203,7 @@ func TestRepeatedRequests(t *testing.T) {
 }
 
 func TestAlarms(t *testing.T) {
-	w := newWorld(t, command.Version)
+	w := newWorld(t)
 	var watcher models.Watcher
 	after := func(d time.Duration) models.Alarms {
 		w.Advance(d)
@@ -263,7 +251,7 @@ func (w *world) enrol() (subject string) {
 }
 
 func TestRetireWithAFaceThatWouldBeLost(t *testing.T) {
-	w := newWorld(t, command.Version)
+	w := newWorld(t)
 	subject := w.enrol()
 	var noPicture *command.RecomputeTemplates
 	w.must(w.importPack(models.Source{Name: "new"}))

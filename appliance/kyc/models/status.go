@@ -44,10 +44,8 @@ func (s *Status) ProposerName(userName func(tenant, id string) string) string {
 
 // Node says which packs a member has loaded.
 type Node struct {
-	ID, Name  string
-	Reachable bool
-	// Earlier means that the node runs a release that does not report its pack. Active and Other are then empty.
-	Earlier       bool
+	ID, Name      string
+	Reachable     bool
 	Active, Other packs.LoadState
 	Warning       string
 }
@@ -71,10 +69,6 @@ func (s *Service) Status(ctx context.Context) (*Status, error) {
 		}
 	}
 	for _, n := range s.nodes() {
-		if !now.supported && n.Reachable && n.Status == (packs.Status{}) {
-			out.Nodes = append(out.Nodes, Node{ID: n.Node, Name: n.Name, Reachable: true, Earlier: true})
-			continue
-		}
 		out.Nodes = append(out.Nodes, Node{ID: n.Node, Name: n.Name, Reachable: n.Reachable, Warning: n.Warning,
 			Active: loadState(n, now.Active), Other: loadState(n, now.Other)})
 	}
@@ -159,8 +153,6 @@ func (a advice) with(how string) string {
 
 func (s *Service) nextStep(now snapshot) advice {
 	switch {
-	case !now.supported:
-		return advice{what: "before changing the model pack, " + adviceFinalise}
 	case now.total.Deleting:
 		return advice{what: "nothing: the templates of the retired pack are being deleted"}
 	case s.recommend(now) != "":

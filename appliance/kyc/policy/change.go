@@ -1,21 +1,16 @@
 package policy
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -105,13 +100,11 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	}
 	out := &Draft{}
 	var read *strictyaml.Document
-	var recent ruleset.Feature
 	switch kind {
 	case state.Rules:
 		var rules *ruleset.Rules
 		if rules, read, err = now.Settings.CheckRules(ctx, text, packs[0].Calibration); err == nil {
 			out.Policy, out.Examples = newDocuments(rules, now.Settings).policyForAll(packs), rules.NumExamples()
-			recent = rules.FindRecentFeature(read.JSON)
 		}
 	case state.Settings:
 		lists, failed := m.loadLists(c.Tenant)
@@ -126,85 +119,12 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	if err != nil {
 		return nil, problem.InvalidDocument(kind, err)
 	}
-	if err := m.checkVersion(read.JSON, out.Settings, recent); err != nil {
-		return nil, err
-	}
-	if err := m.checkSize(kind, len(text)); err != nil {
-		return nil, err
-	}
 	if err := m.checkConnectors(c.Tenant, now, out.Policy); err != nil {
 		return nil, err
 	}
 	out.sum = sha256.Sum256(read.JSON)
 	out.Changes, err = m.diffWithActive(c.Tenant, kind, now.baseRules, out.baseRules, read.JSON)
 	return out, err
-}
-
-// checkVersion refuses a document with a new setting until the cluster's upgrade is finalised. Nodes of an
-// earlier release could not read such settings, and would stop deciding for the tenant. recent
-// names the newest signal or attribute that the rules use, which is refused for the same reason.
-func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feature) error {
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(document, &members); err != nil {
-		return err
-	}
-	has := func(path string) bool {
-		section, name, nested := strings.Cut(path, ".")
-		return !nested && members[section] != nil || nested && hasMember(members[section], name)
-	}
-	return m.State.View(func(v *state.View) error {
-		if recent.Since > v.Version() {
-			return problem.NotFinalised("rules cannot use "+recent.Name, "write a set with 'extends: default' that does not name it")
-		}
-		if has("connectors") && !v.SupportsConnectors() {
-			return connector.CheckVersion(v)
-		}
-		for _, n := range []struct {
-			name  string
-			since uint64 // the command version of the release that brought it
-			used  bool   // although the document has no member of that name
-		}{
-			{"four_eyes", 5, false}, {"require_chip", 5, false}, {"minimum_presence", 5, false}, {"capture", 5, false}, {"reauthentication", 5, false},
-			{"discard", 5, false}, {"screening.require_rationale", 5, false}, {"minimum_age", 5, false},
-			{"layouts and the type driving_licence", 5, s.namesDocumentsWithoutMRZ(members)},
-			{"the event " + state.EventStaffAsked, 5, s.subscribesTo(state.EventStaffAsked)},
-			{"api", 6, false}, {"returning_customers", 6, false}, {"screening.second_person_for_exact_hits", 6, false},
-			{"screening.closed_to_operators", 6, false}, {"the kinds of a webhook", 6, bytes.Contains(members["webhooks"], []byte(`"kinds":`))},
-			{"capture.return_urls", 6, false}, {"capture.embed_origins", 6, false}, {"capture.texts", 6, false},
-			{"capture.require_camera", 6, false}, {"capture.require_challenge", 6, false}, {"statistics", 6, false},
-			{"review.monitoring_hours", 6, false}, {"capture.other_consent_versions", 6, false}, {"capture.refuse_unknown_consent", 6, false},
-			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
-			{"reauthentication.imported_faces", 7, false},
-			{"reauthentication.stop_for_pep_alerts", 8, false}, {"a layout with marks", 8, bytes.Contains(members["layouts"], []byte(`"marks":`))},
-			{"wallet", 8, false},
-			{"proofs", 7, false}, {"a connector's personal_number", 7, bytes.Contains(members["connectors"], []byte(`"personal_number"`))},
-		} {
-			if n.since > v.Version() && (n.used || has(n.name)) {
-				return problem.NotFinalised(n.name+" cannot be set", "leave "+n.name+" out")
-			}
-		}
-		return nil
-	})
-}
-
-// checkSize refuses a document that is too large for a node of an earlier release, until the upgrade is finalised.
-func (m *Manager) checkSize(kind string, size int) error {
-	version, err := m.State.ActiveVersion()
-	switch {
-	case err != nil:
-		return err
-	case version < 7 && kind == state.Settings && size > 64<<10:
-		return problem.NotFinalised("the settings cannot exceed 64 KiB", "leave a language out of capture.texts")
-	case version < 8 && size > 128<<10:
-		return problem.NotFinalised("the "+kind+" cannot exceed 128 KiB", "shorten the document")
-	}
-	return nil
-}
-
-// hasMember reports whether a JSON object has a member, whatever its value.
-func hasMember(object json.RawMessage, name string) bool {
-	var members map[string]json.RawMessage
-	return json.Unmarshal(object, &members) == nil && members[name] != nil
 }
 
 // convertWebhooks converts a document's webhooks for the state. It returns nil if the document has no
@@ -306,12 +226,9 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	e := activationEvent(c, kind)
 	e.Facts = map[string]string{"changes": strconv.Itoa(len(d.Changes)), "sha256": fmt.Sprintf("%x", d.sum)}
 	if kind == state.Rules {
-		err = m.IdentifyRules(e, d.Rules)
+		IdentifyRules(e, d.Rules)
 	} else {
-		err = m.identifySettings(e, hashText(text))
-	}
-	if err != nil {
-		return nil, err
+		identifySettings(e, hashText(text))
 	}
 	s, err := m.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {

@@ -137,9 +137,3 @@ func layoutChanges(label string, was, is []byte) (all []strictyaml.Change) {
 	}
 	return all
 }
-
-// namesDocumentsWithoutMRZ reports whether the settings have a member or a type that release 0.3.0 cannot read.
-func (s *Settings) namesDocumentsWithoutMRZ(members map[string]json.RawMessage) bool {
-	_, hasLayouts := members["layouts"]
-	return hasLayouts || slices.ContainsFunc(s.Documents, func(a AcceptedDocument) bool { return a.Type == document.DrivingLicence })
-}

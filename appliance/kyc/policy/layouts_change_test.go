@@ -60,14 +60,6 @@ func TestRollingBackLayoutsNeedsFourEyes(t *testing.T) {
 	assert.Nil(t, d.Standing.Waiting, "an undo that keeps the layouts")
 }
 
-func TestLayoutsBeforeTheUpgrade(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	b.AgreeSettings(cardProof + twoLayouts)
-	assert.Nil(t, b.SetSettings(cardProof+swapped).Standing.Waiting, "a change that an earlier release applies at once")
-	_, err := b.Policies.Check(t.Context(), b.Officer, state.Settings, []byte("format: 1\n#"+strings.Repeat("x", 128<<10)))
-	assert.ErrorContains(t, err, "cannot exceed 128 KiB", "settings that an earlier release cannot read")
-}
-
 func TestAnApproverSeesWhatChangesInLayouts(t *testing.T) {
 	b, form := banktest.New(t), newForm(t)
 	b.SetSettings(twoLayouts)

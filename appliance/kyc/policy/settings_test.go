@@ -152,11 +152,8 @@ func FuzzSettings(f *testing.F) {
 	})
 }
 
-func TestLargeSettingsWaitForTheUpgrade(t *testing.T) {
-	text := []byte("format: 1\n#" + strings.Repeat("x", 127<<10))
-	before, after := banktest.NewAt(t, 6), banktest.New(t)
-	_, err := before.Policies.Change(t.Context(), before.Officer, state.Settings, text, nil, nil)
-	assert.ErrorContains(t, err, "cannot exceed 64 KiB", "before the upgrade")
-	_, err = after.Policies.Change(t.Context(), after.Officer, state.Settings, text, nil, nil)
-	assert.NoError(t, err, "after the upgrade")
+func TestLargeSettingsAreAccepted(t *testing.T) {
+	b := banktest.New(t)
+	_, err := b.Policies.Change(t.Context(), b.Officer, state.Settings, []byte("format: 1\n#"+strings.Repeat("x", 200<<10)), nil, nil)
+	assert.NoError(t, err, "settings of 200 KiB")
 }

@@ -63,21 +63,3 @@ func (h *History) MayBeOfAnother(e *command.Evidence) bool {
 			person.Differ(measurement.IdentityOf(d.Document), measurement.IdentityOf(h.Document)) != person.SameIdentity
 	}))
 }
-
-// SupportsUnfinished reports whether a node may submit a session that its client has not finished.
-func (s *Store) SupportsUnfinished() bool {
-	is, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsUnfinished(), nil })
-	return is && err == nil
-}
-
-// SupportsSetAside reports whether a customer may be told to use another document. Until then, the first would be forgotten.
-func (s *Store) SupportsSetAside() bool {
-	is, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsSetAside(), nil })
-	return is && err == nil
-}
-
-// SupportsJudgedStills reports whether a selfie may be refused for its liveness when it arrives.
-func (s *Store) SupportsJudgedStills() bool {
-	is, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.SupportsJudgedStills(), nil })
-	return is && err == nil
-}

@@ -1,24 +1,12 @@
 package records
 
 import (
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
-
-// CheckPresenceSupported refuses a challenge or attendance, named by what, while a node of an earlier release may decide
-// the session.
-func (s *Store) CheckPresenceSupported(what string) error {
-	return s.State.View(func(v *state.View) error {
-		if v.SupportsPresence() {
-			return nil
-		}
-		return problem.NotFinalised(what+" is not possible", "")
-	})
-}
 
 // SealChallengeTries encrypts the list of a session's tries at the challenge.
 func SealChallengeTries(u *keys.Subject, session string, tries []measurement.ChallengeTry) ([]byte, error) {

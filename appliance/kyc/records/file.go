@@ -106,16 +106,6 @@ func (f *File) Close() error {
 	return open.Close()
 }
 
-// RequireRecordings refuses something that a node of an earlier release would not understand. what is its name.
-func (s *Store) RequireRecordings(what string) error {
-	return s.State.View(func(v *state.View) error {
-		if !v.SupportsRecordings() {
-			return problem.NotFinalised(what, "")
-		}
-		return nil
-	})
-}
-
 // FileEnding returns the ending of a file with a media type, without the dot.
 func FileEnding(mediaType string) string {
 	_, kind, _ := strings.Cut(mediaType, "/")

@@ -1,30 +1,29 @@
 package records_test
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/records"
 )
 
-// While a node of an earlier release may have to read a result, it stays plain JSON.
-func TestResultsAreCompactFromVersion6(t *testing.T) {
+func TestResultsAreStoredCompactlyAndReadInBothForms(t *testing.T) {
 	want, at := strings.Repeat("passed ", 500), records.Place("results", "detail", "ses_1")
-	for version, compact := range map[uint32]bool{5: false, 6: true} {
-		c := kyctest.NewAt(t, version)
-		u := c.CreateSession("sub_1", "ses_1")
-		sealed, err := c.Store.SealCompact(u, at, want)
-		if err != nil {
-			t.Fatal(err)
-		}
+	c := kyctest.New(t)
+	u := c.CreateSession("sub_1", "ses_1")
+	compact, err := c.Store.SealCompact(u, at, want)
+	require.NoError(t, err)
+	assert.Less(t, len(compact), 200, "bytes of a compact result")
+	plain, err := records.SealJSON(u, at, want) // as releases before 0.5.0 stored it
+	require.NoError(t, err)
+
+	for form, sealed := range map[string][]byte{"compact": compact, "plain": plain} {
 		var got string
-		if err := records.OpenJSON(u, at, sealed, &got); err != nil || got != want {
-			t.Errorf("version %d: %.20q, %v", version, got, err)
-		}
-		if plain, _ := u.Open(at, sealed); json.Valid(plain) == compact || len(sealed) < 200 != compact {
-			t.Errorf("version %d: %d bytes, %.20q", version, len(sealed), plain)
-		}
+		require.NoError(t, records.OpenJSON(u, at, sealed, &got), "opening the %s form", form)
+		assert.Equal(t, want, got, "the %s form", form)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
@@ -82,6 +83,15 @@ func (s *Store) TenantKey(tenant string) (*keys.Tenant, error) {
 	}
 	return s.Keys.Tenant(tenant, row.Key)
 }
+
+// IsMigrating reports whether a tenant is closed because its data of an earlier release is not migrated yet.
+func (s *Store) IsMigrating(tenant string) bool {
+	isMigrated, err := state.Read(s.State, func(v *state.View) (bool, error) { return barrier.IsMigrated(v, tenant), nil })
+	return err == nil && !isMigrated
+}
+
+// IsClosed reports whether background work must leave a tenant's customers alone for now.
+func (s *Store) IsClosed(tenant string) bool { return s.IsLocked(tenant) || s.IsMigrating(tenant) }
 
 // IsLocked reports whether this node lacks the key in the HSM that a tenant needs.
 func (s *Store) IsLocked(tenant string) bool {
@@ -183,16 +193,6 @@ func (s *Store) AuditAccess(ctx context.Context, c access.Caller, subject string
 			err = proposal.Refusal(state.SubjectErased)
 		}
 		return err
-	})
-}
-
-// RequireCustomerRecords refuses something that a node of an earlier release would not understand. what is its name.
-func (s *Store) RequireCustomerRecords(what string) error {
-	return s.State.View(func(v *state.View) error {
-		if !v.SupportsCustomerRecords() {
-			return problem.NotFinalised(what, "")
-		}
-		return nil
 	})
 }
 

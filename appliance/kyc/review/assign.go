@@ -74,19 +74,12 @@ func (s *Service) AddNote(ctx context.Context, c access.Caller, of, text string,
 	return s.proposeStep(ctx, c, of, command.Type_NOTE_CASE, &command.NoteCase{Session: row.Session, Note: sealed}, idem, e)
 }
 
-// CanAssign reports whether the cluster's active version accepts assignments and notes.
-func (s *Service) CanAssign() bool { return s.accepts(command.Type_ASSIGN_CASE) }
-
 // loadForTeamwork returns the row of a case that is to be assigned or given a note.
 func (s *Service) loadForTeamwork(ctx context.Context, tenant, of string) (*command.Case, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
 	row, _, err := s.loadCase(tenant, of)
-	if err == nil && !s.CanAssign() {
-		return nil, problem.New(problem.ClusterState, "assignments and notes are not available until the upgrade of the cluster is finished").
-			WithAdvice("ask your administrator to upgrade every node and run 'gatehouse cluster finalise'")
-	}
 	return row, err
 }
 

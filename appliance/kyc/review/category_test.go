@@ -52,16 +52,14 @@ func acceptByTwo(t *testing.T, b *banktest.Bank, s *session.Session, p banktest.
 
 func TestMilderCategoryReopensAndApprovesNothing(t *testing.T) {
 	for name, c := range map[string]struct {
-		version     uint32
 		before, now [2]string
 		want        screening.Category
 	}{
-		"same file after the upgrade": {7, counterSanctions, counterSanctions, screening.AdverseMedia},
-		"sanction ends":               {8, sanctionInForce, sanctionEnded, screening.PEP},
-		"topic is dropped":            {8, sanctionedPEP, sanctionEnded, screening.PEP},
+		"sanction ends":    {sanctionInForce, sanctionEnded, screening.PEP},
+		"topic is dropped": {sanctionedPEP, sanctionEnded, screening.PEP},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := banktest.NewAt(t, c.version)
+			b := banktest.New(t)
 			cleared := b.Onboard("K-1", emeka)
 			rejected := b.Onboard("K-2", ingrid)
 			waiting := b.Onboard("K-3", rafael)
@@ -72,16 +70,10 @@ func TestMilderCategoryReopensAndApprovesNothing(t *testing.T) {
 			kyctest.WantProblem(t, voteToAccept(t, b, b.Officer, rejected), problem.CaseClosed)
 			b.Reject(b.Officer, rejected, "listed")
 
-			if c.version == 7 {
-				b.Cluster.Finalise()
-			}
 			publish(b, c.now, emeka, ingrid, rafael)
 			assert.Equal(t, state.Approved, b.State(cleared), "state of the false positive")
 			assert.Equal(t, state.Rejected, b.State(rejected), "state of the true match")
 			require.Equal(t, state.InReview, b.State(waiting), "state of the open alert")
-			if c.before[0] == c.now[0] {
-				assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the false positive's next verification")
-			}
 
 			hit := screeningResult(t, b, waiting).Hits[0]
 			assert.Equal(t, c.want, hit.Category, "category in the open case")

@@ -42,8 +42,8 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of string, j Judge
 	if row.State != state.CaseOpen {
 		return nil, s.caseStateError(c, of, 0, proposal.Refusal(state.CaseClosed))
 	}
-	// From version 5 the state machine checks the claim, and can so replay a request that has ended it.
-	if (row.LeaseNs <= now || row.Holder.GetId() != c.Client) && (idem == nil || !s.screening.KeepsHistory()) {
+	// The state machine checks the claim, and can so replay a request that has ended it.
+	if (row.LeaseNs <= now || row.Holder.GetId() != c.Client) && idem == nil {
 		return nil, s.claimError(c.Tenant, of)
 	}
 	r, err := s.ScreeningResult(ctx, c.Tenant, row.Session)
@@ -53,11 +53,6 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of string, j Judge
 	v := screening.Verdict{Subject: row.Subject, Session: row.Session, Judgement: judgement, Rationale: j.Rationale}
 	if v.Hits, err = j.selectHits(r); err != nil {
 		return nil, err
-	}
-	if judgement == screening.Same {
-		if v.SameFace, err = s.standing.LegacySameFace(ctx, c.Tenant, row.Subject); err != nil {
-			return nil, err
-		}
 	}
 	if err := s.screening.Record(ctx, c, v, idem); errors.Is(err, problem.New(problem.NotClaimed, "")) {
 		return nil, s.claimError(c.Tenant, of)

@@ -50,11 +50,6 @@ func (s *Service) EnterIdentity(ctx context.Context, c access.Caller, of string,
 		if typed, err = checkIdentity(typed, s.store.Now()); err != nil {
 			return nil, err
 		}
-		if !s.CanEnterIdentity() {
-			return nil, problem.New(problem.ClusterState,
-				"an identity cannot be entered until the upgrade of the cluster is finished").WithAdvice(
-				"ask your administrator to upgrade every node and run 'gatehouse cluster finalise'")
-		}
 		p, events, err := s.identityCommand(ctx, c, row, typed)
 		if err != nil {
 			return nil, err

@@ -50,20 +50,9 @@ func (s *Service) NeedsName(c *command.Case) (needed bool, err error) {
 	return err != nil || len(q.Names) == 0, nil
 }
 
-// CanEnterIdentity reports whether the cluster's active version accepts typed identities.
-func (s *Service) CanEnterIdentity() bool { return s.accepts(command.Type_ENTER_IDENTITY) }
-
-func (s *Service) accepts(t command.Type) (can bool) {
-	err := s.store.State.View(func(v *state.View) error {
-		can = v.Version() >= uint64(command.MinVersion(t))
-		return nil
-	})
-	return can && err == nil
-}
-
 // CheckCleared checks that screening allows the approval of a session in review, and returns the list
 // versions that the approval must name. While a list is active, the session needs a name, and each of its
-// alerts must have been judged. From version 5, the state machine decides what a true match allows.
+// alerts must have been judged. The state machine decides what a true match allows.
 func (s *Service) CheckCleared(ctx context.Context, tenant, session string) (*command.Screened, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
@@ -76,10 +65,6 @@ func (s *Service) CheckCleared(ctx context.Context, tenant, session string) (*co
 	switch {
 	case err != nil || r == nil:
 		return nil, err
-	case r.Missing == screening.NoName && !s.CanEnterIdentity():
-		return nil, problem.New(problem.NotScreened, "a screening list is active, and the case has no name to compare with it").
-			WithAdvice(
-				"ask for a new picture of the document; or enter the name, once your administrator has finished the upgrade with 'gatehouse cluster finalise'")
 	case r.Missing == screening.NoName:
 		return nil, proposal.Refusal(state.NotScreened)
 	case r.Missing == screening.Unloaded:
@@ -88,9 +73,6 @@ func (s *Service) CheckCleared(ctx context.Context, tenant, session string) (*co
 	case slices.ContainsFunc(r.Hits, isUnjudged):
 		return nil, problem.New(problem.CaseClosed, "a screening list could name this person").
 			WithAdvice("judge each alert as a false positive or a true match")
-	case r.Alerts() > 0 && !s.screening.KeepsHistory():
-		return nil, problem.New(problem.CaseClosed, "the customer is a true match of a screening list").WithAdvice(
-			"reject the case; a PEP can be accepted once your administrator has finished the upgrade with 'gatehouse cluster finalise'")
 	}
 	if err := s.checkOtherSessions(ctx, tenant, session); err != nil {
 		return nil, err
@@ -202,23 +184,20 @@ func (s *Service) checkOtherSessions(ctx context.Context, tenant, session string
 	if err != nil {
 		return err
 	}
-	guarded := s.screening.KeepsHistory()
 	for _, id := range sessions {
 		other, err := s.store.Session(tenant, id)
 		if err != nil {
 			return err
 		}
 		open := other.State == state.InReview || state.AwaitsRetake(other)
-		if id == session || !open && (guarded || other.State != state.Rejected) {
+		if id == session || !open {
 			continue
 		}
 		r, err := s.ScreeningResult(ctx, tenant, id)
 		if err != nil {
 			return err
 		}
-		if r != nil && slices.ContainsFunc(r.Hits, func(h screening.Hit) bool {
-			return h.Judged == screening.Same && !guarded || isUnjudged(h) && open
-		}) {
+		if r != nil && slices.ContainsFunc(r.Hits, isUnjudged) {
 			return problem.New(problem.CaseClosed, "session %s of the same customer has a screening hit", id).
 				WithAdvice("compliance must judge that hit first")
 		}

@@ -238,7 +238,7 @@ func (s *Service) loadCaseOrDecision(tenant, of string) (*command.Case, error) {
 		return nil, err
 	}
 	row = &command.Case{Tenant: tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
-	return row, s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
+	return row, nil
 }
 
 // RequestRetake requests new pictures; pictures maps each slot to a reason. The case returns to the queue

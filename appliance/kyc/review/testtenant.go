@@ -24,7 +24,7 @@ func (s *Service) DecideTestCases(ctx context.Context) error {
 		return err
 	}
 	for _, row := range rows {
-		if s.store.Now().Before(time.Unix(0, row.FinishedNs).Add(reviewTime)) || s.store.IsLocked(row.Tenant) {
+		if s.store.Now().Before(time.Unix(0, row.FinishedNs).Add(reviewTime)) || s.store.IsClosed(row.Tenant) {
 			continue
 		}
 		if err := s.simulateReviewer(ctx, row, state.SimulatedOutcome(row)); err != nil {

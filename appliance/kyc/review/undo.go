@@ -17,26 +17,12 @@ import (
 
 // This file has the ways in which staff undo a mistake: their own vote, a finding, or a misread identity.
 
-// CanUndo reports whether the cluster's active version accepts withdrawn votes, dismissals and corrections.
-func (s *Service) CanUndo() bool { return s.accepts(command.Type_WITHDRAW_VOTE) }
-
-// prepareUndo catches up with the cluster, and refuses before version 8. what and instead are parts of the message.
-func (s *Service) prepareUndo(ctx context.Context, what, instead string) error {
-	if err := s.store.Cluster.Read(ctx); err != nil {
-		return err
-	}
-	if !s.CanUndo() {
-		return problem.NotFinalised(what, instead)
-	}
-	return nil
-}
-
 // WithdrawVote takes back the caller's vote on an open case. They can then claim it and vote again.
 func (s *Service) WithdrawVote(ctx context.Context, c access.Caller, of string, idem *proposal.Idempotency) (*Case, error) {
 	if _, err := allowedQueues(c, ""); err != nil {
 		return nil, err
 	}
-	if err := s.prepareUndo(ctx, "a vote cannot be withdrawn", ""); err != nil {
+	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
 	row, _, err := s.loadCase(c.Tenant, of)
@@ -51,7 +37,7 @@ func (s *Service) WithdrawVote(ctx context.Context, c access.Caller, of string, 
 // Correct opens a case in which the name or date of birth of an approved session can be entered anew. Unlike Reopen, it raises no
 // doubt, and the customer re-authenticates meanwhile. It takes the same role.
 func (s *Service) Correct(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
-	if err := s.prepareUndo(ctx, "a correction cannot be opened", "reopen the case"); err != nil {
+	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
 	row, err := s.loadCaseOrDecision(c.Tenant, of)
@@ -120,7 +106,7 @@ func (s *Service) prepareDismissal(ctx context.Context, c access.Caller, session
 	if _, err := allowedQueues(c, ""); err != nil {
 		return nil, nil, err
 	}
-	if err := s.prepareUndo(ctx, "a finding cannot be dismissed", ""); err != nil {
+	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, nil, err
 	}
 

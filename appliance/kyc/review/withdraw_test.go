@@ -91,14 +91,3 @@ func TestWithdrawnVoteStaysSecret(t *testing.T) {
 	require.Len(t, b.Case(s).Steps, 3, "steps after the decision")
 	assert.Equal(t, state.StepWithdrawnVote, b.Case(s).Steps[0].Action, "the first step")
 }
-
-func TestUndoingWaitsForTheFinalisation(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	s := b.Onboard("K-1", emeka)
-
-	kyctest.WantProblem(t, withdraw(t, b, b.Officer, s), problem.ClusterState)
-	_, err := b.Reviews.Correct(t.Context(), b.Officer, state.CaseID(s.Id), "", nil)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-	_, err = b.Reviews.DismissFinding(t.Context(), b.Officer, s.Id, "a slip", nil)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-}

@@ -26,12 +26,9 @@ const creditRules = `{format: 1, name: bank, version: "1", extends: default, rul
 
 func TestConnectorsInRules(t *testing.T) {
 	thresholds := ruleset.Thresholds{ruleset.PossibleFace: 0.3, ruleset.Match: 0.4, ruleset.NoAttack: 0.3, ruleset.Liveness: 0.6}
-	r, d, err := ruleset.Check(t.Context(), []byte(creditRules), thresholds, ruleset.Admission{})
+	r, _, err := ruleset.Check(t.Context(), []byte(creditRules), thresholds, ruleset.Admission{})
 	if err != nil {
 		t.Fatal(err)
-	}
-	if r.FindRecentFeature(d.JSON).Name == "" {
-		t.Error("release 0.3.0 would be given these rules")
 	}
 	// The settings have lost "credit", and have gained "registry" after the connectors were asked.
 	p := ruleset.Policy{Rules: r, Connectors: []string{"registry"}}

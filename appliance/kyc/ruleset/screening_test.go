@@ -59,11 +59,6 @@ cases:
   - {name: as in 0.3.0, signals: {screening.no_hit: failed}, outcome: review, reason: screening.hit}
 `)
 	thresholds := ruleset.Thresholds{ruleset.PossibleFace: 0.3, ruleset.Match: 0.4, ruleset.NoAttack: 0.3, ruleset.Liveness: 0.6}
-	r, _, err := ruleset.Check(t.Context(), source, thresholds, ruleset.Admission{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := r.FindRecentFeature(source).Name; got != ruleset.PEP {
-		t.Errorf("nodes of 0.3.0 would get the set: %q", got)
-	}
+	_, _, err := ruleset.Check(t.Context(), source, thresholds, ruleset.Admission{})
+	assert.NoError(t, err, "the set and its cases")
 }

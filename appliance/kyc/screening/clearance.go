@@ -82,7 +82,7 @@ func (s *Service) Clearance(ctx context.Context, tenant, subject, sameAs string)
 // AddTrueMatches adds to r, which may be nil, the person's true matches that stand against an approval although
 // the names of this case do not find them. Otherwise the case could neither show nor reverse them.
 func (s *Service) AddTrueMatches(ctx context.Context, tenant, subject string, r *Result) (*Result, error) {
-	if r == nil || r.Missing == Unloaded || !s.KeepsHistory() {
+	if r == nil || r.Missing == Unloaded {
 		return r, nil
 	}
 	all, err := s.trueMatches(ctx, tenant, subject)

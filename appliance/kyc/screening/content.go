@@ -15,7 +15,6 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
 )
 
 // maxFactBytes is how much of a leaf its facts may take before content hashes are left out. The other members of a
@@ -36,7 +35,7 @@ func (s *Service) IdentifyLists(e *command.Event, lists []Source) {
 // nobody with it, and there is no hash.
 func (s *Service) addContent(e *command.Event, fact, version string) {
 	content, known := s.contents.Load(version)
-	if !known || !s.supportsContentHashes() {
+	if !known {
 		return
 	}
 	e.Facts[fact] = content.(string)
@@ -71,9 +70,6 @@ func (s *Service) Content(ctx context.Context, tenant string, v *command.ListVer
 func (s *Service) changeEvent(ctx context.Context, c access.Caller, action audit.Action, l *command.List, version string) *command.Event {
 	e := proposal.Event(c, action, "list", l.Name)
 	e.Facts = map[string]string{"version": version}
-	if !s.supportsContentHashes() {
-		return e
-	}
 	var next *command.ListVersion
 	fact := "content"
 	switch {
@@ -89,12 +85,6 @@ func (s *Service) changeEvent(ctx context.Context, c access.Caller, action audit
 		}
 	}
 	return e
-}
-
-// supportsContentHashes is false if the state cannot be read, because then no event can be recorded either.
-func (s *Service) supportsContentHashes() (supported bool) {
-	err := s.State.View(func(v *state.View) error { supported = v.SupportsContentHashes(); return nil })
-	return err == nil && supported
 }
 
 // hashStored computes a version's content hash from its stored files. The state does not hold the hash, so versions

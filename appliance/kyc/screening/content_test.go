@@ -21,16 +21,11 @@ func (w *world) screeningFacts(node *screening.Service, tenant string) map[strin
 	return e.Facts
 }
 
-// Lists that were imported before the upgrade are identified once it is finalised, by every node.
-func TestContentHashesOfEarlierLists(t *testing.T) {
-	w := foundedAt(t, 4)
+func TestEveryNodeComputesTheContentHashes(t *testing.T) {
+	w := founded(t)
 	un, own := file(t, "un.xml"), []byte("id,type,name\nw-1,person,Erika Mustermann\n")
 	w.activated(bank, "un", map[string][]byte{"un.xml": un})
 	watch := w.activated(bank, "watch", map[string][]byte{"watch.csv": own})
-	if facts := w.screeningFacts(w.lists, bank); facts["list_un"] == "" || strings.Contains(fmt.Sprint(facts), "content") {
-		t.Errorf("before the upgrade is finalised: %v", facts)
-	}
-	w.Do(command.Type_FINALISE, "", &command.Finalise{Version: command.Version})
 	salt, err := w.lists.Salt(watch)
 	must(t, err)
 	for _, node := range []*screening.Service{w.lists, w.service()} {
@@ -67,24 +62,20 @@ func (w *world) lastEvent() map[string]any {
 }
 
 func TestUndoIdentifiesTheVersionInForce(t *testing.T) {
-	for _, version := range []uint32{4, command.Version} {
-		w := foundedAt(t, version)
-		first := w.activated(bank, "watch", map[string][]byte{"watch.csv": []byte("id,type,name\nw-1,person,Erika Mustermann\n")})
-		activation := w.lastEvent()
-		second := w.activated(bank, "watch", map[string][]byte{"watch.csv": []byte("id,type,name\nw-1,person,Erika Musterfrau\n")})
-		node := w.service() // has read neither version
-		_, err := node.Undo(t.Context(), officer(bank, "c"), "watch", second.Active.Id, nil)
-		if errors.Is(err, screening.ErrUndoProposed) {
-			_, err = node.Undo(t.Context(), officer(bank, "a"), "watch", second.Active.Id, nil)
-		}
-		must(t, err)
-		var restored, content any
-		if version > 4 {
-			restored, content = first.Active.Id, w.screeningFacts(w.lists, bank)["content_watch"]
-		}
-		if e := w.lastEvent(); e["version"] != second.Active.Id || e["restored_version"] != restored || e["restored_content"] != content ||
-			activation["content"] != content {
-			t.Errorf("version %d: %v after %v", version, e, activation)
-		}
+	w := founded(t)
+	first := w.activated(bank, "watch", map[string][]byte{"watch.csv": []byte("id,type,name\nw-1,person,Erika Mustermann\n")})
+	activation := w.lastEvent()
+	second := w.activated(bank, "watch", map[string][]byte{"watch.csv": []byte("id,type,name\nw-1,person,Erika Musterfrau\n")})
+	node := w.service() // has read neither version
+	_, err := node.Undo(t.Context(), officer(bank, "c"), "watch", second.Active.Id, nil)
+	if errors.Is(err, screening.ErrUndoProposed) {
+		_, err = node.Undo(t.Context(), officer(bank, "a"), "watch", second.Active.Id, nil)
 	}
+	must(t, err)
+
+	undo, content := w.lastEvent(), w.screeningFacts(w.lists, bank)["content_watch"]
+	assert.Equal(t, second.Active.Id, undo["version"], "the version that is undone")
+	assert.Equal(t, first.Active.Id, undo["restored_version"], "the version in force")
+	assert.Equal(t, content, undo["restored_content"], "its content")
+	assert.Equal(t, content, activation["content"], "its content at its activation")
 }

@@ -100,12 +100,11 @@ func isCovered(now, judged []Facts) bool {
 
 // isBeyond reports whether a hit has facts that the false positive j on its entry does not cover.
 func (s *Service) isBeyond(tenant, subject string, h *Hit, j *command.Judgement) (bool, error) {
-	var applies bool
-	history, err := state.Read(s.State, func(v *state.View) ([]*command.ScreeningRecord, error) {
-		applies = h.Alert && v.SupportsFindings()
-		return v.ScreeningHistory(tenant, subject)
-	})
-	if err != nil || !applies {
+	if !h.Alert {
+		return false, nil
+	}
+	history, err := state.Read(s.State, func(v *state.View) ([]*command.ScreeningRecord, error) { return v.ScreeningHistory(tenant, subject) })
+	if err != nil {
 		return false, err
 	}
 	var judged []Facts

@@ -74,7 +74,7 @@ func (s *Service) EarlierMatches(ctx context.Context, tenant, subject string) (a
 		add(j, ExactHit)
 	}
 	for _, m := range own { // these still stand, but their hits appear unjudged
-		if m.hasChanged() && m.AcceptedIn == "" && s.KeepsHistory() {
+		if m.hasChanged() && m.AcceptedIn == "" {
 			add(m.Judged, EntryChanged)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/command"
 )
@@ -30,4 +32,20 @@ func (s *Service) RescreenFully(ctx context.Context) error {
 // CompleteForecasts computes the forecasts over all customers that are due.
 func (s *Service) CompleteForecasts(ctx context.Context) error {
 	return s.Walks.Finish(ctx, s.forecastJobs)
+}
+
+// Judge records a judgement on one hit without a case, a category or a rationale, as 0.3.0 has stored them.
+func (s *Service) Judge(ctx context.Context, c access.Caller, subject string, h *Hit, judgement string, idem *proposal.Idempotency) error {
+	sum, err := h.sum()
+	if err != nil {
+		return err
+	}
+	e, _, err := s.verdictEvent(c, Verdict{Subject: subject, Hits: []Hit{*h}, Judgement: judgement})
+	if err != nil {
+		return err
+	}
+
+	p := &command.JudgeHit{Subject: subject, List: h.List, Entry: h.Entry, Judgement: &command.Judgement{Sum: sum, Same: judgement == Same}}
+	_, err = s.Propose(ctx, c, command.Type_JUDGE_HIT, p, idem, e)
+	return err
 }

@@ -39,14 +39,14 @@ func ofacSet(last int, delisted ...int) map[string][]byte {
 	return map[string][]byte{"sdn.csv": append(sdn, 0x1a), "alt.csv": append(alt, 0x1a)}
 }
 
-// An incomplete set is reported before and after its activation, on every node, whichever release imported it.
+// An incomplete set is reported before and after its activation, on every node.
 func TestIncompleteSet(t *testing.T) {
 	whole := ofacSet(100)
 	sdn, alt := whole["sdn.csv"], whole["alt.csv"]
 	before := func(entry string) []byte { return alt[:bytes.Index(alt, []byte("\n"+entry+","))+1] }
 	unmarked := func(b []byte) []byte { return b[:len(b)-1] }
 	long := bytes.Replace(sdn, []byte("-0- \r\n"), []byte(strings.Repeat("x", 1000)+"\r\n"), 1)
-	w := foundedAt(t, 4)
+	w := founded(t)
 	for name, c := range map[string]struct {
 		files map[string][]byte
 		says  string

@@ -65,11 +65,6 @@ func (r *Result) DescribeMonitoring(status string, since time.Time) string {
 	return strings.Join(all, " ") + " " + status + " since " + since.UTC().Format(time.DateOnly) + "."
 }
 
-// KeepsHistory reports whether the cluster's active version keeps screening histories.
-func (s *Service) KeepsHistory() (keeps bool) {
-	return s.State.View(func(v *state.View) error { keeps = v.SupportsScreeningHistory(); return nil }) == nil && keeps
-}
-
 // AlertRecords returns the history records of r's open alerts, sealed for a session. r may be nil.
 func (r *Result) AlertRecords(u *keys.Subject, session string) ([]*command.ScreeningRecord, error) {
 	if r == nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -28,7 +27,6 @@ type Verdict struct {
 	Hits             []Hit
 	Judgement        string // Same or Other
 	Rationale        string
-	SameFace         []string // of a true match: the sessions of other people with the face
 }
 
 // ParseJudgement returns Same or Other for any accepted name of a judgement.
@@ -48,26 +46,16 @@ func (s *Service) Record(ctx context.Context, c access.Caller, v Verdict, idem *
 	if v.Rationale, err = s.checkRationale(c.Tenant, v.Rationale); err != nil {
 		return err
 	}
-	if !s.KeepsHistory() {
-		if len(v.Hits) > 1 {
-			return problem.New(problem.ClusterState, "several hits cannot be judged at once until the upgrade of the cluster is finished").
-				WithAdvice("judge them one by one, or ask your administrator to upgrade every node and run 'gatehouse cluster finalise'")
-		}
-		return s.judgeWithoutHistory(ctx, c, v, idem)
-	}
 	e, u, err := s.verdictEvent(c, v)
 	if err != nil {
 		return err
 	}
-	p := &command.JudgeHits{Session: v.Session, Same: v.Judgement == Same, SameFace: v.SameFace}
+	p := &command.JudgeHits{Session: v.Session, Same: v.Judgement == Same}
 	if p.Hits, err = sealRecords(u, v.Session, v.Hits); err != nil {
 		return err
 	}
 	for i := range v.Hits {
 		p.Hits[i].Exact = v.Hits[i].isExactSanction()
-	}
-	if len(v.SameFace) > 0 {
-		e.Facts["same_face"] = strconv.Itoa(len(v.SameFace))
 	}
 	if v.Rationale != "" {
 		if p.Rationale, err = SealNote(u, v.Session, v.Rationale); err != nil {
@@ -75,30 +63,6 @@ func (s *Service) Record(ctx context.Context, c access.Caller, v Verdict, idem *
 		}
 	}
 	_, err = s.Propose(ctx, c, command.Type_JUDGE_HITS, p, idem, e)
-	return err
-}
-
-// Judge records a judgement on one hit as 0.3.0 does: without a case, a category or a rationale.
-func (s *Service) Judge(ctx context.Context, c access.Caller, subject string, h *Hit, judgement string, idem *proposal.Idempotency) (err error) {
-	if judgement, err = ParseJudgement(judgement); err != nil {
-		return err
-	}
-	return s.judgeWithoutHistory(ctx, c, Verdict{Subject: subject, Hits: []Hit{*h}, Judgement: judgement}, idem)
-}
-
-// judgeWithoutHistory proposes the command that every release knows. Only the audit log keeps the rationale.
-func (s *Service) judgeWithoutHistory(ctx context.Context, c access.Caller, v Verdict, idem *proposal.Idempotency) error {
-	h := &v.Hits[0]
-	sum, err := h.sum()
-	if err != nil {
-		return err
-	}
-	e, _, err := s.verdictEvent(c, v)
-	if err != nil {
-		return err
-	}
-	p := &command.JudgeHit{Subject: v.Subject, List: h.List, Entry: h.Entry, Judgement: &command.Judgement{Sum: sum, Same: v.Judgement == Same}}
-	_, err = s.Propose(ctx, c, command.Type_JUDGE_HIT, p, idem, e)
 	return err
 }
 

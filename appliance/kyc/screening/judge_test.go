@@ -30,25 +30,6 @@ func (w *world) alertedCase() screening.Verdict {
 	return screening.Verdict{Subject: row.Subject, Session: row.Id, Hits: w.search(w.lists, bank, row.Subject, anna()).Hits}
 }
 
-func TestJudgingAtVersion4(t *testing.T) {
-	w := foundedAt(t, 4)
-	w.listAnna("s1,sanctions", "s2,sanctions")
-	v := w.alertedCase()
-	v.Judgement = screening.Same
-	record := func() error { return w.lists.Record(t.Context(), officer(bank, "a"), v, nil) }
-	kyctest.WantProblem(t, record(), problem.ClusterState)
-
-	v.Hits = v.Hits[:1]
-	for _, v.Judgement = range []string{screening.Same, screening.Other} { // one person reverses, as in 0.3.0
-		must(t, record())
-		for _, h := range w.search(w.lists, bank, v.Subject, anna()).Hits {
-			if (h.Judged == v.Judgement) != (h.Entry == v.Hits[0].Entry) {
-				t.Errorf("after %s, entry %s is judged %q", v.Judgement, h.Entry, h.Judged)
-			}
-		}
-	}
-}
-
 func TestRequiredRationale(t *testing.T) {
 	w := founded(t)
 	w.listAnna("s1,sanctions")

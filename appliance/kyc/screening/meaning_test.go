@@ -39,17 +39,16 @@ func party(id, schema, codes string, before, now screening.Category, records ...
 	return meaningCase{id, text, before, now}
 }
 
-// checkMeanings imports the cases before and after the upgrade, and reads both versions again as another node does.
+// checkMeanings imports the cases, and reads them again as another node does: as they are stored now, and as an early release did.
 func checkMeanings(t *testing.T, name, text string, cases []meaningCase) {
 	t.Helper()
 	for _, c := range cases {
 		text += c.text
 	}
 	files := map[string][]byte{name: []byte(text)}
-	w := foundedAt(t, 7)
-	first := w.activated(bank, "all", files).Active
-	w.Finalise()
+	w := founded(t)
 	second := w.activated(bank, "all", files).Active
+	first := withoutMapping(second)
 	read := func(v *command.ListVersion) map[string]*list.Entry {
 		l, err := w.service().ReadVersion(t.Context(), bank, v)
 		require.NoError(t, err)

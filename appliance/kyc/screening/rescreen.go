@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/ruleset"
@@ -60,7 +61,10 @@ func (s *Service) RescreeningJobs() (jobs []walk.Job, err error) {
 }
 
 func (s *Service) canRescreen(t *command.Tenant) bool {
-	return s.Leading() && !s.Keys.Sealed() && !s.Keys.TenantLocked(t.Id, t.Key)
+	if !s.Leading() || s.Keys.Sealed() || s.Keys.TenantLocked(t.Id, t.Key) {
+		return false
+	}
+	return s.State.View(func(v *state.View) error { return barrier.CheckTenant(v, t.Id) }) == nil
 }
 
 func (s *Service) rescreeningJob(l *command.List, r *command.Repeat) walk.Job {

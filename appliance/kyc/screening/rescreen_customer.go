@@ -25,7 +25,7 @@ type customer struct {
 	through *command.Session // whose case gets the alerts
 	subject *command.Subject
 	sealed  []byte // encrypted identity; empty if an earlier release stored none
-	// approved is set from command version 5 for a session that is approved or monitored. unaccepted then holds the
+	// approved is set for a session that is approved or monitored. unaccepted then holds the
 	// person's true matches that are not accepted, which are alerts whether or not the session's names find them.
 	approved   bool
 	unaccepted []state.Judged
@@ -46,7 +46,7 @@ func loadCustomer(v *state.View, tenant, session string) (*customer, error) {
 		return nil, err
 	}
 
-	f := &customer{session: s.Id, approved: state.IsCleared(s) && v.SupportsScreeningHistory()}
+	f := &customer{session: s.Id, approved: state.IsCleared(s)}
 	if f.through, err = v.ScreenedThrough(s); f.through == nil {
 		return nil, err
 	}

@@ -37,7 +37,6 @@ const pausedAlarmAfter = 24 * time.Hour
 type FullRescreening struct {
 	*command.FullRescreening // nil if it is not needed
 	OpenCases                int
-	AwaitsFinalising         bool // it is not needed yet, but will be once the upgrade is finalised
 }
 
 // Stage returns the stage of the rescreening.
@@ -76,9 +75,6 @@ func (f FullRescreening) Summary() string {
 	case Finished:
 		return fmt.Sprintf("%sfinished at %s.", what, at(f.FinishedNs))
 	}
-	if f.AwaitsFinalising {
-		return what + "will be due once your administrator has finished the upgrade with 'gatehouse cluster finalise'."
-	}
 	return "No rescreening of all customers is due."
 }
 
@@ -96,18 +92,9 @@ func (s *Service) FullRescreening(ctx context.Context, c access.Caller) (FullRes
 	return s.loadFullRescreening(c.Tenant)
 }
 
-// matcherSince is the command version of the release that brought the current matcher.
-const matcherSince = 5
-
-// loadFullRescreening returns none before the upgrade is finalised, because some nodes may still have the
-// earlier matcher. A release with a new matcher therefore needs a new command version.
+// loadFullRescreening returns the tenant's rescreening with the current matcher, if it has one.
 func (s *Service) loadFullRescreening(tenant string) (f FullRescreening, err error) {
 	err = s.State.View(func(v *state.View) error {
-		if v.Version() < matcherSince {
-			later, err := v.FullRescreening(tenant, matcherVersion())
-			f.AwaitsFinalising = later != nil && later.FinishedNs == 0
-			return err
-		}
 		if f.FullRescreening, err = v.FullRescreening(tenant, matcherVersion()); f.FullRescreening == nil {
 			return err
 		}

@@ -21,9 +21,6 @@ import (
 const (
 	// maxBatch bounds the hits of one log entry: each is a few kilobytes.
 	maxBatch = 16
-	// sinceBatches is the command version from which one log entry can safely turn several
-	// customers into applicants. Before it, their faces would get the same number.
-	sinceBatches = 5
 )
 
 // rescreenRun continues a run from its stored progress.
@@ -33,9 +30,6 @@ type rescreenRun struct {
 	worker *walk.Worker
 	caller access.Caller
 	paces  map[string]*pace // by node
-
-	batch      int // hits in one log entry
-	maxSkipped int // sessions that the stored cursor can leave behind
 
 	stored  place
 	skipped map[string]error // causes, by session
@@ -59,8 +53,8 @@ type progress struct {
 // rescreen continues a run until it has finished, or its sanctions have. A customer who cannot be read, or whose hit cannot be
 // recorded, holds up no other: the run goes on, and ends with an error.
 func (s *Service) rescreen(ctx context.Context, w *walk.Worker, tenant, name string, startedNs int64) error {
-	r := &rescreenRun{s: s, worker: w, caller: access.Caller{Tenant: tenant}, paces: map[string]*pace{}, batch: 1, skipped: map[string]error{}}
-	r.runPart = runPart{Tenant: tenant, List: name, StartedNs: startedNs, Part: allParts}
+	r := &rescreenRun{s: s, worker: w, caller: access.Caller{Tenant: tenant}, paces: map[string]*pace{}, skipped: map[string]error{}}
+	r.runPart = runPart{Tenant: tenant, List: name, StartedNs: startedNs, Part: sanctionsPart}
 	l, stored, err := s.loadRun(r.runPart)
 	if err != nil {
 		return err
@@ -93,26 +87,17 @@ func (s *Service) rescreen(ctx context.Context, w *walk.Worker, tenant, name str
 	return r.finish(ctx)
 }
 
-// prepare finds out what the active command version can store. It stores the changes of a new run at once, because the next version
-// deletes what they are computed from.
-func (r *rescreenRun) prepare(ctx context.Context, l *command.List, stored *command.Repeat) error {
-	err := r.s.State.View(func(v *state.View) error {
-		if v.Version() >= sinceBatches {
-			r.batch = maxBatch
-		}
-		if v.SupportsRuns() {
-			r.Part, r.maxSkipped = sanctionsPart, state.MaxSkipped
-		}
-		return nil
-	})
+// prepare takes over the stored cursor. It stores the changes of a new run at once, because the next version deletes what they are
+// computed from.
+func (r *rescreenRun) prepare(ctx context.Context, l *command.List, stored *command.Repeat) (err error) {
 	if stored.Milder {
 		r.Part = milderPart
 	}
 	for _, session := range stored.Skipped {
 		r.skipped[session] = errors.New("it is not tried again yet")
 	}
-	if err != nil || r.Part == allParts || stored.Total > 0 {
-		return err
+	if stored.Total > 0 {
+		return nil
 	}
 
 	p := &command.RepeatScreening{}
@@ -156,7 +141,7 @@ func (r *rescreenRun) walk(ctx context.Context) error {
 }
 
 // canAdvance reports whether the state can hold the skipped sessions. Otherwise its cursor stays before them.
-func (r *rescreenRun) canAdvance() bool { return len(r.skipped) <= r.maxSkipped }
+func (r *rescreenRun) canAdvance() bool { return len(r.skipped) <= state.MaxSkipped }
 
 // leaveMilderPart leaves the entries that are no sanctions to a job of less priority, and reports whether there are any.
 func (r *rescreenRun) leaveMilderPart(ctx context.Context) (bool, error) {
@@ -231,11 +216,11 @@ func (r *rescreenRun) takeNote(noted []*customer) []customerHit {
 
 // recordHits records hits in as few log entries as it may, the last of them with made. That is nil if the cursor stays.
 func (r *rescreenRun) recordHits(ctx context.Context, hits []customerHit, made *progress) error {
-	for len(hits) > r.batch {
-		if err := r.recordBatch(ctx, hits[:r.batch], nil); err != nil {
+	for len(hits) > maxBatch {
+		if err := r.recordBatch(ctx, hits[:maxBatch], nil); err != nil {
 			return err
 		}
-		hits = hits[r.batch:]
+		hits = hits[maxBatch:]
 	}
 	return r.recordBatch(ctx, hits, made)
 }

@@ -32,9 +32,6 @@ type Result struct {
 	// Current holds the list versions that the names of an open case were just compared with.
 	// An approval must present them to the state machine. It is nil if there is no name.
 	Current *command.Screened `json:"-"`
-	// Uncategorised means that the categories must not become signals, because the cluster may have nodes of
-	// 0.3.0. They would show such signals to branch staff.
-	Uncategorised bool `json:"-"`
 }
 
 // Values of Result.Missing that block an approval.

@@ -25,7 +25,6 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
-	"gatehouse/store/state"
 )
 
 const (
@@ -165,9 +164,7 @@ func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 	if err != nil {
 		return nil, err
 	}
-	if err := u.recordReading(l); err != nil {
-		return nil, err
-	}
+	u.version.Tidied, u.version.Series = l.Tidied, l.Series
 	u.reading = l.Reading
 	if name == "" {
 		name = defaultName(l, v.Files)
@@ -202,25 +199,6 @@ func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 		s.cache.keep(u.caller.Tenant, v, l)
 	}
 	return s.loadList(u.caller.Tenant, name)
-}
-
-// sinceExtendedLists is the command version from which all nodes can read a list that is list.List.Extended.
-const sinceExtendedLists = 5
-
-// recordReading records in the version how its files were read. It refuses a list that a node of the earlier release
-// could not parse in the same way, and so could not screen with.
-func (u *Upload) recordReading(l *list.List) error {
-	return u.s.State.View(func(v *state.View) error {
-		if v.Version() >= sinceExtendedLists {
-			u.version.Tidied, u.version.Series = l.Tidied, l.Series
-			return nil
-		}
-		if !l.Extended {
-			return nil
-		}
-		return problem.New(problem.ClusterState, "nodes of the earlier release may be in the cluster, and they cannot read this kind of file").
-			WithAdvice("finalise the upgrade first, with 'gatehouse cluster finalise'")
-	})
 }
 
 // fillStats fills in the version's statistics and its changes from the previous version.

@@ -14,7 +14,6 @@ import (
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 	"gatehouse/store/textfile/charset"
 )
 
@@ -22,12 +21,6 @@ const (
 	// mappingFile names the last file of a version that is list.List.Mapped: its storedMapping as JSON. No uploaded
 	// file's name has a slash.
 	mappingFile = "gatehouse/mapping.json"
-	// sinceMappedLists is the command version from which all nodes know that file.
-	sinceMappedLists = 6
-	// sinceListExtras is the command version from which all nodes know list.Mapping.Extras.
-	sinceListExtras = 7
-	// sinceListMeanings is the command version from which all nodes know list.Mapping.Day.
-	sinceListMeanings = 8
 	// maxMistakeBytes limits the mistakes in a problem as JSON, because clients read 64 KiB of a problem.
 	maxMistakeBytes = 40 << 10
 )
@@ -72,14 +65,8 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 		return nil, err
 	}
 	s := u.s
-	version, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
-	if err != nil {
-		return nil, err
-	}
-	u.mapping.Extras = version >= sinceListExtras
-	if version >= sinceListMeanings {
-		u.mapping.Day = s.Now().UTC().Format(time.DateOnly)
-	}
+	u.mapping.Extras = true
+	u.mapping.Day = s.Now().UTC().Format(time.DateOnly)
 	earlier, files := s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, u.version, u.key)
 	if l, err = list.ReadMapped(ctx, earlier, &u.mapping, files...); err == nil {
 		err = l.Check(s.Now())
@@ -92,18 +79,12 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 	case !l.Mapped:
 		return l, nil
 	}
-	if version >= sinceMappedLists {
-		b, err := json.Marshal(storedMapping{u.mapping, l.Ignored})
-		if err != nil {
-			return nil, err
-		}
-		return l, u.store(ctx, mappingFile, bytes.NewReader(b))
+
+	b, err := json.Marshal(storedMapping{u.mapping, l.Ignored})
+	if err != nil {
+		return nil, err
 	}
-	// A file that the earlier release accepts is read as it does, without the reasons.
-	if l, err = list.ReadUpdate(ctx, earlier, files...); err != nil || l.Format != list.Own || len(u.mapping.Columns) > 0 || u.edited != nil {
-		return nil, problem.NotFinalised("a list cannot have mapped columns, reasons, nationalities in words or rows without id and type", "")
-	}
-	return l, nil
+	return l, u.store(ctx, mappingFile, bytes.NewReader(b))
 }
 
 // uploadedFiles returns the files of a stored version without its mapping.

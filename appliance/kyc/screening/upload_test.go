@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -52,8 +52,6 @@ func TestOFACNameFromContent(t *testing.T) {
 // Every node drops the placeholders of a new version, but one that 0.3.0 imported keeps its entries.
 func TestPlaceholders(t *testing.T) {
 	files := map[string][]byte{"own.csv": []byte("id,type,name,aliases\n1,person,Anna Berg,none\n")}
-	_, err := foundedAt(t, 4).deliver(officer(bank, "a"), "", files)
-	kyctest.WantProblem(t, err, problem.ClusterState)
 	w := founded(t)
 	l := w.activated(bank, "", files)
 	var read []*list.Entry
@@ -65,7 +63,7 @@ func TestPlaceholders(t *testing.T) {
 	require.Len(t, read[0].Names, 1, "read[0].Names")
 	require.Len(t, read[1].Names, 2, "read[1].Names")
 	assert.NotEqual(t, read[1].Sum, read[0].Sum, "read[0].Sum")
-	_, err = w.deliver(officer(bank, "a"), "", map[string][]byte{"own.csv": []byte("Name,DOB\nAnna Berg,soon\n")})
+	_, err := w.deliver(officer(bank, "a"), "", map[string][]byte{"own.csv": []byte("Name,DOB\nAnna Berg,soon\n")})
 	p := (*problem.Problem)(nil)
 	require.ErrorAs(t, err, &p)
 	assert.Contains(t, p.Next, "correct the file")
@@ -105,15 +103,9 @@ func TestFourEyesCause(t *testing.T) {
 	want(err, "the list was undone after this version was imported")
 }
 
-// Every node reads a mapped list alike, and none of the earlier release gets one.
+// Every node reads a mapped list alike.
 func TestMappedList(t *testing.T) {
 	names := map[string][]byte{"own.csv": []byte("Name,Reason\nUtopia Trading,Fraud\n")}
-	old := foundedAt(t, 5)
-	_, err := old.deliver(officer(bank, "a"), "", names)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-	if l := old.activated(bank, "", map[string][]byte{"own.csv": []byte("id,type,name,reason\n1,person,Anna Berg,Fraud\n")}); len(l.Active.Files) != 1 {
-		t.Errorf("the earlier release cannot read %v", l.Active.Files)
-	}
 	w := founded(t)
 	l, node := w.activated(bank, "", names), w.service()
 	found, err := node.Search(t.Context(), bank, "", match.Query{Names: []string{"Utopia Trading"}, Kind: list.Organisation})
@@ -142,20 +134,24 @@ func TestFormerIDsAreStored(t *testing.T) {
 	assert.Equal(t, plain.Sum, merged.Sum, "the hash that judgements refer to")
 }
 
-// All nodes must find the same hits, so the further fields are read only once none runs the earlier release.
-func TestExtrasBeginAtFinalisation(t *testing.T) {
+// withoutMapping returns a version of a published list as releases up to 0.5.0 stored it.
+func withoutMapping(v *command.ListVersion) *command.ListVersion {
+	earlier := proto.CloneOf(v)
+	earlier.Files = earlier.Files[:len(earlier.Files)-1]
+	return earlier
+}
+
+// A stored version keeps its entries, or the judgements on them would stop applying.
+func TestExtrasAreReadOnlyFromNewVersions(t *testing.T) {
 	files := map[string][]byte{"a": []byte(`{"id":"1","schema":"Company","properties":{"name":["Utopia"],"abbreviation":["ZORVEX"],"brand":["Q"]}}`)}
-	for _, version := range []uint32{6, command.Version} {
-		w := foundedAt(t, version)
-		l, node := w.activated(bank, "", files), w.service()
-		found, err := node.Search(t.Context(), bank, "", match.Query{Names: []string{"Zorvex"}, Kind: list.Organisation})
-		require.NoError(t, err)
-		if version == 6 {
-			assert.Empty(t, found.Hits, "hits before the finalisation")
-			assert.Len(t, l.Active.Files, 1, "files that the earlier release must read")
-			continue
-		}
-		assert.Equal(t, 1, found.Alerts(), "alerts on another node")
-		assert.Equal(t, []string{`the import ignored the field "brand" (1)`}, node.Warnings(t.Context(), bank, l.Active), "warnings on another node")
-	}
+	w := founded(t)
+	l, node := w.activated(bank, "", files), w.service()
+	found, err := node.Search(t.Context(), bank, "", match.Query{Names: []string{"Zorvex"}, Kind: list.Organisation})
+	require.NoError(t, err)
+	assert.Equal(t, 1, found.Alerts(), "alerts on another node")
+	assert.Equal(t, []string{`the import ignored the field "brand" (1)`}, node.Warnings(t.Context(), bank, l.Active), "warnings on another node")
+
+	stored, err := node.ReadVersion(t.Context(), bank, withoutMapping(l.Active))
+	require.NoError(t, err)
+	assert.Len(t, stored.Entries[0].Names, 1, "names in a version of an earlier release")
 }

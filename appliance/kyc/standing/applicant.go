@@ -55,7 +55,7 @@ type Applicant struct {
 // the tenant's turn does not decode all their sessions a second time.
 func (a *Applicant) standingOf(v *state.View, subject string) (*Standing, error) {
 	tenant := a.Session.Tenant
-	if subject != a.Session.Subject || !v.SupportsFindings() {
+	if subject != a.Session.Subject {
 		return Of(v, tenant, subject)
 	}
 

@@ -38,18 +38,18 @@ type Assessment struct {
 	// KnownIdentity and KnownFace compare a returning customer with what is on file. They are nil for a new one.
 	KnownIdentity *measurement.KnownIdentity
 	KnownFace     *measurement.KnownFace
-	// Basis and Delisted go into the decision's command. Basis is nil before command version 7.
+	// Basis and Delisted go into the decision's command.
 	Basis    *command.Basis
 	Delisted []*command.EntryRef
 
-	applicant       *Applicant
-	own             []*Standing // of the session's subject, and of the one that it would be linked to
-	others          []*Standing // of those who have a similar face, or have presented the document
-	matching        []measurement.Candidate
-	isTest, isFiled bool
-	proposed        *proposed // nil if the approval would leave the record as it is
-	otherPortrait   bool      // a comparison with a portrait on either side has found a clear mismatch
-	isReplay        bool      // the selfie's file is another customer's
+	applicant     *Applicant
+	own           []*Standing // of the session's subject, and of the one that it would be linked to
+	others        []*Standing // of those who have a similar face, or have presented the document
+	matching      []measurement.Candidate
+	isTest        bool
+	proposed      *proposed // nil if the approval would leave the record as it is
+	otherPortrait bool      // a comparison with a portrait on either side has found a clear mismatch
+	isReplay      bool      // the selfie's file is another customer's
 }
 
 // Assess returns what stands against the approval of a session. It reads the rows of its person and of those who share its
@@ -70,7 +70,7 @@ func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err 
 	}
 	steps := []func(context.Context, *Assessment) error{
 		s.findChanges, s.checkClearance, s.checkFindings, s.checkNamesakes, s.checkChanges, s.checkReplay, s.checkSetAside,
-		s.checkOpenAttacks, s.checkLegacy,
+		s.checkOpenAttacks,
 	}
 	for _, step := range steps {
 		if err := step(ctx, out); err != nil {
@@ -87,23 +87,21 @@ func (r *Assessment) read(v *state.View) error {
 	if err != nil {
 		return err
 	}
-	_, r.isFiled = v.Filing(tenant)
 	r.isTest = t.Test != ""
 	subjects := []string{a.Session.Subject}
 	if a.SameAs != "" {
 		subjects = append(subjects, a.SameAs)
 	}
 	own := len(subjects)
-	if v.SupportsFindings() {
-		for _, c := range r.matching {
-			subjects = append(subjects, c.Subject)
-		}
-		indexes := slices.Concat(a.Documents, a.numbers, records.SuspectNumbers(a.numbers))
-		r.Basis = v.Basis(tenant, slices.Clone(subjects), indexes)
-		for _, d := range indexes {
-			subjects = append(subjects, v.Sharers(tenant, d)...)
-		}
+	for _, c := range r.matching {
+		subjects = append(subjects, c.Subject)
 	}
+	indexes := slices.Concat(a.Documents, a.numbers, records.SuspectNumbers(a.numbers))
+	r.Basis = v.Basis(tenant, slices.Clone(subjects), indexes)
+	for _, d := range indexes {
+		subjects = append(subjects, v.Sharers(tenant, d)...)
+	}
+
 	seen := map[string]bool{}
 	for i, subject := range subjects {
 		if seen[subject] {

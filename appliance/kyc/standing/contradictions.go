@@ -22,9 +22,6 @@ type Contradiction struct {
 // or a later import has brought. The most serious come first, and then the oldest. It changes nothing. Its time grows with the
 // number of customers.
 func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradiction, error) {
-	if _, isFiled, err := s.filing(tenant); err != nil || !isFiled {
-		return nil, cmp.Or(err, ErrNotFiled)
-	}
 
 	all, err := records.ReportOnPeople(ctx, s.Store, tenant, "contradictions", func(u *command.Subject) (found []Contradiction, err error) {
 		err = s.contradictionsOf(ctx, u, func(some []Contradiction) error {
@@ -41,9 +38,6 @@ func (s *Service) Contradictions(ctx context.Context, tenant string) ([]Contradi
 	})
 	return all, err
 }
-
-// ErrNotFiled means that the upgrade is not finalised, or that the leader is still turning earlier decisions into findings.
-var ErrNotFiled = errors.New("the earlier sessions have not been filed yet")
 
 func (c Contradiction) rank() int {
 	return slices.Index([]bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.Second, true}, true)

@@ -30,12 +30,7 @@ func (s *Service) Run(ctx context.Context, leading func() bool) {
 
 // Work does all follow-ups. One that fails stays due, and delays no other.
 func (s *Service) Work(ctx context.Context) error {
-	tenants, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Tenant, error) {
-		if !v.SupportsFindings() {
-			return nil, nil
-		}
-		return v.Tenants()
-	})
+	tenants, err := state.Read(s.Store.State, (*state.View).Tenants)
 	for _, t := range tenants {
 		if !s.Store.IsLocked(t.Id) {
 			err = cmp.Or(err, s.workOn(ctx, t.Id))

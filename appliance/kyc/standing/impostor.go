@@ -25,13 +25,10 @@ func (s *Service) KeepImpostors(ctx context.Context, tenant, subject string) err
 	for {
 		var basis *command.Basis
 		p, err := state.Read(s.Store.State, func(v *state.View) (*Standing, error) {
-			if !v.KeepsRecords(tenant) {
-				return nil, nil
-			}
 			basis = v.Basis(tenant, []string{subject}, nil)
 			return Of(v, tenant, subject)
 		})
-		if p == nil || err != nil {
+		if err != nil {
 			return err
 		}
 

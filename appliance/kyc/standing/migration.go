@@ -4,11 +4,15 @@ import (
 	"context"
 	"time"
 
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/walk"
 	"gatehouse/store/state"
 )
 
-// migrateWithin is the deadline of a migration. It includes a night, when a node has its cores to itself.
+// MigrationKind is the kind of the migrations' jobs.
+const MigrationKind = "migration"
+
+// migrateWithin is the deadline of a migration, during which its tenant is closed.
 const migrateWithin = 24 * time.Hour
 
 // Migrations returns the source of the jobs that turn what earlier versions have stored into findings, and then into records.
@@ -17,7 +21,7 @@ func (s *Service) Migrations(leading func() bool) walk.Source {
 	return func() (all []walk.Job, err error) {
 		runsHere := leading() && !s.Store.Keys.Sealed()
 		err = s.Store.State.View(func(v *state.View) error {
-			if !v.SupportsFindings() {
+			if barrier.CheckCluster(v) != nil {
 				return nil
 			}
 			tenants, err := v.Tenants()
@@ -27,7 +31,7 @@ func (s *Service) Migrations(leading func() bool) walk.Source {
 					continue
 				}
 
-				j := walk.Job{Key: walk.Key{Kind: "migration", Tenant: t.Id, Name: name}, Priority: walk.Normal, Within: migrateWithin}
+				j := walk.Job{Key: walk.Key{Kind: MigrationKind, Tenant: t.Id, Name: name}, Priority: walk.Urgent, Within: migrateWithin}
 				if runsHere {
 					j.Run = func(ctx context.Context, w *walk.Worker) error { return run(ctx, w, t.Id) }
 				}
@@ -43,7 +47,7 @@ func (s *Service) dueMigration(v *state.View, tenant string) (name string, run f
 	if _, isFiled := v.Filing(tenant); !isFiled {
 		return "findings", s.fileAll
 	}
-	if _, isRecorded := v.Recording(tenant); !isRecorded && v.KeepsRecords(tenant) {
+	if _, isRecorded := v.Recording(tenant); !isRecorded {
 		return "records", s.storeRecords
 	}
 	return "", nil

@@ -226,19 +226,6 @@ func TestStatusIsThatOfThePersonOnRecord(t *testing.T) {
 	assert.Equal(t, standing.Rejected, record(t, b, first).Standing.Status, "status with only the approval of a retired face")
 }
 
-func TestEarlierHolderIsRefusedBeforeTheFinalisation(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	b.Onboard("K-1", impostor)
-	genuine := b.Onboard("K-1", emeka)
-	verdict, err := b.Reviews.Verdict(t.Context(), b.Case(genuine))
-	require.NoError(t, err)
-	assert.Empty(t, verdict.EarlierHolders, "the holders about whom the case asks")
-
-	d := review.Decision{Outcome: state.Approved, Reason: "confirmed", EarlierHolder: state.EarlierImpostor}
-	_, err = b.Reviews.Decide(t.Context(), b.Officer, b.Claim(b.Officer, genuine), d, nil)
-	assert.ErrorContains(t, err, "finalised", "an answer that would be lost")
-}
-
 func TestRejectedStrangerLeavesTheCustomersStatus(t *testing.T) {
 	b := banktest.New(t)
 	own := b.Submit(b.Create(state.KindDocument, "K-1"), emeka.Passport())

@@ -107,13 +107,10 @@ func (s *Service) storeRecordOf(ctx context.Context, tenant, subject string) err
 func (s *Service) completeRecord(ctx context.Context, tenant, subject string, isIncomplete func(*command.PersonEntry) bool) (*command.StoredRecord, error) {
 	stored := &command.StoredRecord{Subject: subject}
 	p, err := state.Read(s.Store.State, func(v *state.View) (*Standing, error) {
-		if !v.KeepsRecords(tenant) {
-			return nil, nil
-		}
 		stored.Basis = v.Basis(tenant, []string{subject}, nil)
 		return Of(v, tenant, subject)
 	})
-	if p == nil || err != nil {
+	if err != nil {
 		return nil, err
 	}
 

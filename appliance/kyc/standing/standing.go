@@ -73,7 +73,7 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	}
 	p.findOnFile()
 	p.Status = p.status(first)
-	if u.ErasedNs != 0 || first.ErasedNs != 0 || !v.SupportsFindings() {
+	if u.ErasedNs != 0 || first.ErasedNs != 0 {
 		return p, nil
 	}
 	return p, errors.Join(p.addAlerts(v, u), p.addFraud(v), p.addBlocked(v, u))

@@ -44,18 +44,16 @@ const (
 func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []string, sameAs string) (*Verdict, error) {
 	out := &Verdict{Followers: sessions[1:]}
 	var group []*command.Session
-	var keepsRecords bool
 	err := s.Store.State.View(func(v *state.View) error {
 		for _, id := range slices.Concat(sessions[1:], sessions[:1]) { // the case's own session has the last word
 			x, err := v.Session(tenant, id)
 			if err != nil {
 				return err
 			}
-			if x.State == state.InReview && v.SupportsFindings() {
+			if x.State == state.InReview {
 				group = append(group, x)
 			}
 		}
-		keepsRecords = v.KeepsRecords(tenant)
 		if len(group) > 0 { // before the searches, so that a finding that they miss has changed it
 			out.bases = append(out.bases, v.Basis(tenant, []string{group[0].Subject}, nil))
 		}
@@ -86,9 +84,6 @@ func (s *Service) assessTogether(ctx context.Context, tenant string, sessions []
 			return nil, err
 		}
 		out.add(r, sessions)
-	}
-	if !keepsRecords { // the state could not act on an answer
-		out.EarlierHolders = nil
 	}
 	return out, nil
 }

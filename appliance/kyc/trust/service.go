@@ -94,11 +94,6 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 	if err != nil {
 		return nil, err
 	}
-	if change.Wallet != "" {
-		if err := s.checkWalletsSupported(); err != nil {
-			return nil, err
-		}
-	}
 	if t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != c.Client {
 		return nil, problem.New(problem.Busy, "somebody else's change of the trust store awaits approval").WithAdvice("approve or reject it first")
 	}
@@ -141,15 +136,12 @@ func unreadableError(err error) error {
 		WithAdvice("try again, or on another node; if no node can read it, remove 'all' and import the files again")
 }
 
-// changeableTenant returns the caller's tenant, unless a node of an earlier release may be in the cluster.
+// changeableTenant returns the caller's tenant, as of the latest change.
 func (s *Service) changeableTenant(ctx context.Context, c access.Caller) (t *command.Tenant, err error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
 	err = s.store.State.View(func(v *state.View) error {
-		if v.Version() < uint64(command.MinVersion(command.Type_PROPOSE_TRUST)) {
-			return problem.NotFinalised("the trust store cannot be changed", "")
-		}
 		t, err = v.Tenant(c.Tenant)
 		return err
 	})

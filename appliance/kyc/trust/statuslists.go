@@ -45,9 +45,6 @@ func (s *Service) pushOnce(ctx context.Context, c access.Caller, files []File) e
 	if err != nil {
 		return err
 	}
-	if err := s.checkWalletsSupported(); err != nil {
-		return err
-	}
 	active, err := s.load(ctx, t, t.Trust)
 	if err != nil {
 		return unreadableError(err)

@@ -24,7 +24,6 @@ import (
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/state/restore"
 )
@@ -332,12 +331,6 @@ func TestRestoreKeepsTheNewestStore(t *testing.T) {
 	if s.Active.Id != active.Id || s.Pending != nil || len(s.Items) != 2 || now.countries() != "FR" {
 		t.Errorf("restored %+v", s)
 	}
-}
-
-func TestRefusedBeforeTheUpgradeIsFinalised(t *testing.T) {
-	s := New(kyctest.NewAt(t, command.MinVersion(command.Type_PROPOSE_TRUST)-1).Store)
-	_, err := s.Propose(t.Context(), kyctest.Caller(kyctest.Bank, "anna"), Change{Files: files(issuer("DE").CSCA.Raw)})
-	kyctest.WantProblem(t, err, problem.ClusterState)
 }
 
 func FuzzImport(f *testing.F) {

@@ -20,7 +20,6 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/engine/wallet"
 	"gatehouse/engine/wallet/testwallet"
-	"gatehouse/store/state"
 )
 
 // Values of Change.Wallet.
@@ -28,15 +27,6 @@ const (
 	AsIssuer = "issuer" // the anchors of providers of PIDs
 	AsAccess = "access" // the bank's access certificate with its key, and its registration certificate
 )
-
-func (s *Service) checkWalletsSupported() error {
-	return s.store.State.View(func(v *state.View) error {
-		if v.SupportsWallets() {
-			return nil
-		}
-		return problem.NotFinalised("wallets cannot be set up", "")
-	})
-}
 
 // parseWalletTrust returns what a version says about wallets.
 func (c *content) parseWalletTrust() (t measurement.WalletTrust, err error) {

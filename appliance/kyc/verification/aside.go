@@ -68,7 +68,7 @@ func setAsideDocuments(row *command.Session, isAbandoned bool) (all []*asideDocu
 // findSetAside returns what a session has set aside and, once it is submitted, what its subject has left in undecided sessions.
 // It leaves out those whose consent is withdrawn.
 func (p *Pipeline) findSetAside(row *command.Session) ([]*asideDocument, error) {
-	if !state.NeedsDocument(row.Kind) || row.State != state.Submitted || !p.store.SupportsSetAside() {
+	if !state.NeedsDocument(row.Kind) || row.State != state.Submitted {
 		return setAsideDocuments(row, false), nil
 	}
 	others, err := state.Read(p.store.State, func(v *state.View) ([]*command.Session, error) { return otherUndecided(v, row) })

@@ -26,17 +26,13 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 		return v.unusable
 	}
 
-	var askForBack bool
-	if err := p.store.State.View(func(s *state.View) error { askForBack = s.SupportsExpectedIdentity(); return nil }); err != nil {
-		return err
-	}
 	attempts, err := p.AttemptsLeft(v.session)
 	if err != nil {
 		return err
 	}
 
-	again := neededRetakes(v.session, v.result, askForBack, p.store.SupportsJudgedStills())
-	if code := reasonForOtherDocument(v.session, v.result); code != "" && v.caller.Test != state.SpecimenTenant && p.store.SupportsSetAside() {
+	again := neededRetakes(v.session, v.result)
+	if code := reasonForOtherDocument(v.session, v.result); code != "" && v.caller.Test != state.SpecimenTenant {
 		again[state.SlotFront] = code
 	}
 	if len(again) > 0 && attempts > 0 && !mustDecide {

@@ -37,9 +37,6 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 		if err := p.countAttempts(v, &found); err != nil {
 			return err
 		}
-		if err := p.standing.LegacyLimit(v.assessed, &found, v.document); err != nil {
-			return err
-		}
 		searchResult = inScope(v.session, found)
 	}
 	m := v.measured.WithKnownIdentity(v.assessed.KnownIdentity).WithKnownFace(v.assessed.KnownFace)
@@ -130,12 +127,11 @@ func (a AttemptLimits) orDefault() AttemptLimits {
 	return a
 }
 
-// isAnonymous reports whether a session's subject has no bank reference, and the cluster's version supports
-// recognising returning customers by document and face.
+// isAnonymous reports whether a session's subject has no bank reference, so that a returning customer is recognised by document and face.
 func (p *Pipeline) isAnonymous(row *command.Session) (is bool, err error) {
 	err = p.store.State.View(func(v *state.View) error {
 		u, err := v.Subject(row.Tenant, row.Subject)
-		is = err == nil && len(u.Reference) == 0 && v.SupportsApplicants()
+		is = err == nil && len(u.Reference) == 0
 		return err
 	})
 	return is, err

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
@@ -59,12 +60,8 @@ func (p *Pipeline) auditEvents(v *verification, u *keys.Subject, came string, re
 		}
 	}
 	made := make(audit.DecisionMake)
-	if err := p.policies.IdentifyRules(made, by.Rules); err != nil {
-		return nil, err
-	}
-	if err := p.policies.IdentifySettings(made, by); err != nil {
-		return nil, err
-	}
+	policy.IdentifyRules(made, by.Rules)
+	policy.IdentifySettings(made, by)
 	made.PolicyVersion, made.Models = r.Rules, models
 	made.Facts["outcome"], made.Facts["duration_ms"] = came, records.FormatMilliseconds(time.Since(v.started))
 	if rules := records.Outcome(r.Decision); rules != came { // a reviewer requested the pictures, and decides

@@ -116,9 +116,6 @@ func (p *Pipeline) screen(ctx context.Context, v *verification, run *measurement
 	if err == nil && hasSpecimen(v.session, specimen.ScreeningAlert) && len(holder[0].Names) > 0 {
 		result = result.WithSimulatedAlert(v.session.Id, holder[0].Names[0])
 	}
-	if err == nil && result != nil {
-		err = p.store.State.View(func(v *state.View) error { result.Uncategorised = !v.SupportsHitCategories(); return nil })
-	}
 	run.RecordScreening(result, time.Since(start))
 	return err
 }

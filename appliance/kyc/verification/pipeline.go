@@ -8,6 +8,7 @@ package verification
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -210,6 +211,9 @@ func (p *Pipeline) runAttempt(ctx context.Context, j jobs.Job) error {
 	}
 	if p.store.IsLocked(j.Tenant) {
 		return p.handleLocked(ctx, row)
+	}
+	if p.store.IsMigrating(j.Tenant) {
+		return fmt.Errorf("%w: the tenant's data is being migrated", jobs.ErrDeferred)
 	}
 	test, err := p.store.TestKind(j.Tenant)
 	if err != nil {

@@ -143,14 +143,6 @@ func TestAdviceUsesAnAttempt(t *testing.T) {
 	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "state of the last attempt")
 }
 
-func TestNoAdviceBeforeTheUpgradeIsFinalised(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	s := b.Create(state.KindIdentity, "")
-	putAll(t, b, s, emeka.Passport(), attackOn(emeka))
-	assert.Empty(t, b.Get(b.Operator, s).Wanted, "advice")
-	assert.Equal(t, state.InReview, b.Submit(s).State, "state")
-}
-
 func TestNewSessionDoesNotForgetAnOpenAttack(t *testing.T) {
 	b := banktest.New(t)
 	putAll(t, b, b.Create(state.KindIdentity, "K-1"), emeka.Passport(), attackOn(emeka))

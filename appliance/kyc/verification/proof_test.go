@@ -36,9 +36,6 @@ func TestProofsNeedFourEyes(t *testing.T) {
 	assert.Equal(t, state.Approved, s.State, "state after the approval")
 	assert.Equal(t, ruleset.BySignedCode, b.Get(b.Operator, s).Decision.Assurance.Proof, "the proof that the branch sees")
 
-	old := banktest.NewAt(t, 6)
-	_, err := old.Policies.Check(t.Context(), old.Officer, state.Settings, []byte("format: 1\n"+signedCodes))
-	assert.ErrorContains(t, err, "proofs cannot be set", "before the upgrade is finalised")
 }
 
 func TestStandingAppliesToASignedCode(t *testing.T) {

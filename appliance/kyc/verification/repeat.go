@@ -146,7 +146,7 @@ func (v *verification) verdict() models.Verdict {
 	out := models.Verdict{Outcome: records.Outcome(r.Decision), Took: r.FaceTime(),
 		Match: check(ruleset.PossibleFace, ruleset.Match), Liveness: check(ruleset.NoAttack, ruleset.Liveness),
 		Duplicate: status[ruleset.Unique] == engine.Failed || status[ruleset.NotListed] == engine.Failed}
-	if len(neededRetakes(v.session, r, true, true)) > 0 {
+	if len(neededRetakes(v.session, r)) > 0 {
 		out.Outcome = "retake"
 	}
 	if c := r.Face.Comparison; c != nil {

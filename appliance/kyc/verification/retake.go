@@ -20,9 +20,8 @@ import (
 )
 
 // neededRetakes maps each slot that needs a new picture to its reason. It is empty if the session is rejected
-// anyway, if compliance must see these pictures, or if the tries are used up. askForBack means that the
-// cluster can wait for a side that was never sent, and advises that all nodes have the texts of Result.RetakeCode.
-func neededRetakes(row *command.Session, r *measurement.Result, askForBack, advises bool) map[string]string {
+// anyway, if compliance must see these pictures, or if the tries are used up.
+func neededRetakes(row *command.Session, r *measurement.Result) map[string]string {
 	again := map[string]string{}
 	if !row.Retakes || r.Decision == ruleset.Rejected || r.Triage.Escalate {
 		return again
@@ -31,16 +30,14 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack, advi
 		if reason.Class != ruleset.Retake {
 			continue
 		}
-		if advises {
-			reason.Code = r.RetakeCode(reason)
-		}
+		reason.Code = r.RetakeCode(reason)
 		for _, in := range r.Pictures(reason.Signal) {
 			slot := slotOf(in)
 			if !state.TakesSlot(row, slot) {
 				continue
 			}
 			unsent := state.EvidenceIn(row, slot) == nil
-			if again[slot] == "" && (records.TriesLeft(row, slot) > 0 || unsent && askForBack) {
+			if again[slot] == "" && (records.TriesLeft(row, slot) > 0 || unsent) {
 				again[slot] = reason.Code
 			}
 		}

@@ -3,7 +3,6 @@ package verification_test
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -12,7 +11,6 @@ import (
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
@@ -244,18 +242,6 @@ func TestReviewerGetsAGoodSelfieDespiteAFinding(t *testing.T) {
 	require.NoError(t, err, "asking for a selfie")
 	assert.Equal(t, state.Collecting, sendForm(t, b, s, emeka.Selfie().With("liveness.doubtful")).State, "state after another poor selfie")
 	assert.Equal(t, state.InReview, sendForm(t, b, s, emeka.Selfie()).State, "state after a good one")
-}
-
-func TestUnfinishedSessionsWaitForTheFinalisation(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	b.ActivateList(banktest.Entry("1", ingrid, "sanctions"))
-	s := upload(t, b, "K-1", ingrid.Passport(), ingrid.Passport(), ingrid.Selfie().With("selfie.no_face"))
-	assert.Empty(t, records.SetAsideEvidence(b.Cluster.Session(s.Id)), "pictures that are set aside")
-	kyctest.WantProblem(t, b.TrySubmit(s), problem.EvidenceMissing)
-
-	b.Cluster.Finalise()
-	b.Cluster.Advance(time.Second)
-	assert.Equal(t, state.InReview, b.Submit(s).State, "state after the finalisation")
 }
 
 func TestOwnExpiredDocumentsAreNoFinding(t *testing.T) {

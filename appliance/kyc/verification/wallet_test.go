@@ -222,7 +222,7 @@ func TestAbandonedForgeryGetsACase(t *testing.T) {
 	assert.Equal(t, state.Expired, b.Abandon(honest.Session).State, "an honest customer who has left")
 }
 
-func TestWalletsNeedFourEyesAndTheUpgrade(t *testing.T) {
+func TestWalletsNeedFourEyes(t *testing.T) {
 	b := banktest.New(t)
 	b.TrustWalletIssuer("NL")
 	require.NotNil(t, b.SetSettings(walletAlone).Standing.Waiting, "the change that awaits a second person")
@@ -234,9 +234,4 @@ func TestWalletsNeedFourEyesAndTheUpgrade(t *testing.T) {
 	_, err = b.Trust.Propose(t.Context(), b.Officer, change)
 	assert.ErrorContains(t, err, "everybody has the key", "importing the specimen issuer")
 
-	old := banktest.NewAt(t, 7)
-	_, err = old.Policies.Check(t.Context(), old.Officer, state.Settings, []byte("format: 1\n"+walletAlone))
-	assert.ErrorContains(t, err, "wallet cannot be set", "before the upgrade is finalised")
-	_, err = old.Trust.Propose(t.Context(), old.Officer, change)
-	assert.ErrorContains(t, err, "wallets cannot be set up", "the trust store before the upgrade is finalised")
 }

@@ -107,8 +107,6 @@ func (a *Archiver) requireRollback(ctx context.Context) (*command.Rollback, erro
 		return nil, err
 	case r == nil:
 		return nil, problem.New(problem.ClusterState, "the cluster is not stopped by a rollback").WithAdvice("see 'gatehouse backup status'")
-	case r.FoundNs == 0:
-		return nil, problem.NotFinalised("continuing after a rollback is not possible", "")
 	}
 	return r, nil
 }

@@ -35,17 +35,9 @@ func (a *Archiver) Enable(ctx context.Context, c access.Caller, t Targets, secre
 	slot := 0
 	if second {
 		slot = 1
-		if err := a.requireFinalised("a second backup"); err != nil {
-			return nil, err
-		}
 		if both[0] == nil {
 			return nil, problem.New(problem.ClusterState, "there is no first backup yet").WithAdvice("enable this backup without --second")
 		}
-	}
-	if active, err := a.State.ActiveVersion(); err != nil {
-		return nil, err
-	} else if active < backup.ProxyVersion && (t.Data.HasProxy() || t.Keys.HasProxy()) {
-		return nil, problem.NotFinalised("a store cannot have a proxy", "")
 	}
 	tiers, err := a.tierAddresses()
 	if err != nil {

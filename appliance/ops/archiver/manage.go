@@ -13,19 +13,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
-
-// requireFinalised returns an error until the upgrade is finalised. It guards operations that a 0.3.0 node
-// does not support.
-func (a *Archiver) requireFinalised(what string) error {
-	return a.State.View(func(v *state.View) error {
-		if v.SupportsSecondBackup() {
-			return nil
-		}
-		return problem.NotFinalised(what+" is not possible", "")
-	})
-}
 
 // requireWriters returns the active writers, or an API error if no backup is enabled.
 func (a *Archiver) requireWriters() ([]*writer, error) {
@@ -39,9 +27,6 @@ func (a *Archiver) requireWriters() ([]*writer, error) {
 
 // Disable stops writing both backups, or only the second. It leaves the archives as they are.
 func (a *Archiver) Disable(ctx context.Context, c access.Caller, onlySecond bool) error {
-	if err := a.requireFinalised("disabling a backup"); err != nil {
-		return err
-	}
 	all, err := a.requireWriters()
 	if err != nil {
 		return err
@@ -87,9 +72,6 @@ func (a *Archiver) ChangeSecret(ctx context.Context, c access.Caller, secretText
 	secret, err := backup.ParseSecret(secretText)
 	if err != nil {
 		return problem.New(problem.BadValue, "%v", err).WithField("secret")
-	}
-	if err := a.requireFinalised("changing the recovery secret"); err != nil {
-		return err
 	}
 	all, err := a.requireWriters()
 	if err != nil {

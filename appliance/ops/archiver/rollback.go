@@ -136,7 +136,7 @@ func (c *Config) openOwnBranch(ctx context.Context, row *command.Backup, data ba
 // noteDeparture leaves in a backup the entry that has moved or disabled it.
 func (a *Archiver) noteDeparture(ctx context.Context, row *command.Backup, index uint64) error {
 	t, err := readTargets(a.Keys, row)
-	if err != nil || !a.knowsRollbacks() {
+	if err != nil {
 		return err
 	}
 	archive, epoch, err := a.openOwnBranch(ctx, row, t.Data.OpenBounded(a.adminWriterName(), fenceTimeout))
@@ -144,11 +144,6 @@ func (a *Archiver) noteDeparture(ctx context.Context, row *command.Backup, index
 		return err
 	}
 	return a.Raft.ForEachEntry(index, index, func(e state.Entry) error { return archive.PutDeparture(ctx, epoch, e) })
-}
-
-func (c *Config) knowsRollbacks() bool {
-	active, _ := c.State.ActiveVersion() // the state reports its own errors
-	return active >= uint64(command.MinVersion(command.Type_NOTE_ROLLBACK))
 }
 
 // hasLost reports whether the cluster has lost an entry that it once committed. It ignores the state's hash, which
@@ -190,11 +185,14 @@ func (c *Config) stopServing(ctx context.Context, r *command.Rollback) error {
 // recordRollback commits this node's proof, unless the state has one.
 func (c *Config) recordRollback(ctx context.Context) error {
 	r, err := c.Rollback()
-	if r == nil || r.FoundNs != 0 || !c.knowsRollbacks() {
+	if r == nil || r.FoundNs != 0 {
 		return err
 	}
 	e := proposal.Event(access.Caller{}, audit.BackupRollback, "backup", "")
 	e.Facts = map[string]string{"index": fmt.Sprint(r.Index), "branch": fmt.Sprint(r.Epoch)}
 	_, err = c.Propose(ctx, access.Caller{}, command.Type_NOTE_ROLLBACK, r, nil, e)
+	if errors.Is(err, cluster.ErrVersion) { // old data can store the proof once it is finalised
+		return nil
+	}
 	return err
 }

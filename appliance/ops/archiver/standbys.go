@@ -85,8 +85,8 @@ func (w *writer) noteStandby(ctx context.Context, r *backup.StandbyReport, branc
 	if r.Promoted || r.Branch != branch { // another branch's entries have other numbers
 		return nil
 	}
-	all, supported, err := w.loadStandbys()
-	if err != nil || !supported {
+	all, err := state.Read(w.State, (*state.View).Standbys)
+	if err != nil {
 		return err
 	}
 	reason := "added"
@@ -111,14 +111,9 @@ func (w *writer) noteStandby(ctx context.Context, r *backup.StandbyReport, branc
 	return err
 }
 
-func (c *Config) loadStandbys() (all []*command.Standby, supported bool, err error) {
-	err = c.State.View(func(v *state.View) error { supported = v.SupportsStandbys(); all, err = v.Standbys(); return err })
-	return all, supported, err
-}
-
 // Standbys describes the standbys that have not been removed, without waiting for a target.
 func (a *Archiver) Standbys() (out []Standby) {
-	all, _, _ := a.loadStandbys() // the node reports an unreadable state elsewhere
+	all, _ := state.Read(a.State, (*state.View).Standbys) // the node reports an unreadable state elsewhere
 	now := a.Now()
 	for _, row := range all {
 		if row.RemovedNs != 0 {
@@ -171,9 +166,6 @@ func (a *Archiver) StandbyProblem() string {
 // RemoveStandby makes the cluster stop waiting for a standby that was given up. If it ever reports again, it is
 // added again.
 func (a *Archiver) RemoveStandby(ctx context.Context, c access.Caller, id string) error {
-	if err := a.requireFinalised("removing a standby"); err != nil {
-		return err
-	}
 	if !slices.ContainsFunc(a.Standbys(), func(s Standby) bool { return s.ID == id }) {
 		return problem.New(problem.NotFound, "the cluster has no such standby").WithAdvice("'gatehouse backup status' lists the standbys")
 	}

@@ -12,7 +12,6 @@ import (
 	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
 // MayAcknowledge reports whether the caller has the role to acknowledge the problems that it sees.
@@ -34,9 +33,6 @@ func (s Sources) Acknowledge(ctx context.Context, c access.Caller, kind watch.Ki
 		return nil, problem.New(problem.Forbidden, "acknowledging an alarm of the cluster requires the role platform_admin")
 	case !kind.IsPast():
 		return nil, problem.New(problem.ClusterState, "%s is a present condition, which ends when it is repaired", kind).WithAdvice(d.Problems[i].Fix)
-	case d.Active < state.SinceAcknowledgements:
-		return nil, problem.New(problem.ClusterState, "no alarm can be acknowledged until the upgrade is finalised").
-			WithAdvice("upgrade all nodes, then run 'gatehouse cluster finalise'")
 	}
 	a, _, _ := d.Alarm(kind)
 	if own := slices.IndexFunc(d.tenantAlarms, func(a watch.Alarm) bool { return a.Kind == kind }); own >= 0 {

@@ -41,12 +41,11 @@ type ChecksumUpgrade struct {
 
 // Advance takes the steps that are due if this node leads, and reports their end. It is called regularly.
 func (u *ChecksumUpgrade) Advance(ctx context.Context) {
-	version, err := u.State.ActiveVersion()
-	own, unread := u.nextStep()
-	if err != nil || unread != nil {
+	own, err := u.nextStep()
+	if err != nil {
 		return // the state reports its own errors
 	}
-	awaited := own != nil || version < uint64(command.MinVersion(command.Type_CHECKSUM_ROWS))
+	awaited := own != nil
 	if u.awaited && !awaited {
 		u.Log.Info("all rows of the state have checksums now")
 		u.Done()

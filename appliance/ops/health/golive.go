@@ -158,11 +158,9 @@ func (g *GoLive) checkNodes(l *checklist, d *Diagnosis) {
 	if voters < 3 {
 		few = cmp.Or(d.listed(membership.NodeJoining, membership.TwoVoters), finding{fmt.Sprintf("%d of 3 nodes vote", voters), "gatehouse cluster invite"})
 	}
-	unknown := slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return m.Report.Setup == nil })
 	l.add("nodes", "Three nodes vote",
 		d.listed(membership.NoMajority, membership.NoLeader, membership.NoCommit, membership.NodeDown, membership.NodeRejected, membership.NodeSealed),
-		d.listed(watch.RolledBack),
-		failIf(unknown, "a node runs an earlier release", "gatehouse upgrade apply"),
+		d.listed(watch.RolledBack, membership.OldData, membership.Migrating),
 		few,
 		d.listed(membership.NotFinalised))
 	certify := "gatehouse cluster ca create"

@@ -3,9 +3,7 @@ package health
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -57,7 +55,7 @@ func (s Sources) Diagnose(ctx context.Context, c access.Caller) (*Diagnosis, err
 	if d.Platform && mayRead {
 		for _, p := range d.unredacted {
 			d.Problems = append(d.Problems, p)
-			d.Advice = append(d.Advice, adviceLine(o, p))
+			d.Advice = append(d.Advice, manual.Cite(p.Cause+" "+p.Fix, p.Runbook))
 		}
 	} else if len(d.unredacted) > 0 {
 		d.Problems = append(d.Problems, redact(d.unredacted))
@@ -87,24 +85,6 @@ func redact(all []membership.Problem) membership.Problem {
 		kind, cause = all[i].Kind, "Nothing can be written. "+cause
 	}
 	return membership.NewProblem(kind, "docs/runbook.md", cause, "Ask them to run 'gatehouse cluster status'.")
-}
-
-// adviceWord matches what 'upgrade apply' compares with a node's name.
-var adviceWord = regexp.MustCompile(`[^ :,;']+`)
-
-// adviceLine returns a problem as one text. Until the upgrade is finalised, it quotes the nodes' names: release 0.5.0 rolls
-// an upgrade back if a line names the node in words that it has not seen before, even for a problem that the node already had.
-func adviceLine(o *membership.Overview, p membership.Problem) string {
-	line := manual.Cite(p.Cause+" "+p.Fix, p.Runbook)
-	if o.Active >= state.SinceAcknowledgements {
-		return line
-	}
-	return adviceWord.ReplaceAllStringFunc(line, func(word string) string {
-		if slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return m.Label() == word }) {
-			return strconv.Quote(word)
-		}
-		return word
-	})
 }
 
 // TenantAlarms returns the alarms about the caller's tenant. The platform tenant learns of emergency access from the nodes' alarms.

@@ -14,9 +14,6 @@ const (
 	// faultAlarmDuration is how long the alarm for a refused command stays raised: long enough to outlast any
 	// weekend.
 	faultAlarmDuration = 7 * 24 * time.Hour
-	// lastHaltingVersion is that of 0.3.0, which stops at such a command. It is refused only after the upgrade, however old it is
-	// by then, so its alarm stays until that is finalised.
-	lastHaltingVersion = 4
 	// maxParkedInAlarm limits the parked tasks that an alarm lists.
 	maxParkedInAlarm = 5
 )
@@ -40,7 +37,7 @@ func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
 			return err
 		}
 		f, err := v.LastFault()
-		if err == nil && f.Version == v.Version() && (f.Version <= lastHaltingVersion || time.Duration(v.Time()-f.AtNs) < faultAlarmDuration) {
+		if err == nil && f.Version == v.Version() && time.Duration(v.Time()-f.AtNs) < faultAlarmDuration {
 			fault = fmt.Sprintf("%v at entry %d, %s", f.Type, f.Index, time.Unix(0, f.AtNs).UTC().Format(time.RFC3339))
 		}
 		return err

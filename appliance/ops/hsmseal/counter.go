@@ -110,9 +110,6 @@ func (c Counter) event(token, step string, result audit.Result) *command.Event {
 
 func (c Counter) logins(token string) (t *command.TokenLogins, err error) {
 	err = c.State.View(func(v *state.View) (err error) {
-		if v.Version() < uint64(command.MinVersion(command.Type_RESERVE_LOGIN)) {
-			return fmt.Errorf("%w: finalise the upgrade first, with 'gatehouse cluster finalise'", hsm.ErrUnavailable)
-		}
 		t, err = v.HSMLogins(token)
 		return err
 	})

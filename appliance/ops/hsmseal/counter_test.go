@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/ops/hsmseal"
@@ -173,10 +171,4 @@ func TestUnresolvedLogins(t *testing.T) {
 	login.CountLow = false
 	reserve("nod_a", true)
 	reserve("nod_b", true)
-}
-
-func TestNoLoginDuringAnUpgrade(t *testing.T) {
-	err := counter(kyctest.NewAt(t, 4), "nod_a").Reserve(t.Context(), hsm.Login{Token: "token", PINWritten: time.Now()})
-	require.ErrorIs(t, err, hsm.ErrUnavailable)
-	require.ErrorContains(t, err, "finalise the upgrade first")
 }

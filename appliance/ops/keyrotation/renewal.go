@@ -116,14 +116,11 @@ func (r *Rotator) runDueRotation(ctx context.Context) (err error) {
 	if errors.Is(err, state.ErrNotFound) {
 		var owed []*command.Shards
 		var since int64
-		renews := false
 		err = r.State.View(func(v *state.View) (err error) {
-			if renews = v.SupportsShardRotation(); renews {
-				owed, since, err = v.ShardsToRotate()
-			}
+			owed, since, err = v.ShardsToRotate()
 			return err
 		})
-		if err != nil || !renews {
+		if err != nil {
 			return err
 		}
 		if len(owed) == 0 || r.Now().Sub(time.Unix(0, since)) < r.After && !slices.ContainsFunc(owed, isDeletedTenant) {

@@ -21,9 +21,6 @@ import (
 // The API's certificates have a CA of their own. Clients all over the bank trust it, so it must not change when the
 // peers' CA is rotated.
 
-// trustVersion is the command version that introduced the API's CA and the seal policy.
-const trustVersion = 6
-
 // NewAPIAuthority creates a CA for the API's certificates and seals its key. Error: keys.ErrSealed.
 func NewAPIAuthority(k *keys.Store, cluster string) (*command.Authority, error) {
 	a, err := pki.NewAPIAuthority(cluster, time.Now(), rand.Reader) // clients check it by the real clock
@@ -65,9 +62,6 @@ func (s *Service) SwitchAPIAuthority(ctx context.Context, c access.Caller) error
 
 func (s *Service) loadAPIAuthority(ctx context.Context) (*command.Authority, error) {
 	if err := s.Raft.Read(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.requireVersion(trustVersion, "a CA for the API"); err != nil {
 		return nil, err
 	}
 	return state.Read(s.State, (*state.View).APIAuthority)

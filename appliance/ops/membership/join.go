@@ -53,7 +53,7 @@ type JoinRequest struct {
 	Release    string    `json:"release"`
 	Commands   uint32    `json:"commands"` // newest command version that the node supports
 	Clock      time.Time `json:"clock"`
-	// Needs is the command version that must be active for the node to start.
+	// Needs is not zero if the node unseals with an HSM.
 	Needs uint32 `json:"needs,omitempty"`
 	// KeysTried is set if the node's HSM has decrypted the TenantKeys of an earlier response.
 	KeysTried bool `json:"keys_tried,omitempty"`
@@ -85,7 +85,7 @@ func (s *Service) Handle(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+joinPath, s.serveJoin)
 	mux.HandleFunc("GET "+statusPath, func(w http.ResponseWriter, r *http.Request) {
 		report := s.buildReport()
-		if since, err := strconv.ParseUint(r.FormValue("directory"), 10, 64); err == nil { // earlier releases do not send the parameter
+		if since, err := strconv.ParseUint(r.FormValue("directory"), 10, 64); err == nil {
 			report.Directory = s.Directory.updateIfNewer(since)
 		}
 		writeResponse(w, report, nil)
@@ -268,10 +268,6 @@ func (s *Service) removeReplaced(ctx context.Context, replaced string, a *JoinRe
 	var active uint64
 	if err := s.view(func(v *state.View) error { active = v.Version(); return nil }); err != nil {
 		return err
-	}
-	if uint64(a.Needs) > active {
-		return problem.New(problem.ClusterState, "a node cannot join with an HSM slot during an upgrade").
-			WithAdvice("finalise the upgrade first, or join with a key file")
 	}
 	if uint64(a.Commands) < active {
 		return proposal.Refusal(state.VersionUnsupported)

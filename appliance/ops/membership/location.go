@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -37,7 +38,7 @@ func (s *Service) announceLocation(ctx context.Context) {
 func (s *Service) isLocationOutdated() (outdated bool) {
 	err := s.view(func(v *state.View) error {
 		m, err := v.Member(s.Node)
-		outdated = err == nil && m.RemovedNs == 0 && v.Version() >= state.SinceLocations && m.Location.Value() != s.Location
+		outdated = err == nil && m.RemovedNs == 0 && barrier.CheckCluster(v) == nil && m.Location.Value() != s.Location
 		return err
 	})
 	return err == nil && outdated

@@ -86,7 +86,7 @@ func (o *Overview) Problems(commitErr error) []Problem {
 		all = append(all, NewProblem(NodeSealed, "docs/runbook.md#a-node-is-sealed", "NODE cannot read any data while sealed.",
 			"Run 'gatehouse unseal' there, with --file, --hsm, --passphrase-file FILE or --share-file FILE.", sealed...))
 	}
-	return slices.Concat(all, o.alarmProblems(isOutage), o.setupProblems(), o.voteProblems(), o.pictureProblems())
+	return slices.Concat(all, o.migrationProblems(), o.alarmProblems(isOutage), o.setupProblems(), o.voteProblems(), o.pictureProblems())
 }
 
 // outageProblem says why nothing can be written.
@@ -164,7 +164,7 @@ func (o *Overview) setupProblems() (all []Problem) {
 	add("earlier_release", "docs/operations/upgrade.md",
 		"An earlier release runs on NODE, so the upgrade cannot be finalised.", "Run 'gatehouse upgrade apply' there.",
 		func(m *MemberStatus) bool { return m.Commands < command.Version })
-	if uint64(o.Newest) > o.Active {
+	if uint64(o.Newest) > o.Active && o.Active >= command.OldestServed {
 		all = append(all, NewProblem(NotFinalised, "docs/operations/upgrade.md",
 			fmt.Sprintf("The upgrade is not finalised: all members support version %d, but %d is active.", o.Newest, o.Active),
 			"Once you are sure that you will not go back to the earlier release, run 'gatehouse cluster finalise'."))

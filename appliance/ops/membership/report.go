@@ -32,7 +32,7 @@ type Report struct {
 	Clock    time.Time `json:"clock"`
 	Commands uint32    `json:"commands"`
 	Stalled  bool      `json:"disk_stalled"`
-	// CopyTime is how long it will take to copy the missing blobs, or 0 without an estimate. Earlier releases do not send it.
+	// CopyTime is how long it will take to copy the missing blobs, or 0 without an estimate.
 	CopyTime time.Duration `json:"copy_ns,omitempty"`
 	// Starting is set until the node serves requests. Earlier releases do not send it.
 	Starting bool `json:"starting,omitempty"`
@@ -59,10 +59,11 @@ type Report struct {
 	Trusts    []string    `json:"trusts,omitempty"`
 	Certified string      `json:"certified,omitempty"`
 	Marks     []StateHash `json:"marks,omitempty"` // recent state hashes, for comparison
-	// Pictures lists the media types that the node accepts, and PictureBytes is the size limit. For releases
-	// that send neither, legacyPictureLimits applies.
+	// Pictures lists the media types that the node accepts, and PictureBytes is the size limit. Only 0.7.0 reads them.
 	Pictures     []string `json:"pictures,omitempty"`
 	PictureBytes int64    `json:"picture_bytes,omitempty"`
+	// Migrations says, by tenant, how far the migration of old data is. Only the leader knows that.
+	Migrations map[string]string `json:"migrations,omitempty"`
 	// Packs says which model packs the node has loaded. Earlier releases do not send it.
 	Packs packs.Status `json:"packs,omitzero"`
 	// Directory is set if the caller's directory is older. A node that was down might otherwise reject a
@@ -152,28 +153,4 @@ func (s *Service) buildReport() Report {
 	r.RoundTrips = s.roundTrips.measured()
 	r.Pictures, r.PictureBytes = format.MediaTypes(), int64(picture.DefaultLimits().Bytes)
 	return r
-}
-
-// legacyPictureLimits returns the media types and the size limit of the first release.
-func legacyPictureLimits() ([]string, int64) {
-	return []string{"image/jpeg", "image/png", "image/webp"}, 20 << 20
-}
-
-// PictureLimits returns the media types and the size that every member accepts, because any member may get a
-// job during an upgrade. Members that have never reported are ignored.
-func (s *Service) PictureLimits() (types []string, most int64) {
-	types, most = format.MediaTypes(), int64(picture.DefaultLimits().Bytes)
-	for _, node := range s.Directory.Others(s.Node) {
-		w := s.watch.get(node)
-		if w.at.IsZero() {
-			continue
-		}
-		theirs, size := w.report.Pictures, w.report.PictureBytes
-		if len(theirs) == 0 {
-			theirs, size = legacyPictureLimits()
-		}
-		types = slices.DeleteFunc(types, func(t string) bool { return !slices.Contains(theirs, t) })
-		most = min(most, size)
-	}
-	return types, most
 }

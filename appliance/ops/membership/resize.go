@@ -37,9 +37,6 @@ func (s *Service) Resize(ctx context.Context, c access.Caller, node string, chan
 	if err := s.Raft.Read(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.CheckResizable(); err != nil {
-		return nil, err
-	}
 	if len(s.Directory.All()) == 0 && (node == s.Node || node == s.Name) { // a node without a peer port is not in the directory
 		return s.ResizeLocal(ctx, withoutTenant(c), change)
 	}
@@ -52,11 +49,6 @@ func (s *Service) Resize(ctx context.Context, c access.Caller, node string, chan
 	}
 	c.KeyHash = [32]byte{} // the audit log does not need it
 	return s.requestResize(ctx, m.Node, resizeRequest{withoutTenant(c), change})
-}
-
-// CheckResizable returns an error until the audit log can record a change of capacity.
-func (s *Service) CheckResizable() error {
-	return s.requireVersion(inferenceVersion, "changing workers or devices without a restart")
 }
 
 func (s *Service) requestResize(ctx context.Context, node string, q resizeRequest) (*Sizing, error) {

@@ -3,7 +3,6 @@ package membership
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -22,7 +21,7 @@ const (
 	// roundTripProbes is the number of recent probes whose minimum counts as the round trip. Load can only delay a
 	// probe, so the minimum shows the network even if both nodes are busy.
 	roundTripProbes = 30
-	// pingPath does no work and takes no lock. The 404 of an earlier release measures the round trip just as well.
+	// pingPath does no work and takes no lock.
 	pingPath = "/member/ping"
 )
 
@@ -92,9 +91,6 @@ func (s *Service) ping(ctx context.Context, node string) (time.Duration, error) 
 	defer cancel()
 	began := time.Now()
 	_, _, err := peer.Call(ctx, s.Port.On(peer.RPC), node, peer.Request{Method: http.MethodGet, Path: pingPath, Limit: maxReport})
-	if errors.As(err, new(*peer.StatusError)) { // an earlier release lacks the path, but has answered all the same
-		err = nil
-	}
 	return time.Since(began), err
 }
 

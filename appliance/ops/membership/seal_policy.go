@@ -42,9 +42,6 @@ func (s *Service) RequireHSM(ctx context.Context, c access.Caller, required bool
 	if err := s.Raft.Read(ctx); err != nil {
 		return err
 	}
-	if err := s.requireVersion(trustVersion, "a seal policy"); err != nil {
-		return err
-	}
 	if required {
 		if err := s.checkAllHaveHSM(ctx); err != nil {
 			return err
@@ -87,7 +84,7 @@ func (s *Service) checkSealPolicy(a *JoinRequest) (untried []TenantKey, err erro
 		}
 		tenants, err := v.Tenants()
 		for _, t := range tenants {
-			if t.HsmKey != nil && !s.Keys.TenantLocked(t.Id, t.Key) && a.Commands >= trustVersion && !a.KeysTried {
+			if t.HsmKey != nil && !s.Keys.TenantLocked(t.Id, t.Key) && !a.KeysTried {
 				untried = append(untried, TenantKey{t.Id, t.HsmKey.Label, t.HsmKey.Secret})
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -83,7 +84,6 @@ type Service struct {
 	renewalUnrecorded bool           // a certificate was issued while no command could be committed
 	comparing         sync.Mutex     // serialises the rounds of CompareClocks
 	exclusionLogged   time.Time      // when the node last logged that it is excluded
-	warnNotFinalised  sync.Once      // logs once that no node can join yet
 	watch             peerTracker
 	roundTrips        roundTrips
 	denials           *rate.Limiter // limits the audit events of refused invitations
@@ -110,24 +110,17 @@ func (s *Service) Bootstrap(ctx context.Context) error {
 		return nil
 	}
 	var rows []*command.Member
-	var version uint64
-	var hasAuthority, hasRing bool
+	var isFinalised, hasAuthority, hasRing bool
 	err := s.view(func(v *state.View) (err error) {
-		version = v.Version()
+		isFinalised = barrier.CheckCluster(v) == nil
 		_, a := v.CA()
 		_, r := v.KeyRing()
 		hasAuthority, hasRing = a == nil, r == nil
 		rows, err = v.Members()
 		return err
 	})
-	if err != nil || len(rows) > 0 {
+	if err != nil || len(rows) > 0 || !isFinalised {
 		return err
-	}
-	if version < uint64(command.MinVersion(command.Type_JOIN)) {
-		s.warnNotFinalised.Do(func() {
-			s.Log.Warn("other nodes can join once the active version is raised: run 'gatehouse cluster finalise'", "active_version", version)
-		})
-		return nil
 	}
 	if !hasAuthority {
 		if err := s.createFirstCA(ctx); err != nil {
@@ -193,9 +186,6 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string, 
 		replaces, noVote = m.Node, m.NoVote
 	}
 	if noVote { // an earlier release would promote the node
-		if err := s.requireVersion(inferenceVersion, "an inference node"); err != nil {
-			return nil, err
-		}
 	}
 	t := &Token{Cluster: s.Cluster, Invitation: s.NewID(id.Invitation), Secret: make([]byte, secretSize), Expires: s.Now().Add(InvitationTTL).UTC()}
 	if err := t.pinCAs(row); err != nil {
@@ -230,20 +220,6 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string, 
 		return nil, err
 	}
 	return t, nil
-}
-
-// inferenceVersion is the command version that introduced inference nodes.
-const inferenceVersion = 5
-
-// requireVersion returns an error unless the command version that a feature needs is active.
-func (s *Service) requireVersion(version uint32, feature string) error {
-	return s.view(func(v *state.View) error {
-		if v.Version() >= uint64(version) {
-			return nil
-		}
-		return problem.New(problem.ClusterState, "%s is not possible until the upgrade is finalised", feature).
-			WithAdvice("upgrade all nodes, then run 'gatehouse cluster finalise'")
-	})
 }
 
 // withoutTenant returns c with its tenant cleared, for actions that concern the whole cluster.
@@ -299,8 +275,8 @@ func (s *Service) Drain(ctx context.Context, c access.Caller, node string, drain
 	return err
 }
 
-// Finalise raises the active command version to the highest that all members support. It fails if that
-// version is already active and a member supports less than this program does.
+// Finalise raises the active command version to the highest that all members support; for old data, to command.OldestServed
+// first. It fails if that version is already active and a member supports less than this program does.
 func (s *Service) Finalise(ctx context.Context, c access.Caller) (uint32, error) {
 	if err := s.Raft.Read(ctx); err != nil {
 		return 0, err
@@ -309,6 +285,9 @@ func (s *Service) Finalise(ctx context.Context, c access.Caller) (uint32, error)
 	var active uint64
 	err := s.view(func(v *state.View) error {
 		active = v.Version()
+		if active < command.OldestServed { // the newest version may have conditions, which only a cluster that serves can meet
+			version = command.OldestServed
+		}
 		rows, err := v.Members()
 		for _, m := range rows {
 			if m.RemovedNs == 0 && m.Commands < version {

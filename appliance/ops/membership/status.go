@@ -33,6 +33,7 @@ type Overview struct {
 	// Rotation is the status of the CA rotation, or nil if there is no CA yet.
 	Rotation *CARotation
 
+	unmigrated   []string         // the tenants that are closed
 	acknowledged []string         // fingerprints of past events
 	exclusion    *problem.Problem // why the others reject this node
 }
@@ -71,6 +72,9 @@ func (s *Service) Overview() (*Overview, error) {
 	var authority *command.Authority
 	err := s.view(func(v *state.View) (err error) {
 		o.Active = v.Version()
+		if o.unmigrated, err = unmigratedTenants(v); err != nil {
+			return err
+		}
 		if o.acknowledged, err = v.Acknowledged(); err != nil {
 			return err
 		}
@@ -262,9 +266,6 @@ func (s *Service) askLeader(ctx context.Context, path, node string) error {
 	}
 	if why := problem.ParseFromPeer(status.Body); why != nil {
 		return why
-	}
-	if status.Code == http.StatusNotFound {
-		return problem.New(problem.ClusterState, "the leader runs an earlier release, which cannot do this: upgrade it first")
 	}
 	return fmt.Errorf("the leader answered with status %d", status.Code)
 }

@@ -23,9 +23,6 @@ import (
 
 const clockPath = "/member/clock"
 
-// resetVersion is the command version that introduced the reset of the time.
-const resetVersion = 7
-
 // clockReport is a member's answer to a request for its clock.
 type clockReport struct {
 	System time.Time `json:"system"`
@@ -105,12 +102,7 @@ func (s *Service) readClock(ctx context.Context, node string) (clockReport, erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
-	r, err := peer.CallJSON[clockReport](ctx, s.Port.On(peer.Renewal), node, peer.Request{Method: http.MethodGet, Path: clockPath, Limit: maxReport})
-	if err != nil { // an earlier release lacks the channel
-		report, err := s.fetchReport(ctx, node)
-		return clockReport{System: report.Clock}, err
-	}
-	return r, nil
+	return peer.CallJSON[clockReport](ctx, s.Port.On(peer.Renewal), node, peer.Request{Method: http.MethodGet, Path: clockPath, Limit: maxReport})
 }
 
 // DescribeClocks says how far each voter's clock is from the cluster's time.
@@ -130,9 +122,6 @@ func (s *Service) DescribeClocks(voters []clock.Reading) string {
 // ResetTime proposes to set the cluster's time to the clocks, or approves another administrator's proposal.
 func (s *Service) ResetTime(ctx context.Context, c access.Caller) (*api.TimeReset, error) {
 	if err := s.Raft.Read(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.requireVersion(resetVersion, "a reset of the time"); err != nil {
 		return nil, err
 	}
 	s.CompareClocks(ctx)

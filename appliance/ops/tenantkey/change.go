@@ -92,10 +92,6 @@ func (m *Manager) readForChange(ctx context.Context, tenant string) (row *comman
 		return nil, err
 	}
 	err = m.State.View(func(v *state.View) (err error) {
-		if v.Version() < uint64(command.MinVersion(command.Type_SET_TENANT_KEY)) {
-			return problem.New(problem.ClusterState, "a tenant cannot have a key in the HSM while nodes of the earlier release may be in the cluster").
-				WithAdvice("finalise the upgrade first, with 'gatehouse cluster finalise'")
-		}
 		if row, err = v.Tenant(tenant); errors.Is(err, state.ErrNotFound) {
 			return proposal.Refusal(state.NoTenant)
 		}

@@ -29,7 +29,6 @@ func admin() access.Caller { return kyctest.Caller(kyctest.OtherBank, "admin", a
 
 func TestSetRefusals(t *testing.T) {
 	testtier.Full(t)
-	kyctest.WantProblem(t, newManager(kyctest.NewAt(t, 4)).Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState)
 	m := newManager(kyctest.New(t))
 	kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState) // no HSM
 	token := hsmtest.New(t)

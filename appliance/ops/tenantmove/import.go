@@ -129,21 +129,18 @@ func (i *Importer) choosePack(m *tenantfile.Manifest) (*command.ModelPack, error
 	if err != nil || own == m.TemplateSpace {
 		return nil, err
 	}
-	all, canTakeOver := i.Builtins(), false
+	all := i.Builtins()
 	find := func(model string) int {
 		return slices.IndexFunc(all, func(p *command.ModelPack) bool { return p.Model == model })
 	}
-	if err := i.State.View(func(v *state.View) error { canTakeOver = v.SupportsPackTakeover(); return nil }); err != nil {
-		return nil, err
-	}
-	if !canTakeOver || find(own) < 0 || find(m.TemplateSpace) < 0 { // a bank's own pack was chosen on purpose
+	if find(own) < 0 || find(m.TemplateSpace) < 0 { // a bank's own pack was chosen on purpose
 		return nil, otherSpaceError(m.TemplateSpace, own)
 	}
 	return all[find(m.TemplateSpace)], nil
 }
 
 func checkTarget(v *state.View, m *tenantfile.Manifest) error {
-	if !v.SupportsImport() || m.CommandVersion > v.Version() { // a member may not understand its rows
+	if m.CommandVersion > v.Version() { // a member may not understand its rows
 		return cluster.ErrVersion
 	}
 	switch t, err := v.TenantRecord(m.Tenant); {

@@ -68,20 +68,12 @@ func (s *Service) Enable(ctx context.Context, c access.Caller, l backup.Location
 		&command.SetTier{Target: &command.TierTarget{Id: p.id, Address: l.Address, Access: sealed}, AfterNs: int64(time.Duration(afterDays) * day)})
 }
 
-// current returns the configuration, or a problem while the cluster cannot have a tier.
-func (s *Service) current(ctx context.Context) (t *command.Tier, err error) {
+// current returns the configuration, as of the latest change.
+func (s *Service) current(ctx context.Context) (*command.Tier, error) {
 	if err := s.CatchUp(ctx); err != nil {
 		return nil, err
 	}
-	err = s.State.View(func(v *state.View) error {
-		if !v.SupportsTier() {
-			return problem.New(problem.ClusterState, "a storage tier is not possible yet: finalise the upgrade first").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
-		}
-		t, err = v.Tier()
-		return err
-	})
-	return t, err
+	return state.Read(s.State, (*state.View).Tier)
 }
 
 // checkLocation checks a location's form, and that it cannot be lost together with the node or a backup.
@@ -91,11 +83,6 @@ func (s *Service) checkLocation(l backup.Location) error {
 	}
 	if err := l.Check(); err != nil {
 		return bad("%v", err)
-	}
-	if active, err := s.State.ActiveVersion(); err != nil {
-		return err
-	} else if active < backup.ProxyVersion && l.HasProxy() {
-		return problem.NotFinalised("a store cannot have a proxy", "")
 	}
 	if !l.IsRemote() && !filepath.IsAbs(l.Address) || len(l.Address) > maxAddress {
 		return bad("the target must be the absolute path of a folder, or the address of an object store, not %.100q", l.Address)

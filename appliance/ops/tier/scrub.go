@@ -75,7 +75,7 @@ func (r *round) runScrub(ctx context.Context, t *target) error {
 	if ended {
 		r.report.ScrubAfter = ""
 	} else if more && err == nil {
-		err = r.markScrub()
+		r.markScrub()
 	}
 	return err
 }
@@ -96,17 +96,12 @@ func (r *round) paceScrub(share float64) {
 
 // markScrub reports the scrub's place from time to time. The mark never passes a lost or failed picture, which a new leader would
 // then not count.
-func (r *round) markScrub() error {
+func (r *round) markScrub() {
 	c := &r.work.scrub
-	if c.lost.Load() > 0 || len(c.failed) > 0 || blob.Position(c.after)-blob.Position(r.report.ScrubAfter) < 1.0/scrubMarks {
-		return nil
+	hasMoved := blob.Position(c.after)-blob.Position(r.report.ScrubAfter) >= 1.0/scrubMarks
+	if hasMoved && c.lost.Load() == 0 && len(c.failed) == 0 {
+		r.report.ScrubAfter = c.after
 	}
-	return r.State.View(func(v *state.View) error {
-		if v.KeepsScrubPlace() {
-			r.report.ScrubAfter = c.after
-		}
-		return nil
-	})
 }
 
 // scrubPicture repairs the tier's missing, damaged or unreadable copy of a picture from a backup, or the backups' copies from the tier.

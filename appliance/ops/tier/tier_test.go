@@ -300,10 +300,7 @@ func TestEnableRefuses(t *testing.T) {
 	_, err := w.tier.Enable(t.Context(), w.admin, backup.Location{Address: t.TempDir()}, -1)
 	kyctest.WantProblem(t, err, problem.BadValue)
 	kyctest.WantProblem(t, w.tier.Disable(t.Context(), w.admin), problem.ClusterState)
-	_, err = newWorldAt(t, 4).tier.Enable(t.Context(), w.admin, backup.Location{Address: t.TempDir()}, 30)
-	if err == nil || !strings.Contains(err.Error(), "finalise the upgrade first") {
-		t.Errorf("before the upgrade: %v", err)
-	}
+
 }
 
 func TestObjectStore(t *testing.T) {

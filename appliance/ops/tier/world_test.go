@@ -56,10 +56,8 @@ type noPeers struct{}
 func (noPeers) Others() []string                                 { return nil }
 func (noPeers) Do(string, *http.Request) (*http.Response, error) { return nil, errors.ErrUnsupported }
 
-func newWorld(t *testing.T) *world { return newWorldAt(t, command.Version) }
-
-func newWorldAt(t *testing.T, version uint32) *world {
-	w := &world{Cluster: kyctest.NewAt(t, version), t: t, admin: kyctest.Caller(kyctest.Bank, "admin"), pictures: map[string][]byte{}}
+func newWorld(t *testing.T) *world {
+	w := &world{Cluster: kyctest.New(t), t: t, admin: kyctest.Caller(kyctest.Bank, "admin"), pictures: map[string][]byte{}}
 	s := w.Store
 	s.Proposer.Cluster = applier{w.Cluster}
 	w.archiver = archiver.New(archiver.Config{Proposer: s.Proposer, Cluster: "clu_a", State: s.State, Keys: s.Keys, Blobs: s.Blobs, Peers: noPeers{},

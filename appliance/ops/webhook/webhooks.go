@@ -32,15 +32,7 @@ type Subscription struct {
 	Reference bool
 }
 
-func (n *Notifier) checkSubscription(s Subscription) error {
-	if err := cmp.Or(checkTypes(s.Types), n.checkKinds(s.Kinds)); err != nil {
-		return err
-	}
-	if !s.Reference && !slices.ContainsFunc(s.Types, isAdditional) {
-		return nil
-	}
-	return n.records().RequireCustomerRecords("a webhook cannot get references, or events about corrections and customers,")
-}
+func (s Subscription) check() error { return cmp.Or(checkTypes(s.Types), checkKinds(s.Kinds)) }
 
 func (n *Notifier) records() *records.Store { return &records.Store{Backend: n.Backend} }
 
@@ -57,7 +49,7 @@ func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, s S
 	if again, err := proposal.LookupReplay(n.State, c.Client, idem); again != nil || err != nil {
 		return n.replayResponse(c, again, err)
 	}
-	if err := cmp.Or(n.CheckAddress(address), n.checkSubscription(s)); err != nil {
+	if err := cmp.Or(n.CheckAddress(address), s.check()); err != nil {
 		return nil, err
 	}
 	w, secret, err := n.newRow(c, address, s.Types, s.Kinds)
@@ -91,7 +83,7 @@ func (n *Notifier) newRow(c access.Caller, address string, types, kinds []string
 // another one can be added.
 func (n *Notifier) NewRow(c access.Caller, address string, types, kinds []string) (*command.Webhook, error) {
 	w, _, err := n.newRow(c, address, types, kinds)
-	return w, cmp.Or(err, n.checkSubscription(Subscription{Types: types}))
+	return w, cmp.Or(err, Subscription{Types: types}.check())
 }
 
 // changeEvent returns the audit event for a change. It records only the URL's host, because the URL may
@@ -145,16 +137,13 @@ func checkTypes(types []string) error {
 	return nil
 }
 
-func (n *Notifier) checkKinds(kinds []string) error {
+func checkKinds(kinds []string) error {
 	for i, k := range kinds {
 		if !slices.Contains(state.WebhookKinds(), k) || slices.Contains(kinds[:i], k) {
 			return problem.New(problem.BadValue, "kinds must be some of %s, each once", strings.Join(state.WebhookKinds(), ", ")).WithField("kinds")
 		}
 	}
-	if len(kinds) == 0 {
-		return nil
-	}
-	return n.State.View(func(v *state.View) error { return access.RequireLimits(v, "the kinds of a webhook") })
+	return nil
 }
 
 // loadWebhook returns the rows of a webhook and its tenant, and the webhook as it is shown.
@@ -215,7 +204,7 @@ func (n *Notifier) Webhook(ctx context.Context, c access.Caller, webhook string)
 
 // Change sets a webhook's URL and subscription. Pending events go to the new URL.
 func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, s Subscription) (*api.Webhook, error) {
-	if err := cmp.Or(n.CheckAddress(address), n.checkSubscription(s)); err != nil {
+	if err := cmp.Or(n.CheckAddress(address), s.check()); err != nil {
 		return nil, err
 	}
 	return n.proposeChange(ctx, c, &command.ChangeWebhook{Webhook: webhook, Url: address, Types: s.Types, Kinds: s.Kinds, WithReference: s.Reference},

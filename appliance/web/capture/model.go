@@ -19,7 +19,6 @@ const modelPartBytes = 128 << 10
 // modelFile is a model that the page runs. Without a model, it has no name.
 type modelFile struct {
 	name  string
-	whole func() ui.Asset // for the pages of earlier releases, during an upgrade
 	parts []func() ui.Asset
 }
 
@@ -28,7 +27,7 @@ func newModelFile(prefix string, model []byte) *modelFile {
 		return &modelFile{}
 	}
 	sum := sha256.Sum256(model)
-	m := &modelFile{name: fmt.Sprintf("%s-%x.onnx", prefix, sum[:6]), whole: compressOnce(model)}
+	m := &modelFile{name: fmt.Sprintf("%s-%x.onnx", prefix, sum[:6])}
 	for part := range slices.Chunk(model, modelPartBytes) {
 		m.parts = append(m.parts, compressOnce(part))
 	}
@@ -52,17 +51,12 @@ func (h *Handler) modelPath(m *modelFile) string {
 	return h.root + "/assets/" + m.name
 }
 
-// sendModel sends a model, or the part of it that the query names.
+// sendModel sends the part of a model that the query names.
 func (v *visit) sendModel(m *modelFile) error {
 	if v.r.PathValue("name") != m.name {
 		return errNoRoute
 	}
-	query := v.r.URL.Query()
-	if !query.Has("part") {
-		v.sendImmutable(m.whole())
-		return nil
-	}
-	part, err := strconv.Atoi(query.Get("part"))
+	part, err := strconv.Atoi(v.r.URL.Query().Get("part"))
 	if err != nil || part < 0 || part >= len(m.parts) {
 		return errNoRoute
 	}

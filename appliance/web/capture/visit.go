@@ -82,7 +82,7 @@ func (v *visit) admit(needs need) error {
 	if v.Services = v.services.Load(); v.Services == nil || v.Sources.Keys.Sealed() {
 		return errUnavailable
 	}
-	if !v.Sources.WaitForKeyRing(v.r.Context()) || v.Sources.Backup.CheckServing() != nil {
+	if !v.Sources.WaitForKeyRing(v.r.Context()) || v.Sources.CheckServing() != nil {
 		return errUnavailable
 	}
 	if needs == services {

@@ -47,7 +47,7 @@ func (p *person) requestRoute(t testing.TB, r access.Route, ids map[string]strin
 	if r.Method == "GET" {
 		return p.get(t, path)
 	}
-	return p.post(t, path, url.Values{"role": {"reviewer"}, "decision": {"escalate"}, "after": {"x"}, "reason": {"error"}, "rationale": {"x"},
+	return p.post(t, path, url.Values{"role": {"reviewer"}, "outcome": {"escalate"}, "after": {"x"}, "reason": {"error"}, "rationale": {"x"},
 		"purpose": {"legal"}, "confirm": {"yes"}, "step": {"propose"}})
 }
 

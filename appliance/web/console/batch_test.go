@@ -78,7 +78,7 @@ func TestMonitoredCustomer(t *testing.T) {
 	page := p.get(t, of).want(t, 200).page
 	assert.Contains(t, page, "Monitored customer", "the case does not show the customer and the entry")
 	assert.Contains(t, page, "w-1", "the case does not show the customer and the entry")
-	approval := url.Values{"decision": {"approve"}, "approve": {"not_listed"}}
+	approval := url.Values{"outcome": {"not_listed"}}
 	p.post(t, of+"/decide", approval).want(t, 409)
 	p.post(t, of+"/hits", url.Values{"judge": {"other g watch w-1"}, "rationale.g": {"Another age."}}).want(t, 303)
 	approval.Del("key")

@@ -30,7 +30,7 @@ func enterHostileText(t *testing.T, n *appliancetest.Node) (*person, map[string]
 	a := verifySpecimen(t, home, hostile, "review")
 	at := "/console/cases/" + id.WithKind(id.Case, a.Text(t, "id"))
 	p.post(t, at+"/claim", nil).want(t, 303)
-	p.post(t, at+"/decide", url.Values{"decision": {"escalate"}, "note": {hostile}}).want(t, 303)
+	p.post(t, at+"/decide", url.Values{"outcome": {"escalate"}, "note": {hostile}}).want(t, 303)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(map[string]any{"name": hostile, "roles": []string{"reviewer"}})).Want(t, 201)
 
@@ -130,7 +130,7 @@ func TestTwoReviewers(t *testing.T) {
 	if kept := evaluate[string](b, `document.querySelector("textarea").value`); kept != "known at the counter" {
 		t.Errorf("the note is now %q", kept)
 	}
-	ben.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"document_forged"}}).want(t, 303)
+	ben.post(t, at+"/decide", url.Values{"outcome": {"document_forged"}}).want(t, 303)
 	if s := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, strings.TrimPrefix(at, "/console/cases/")),
 		nil); s.Text(t, "state") != "rejected" {
 		t.Errorf("the session: %s", s.Body)
@@ -164,7 +164,7 @@ func TestSecondLook(t *testing.T) {
 	if page := first.get(t, at).want(t, 200).page; !strings.Contains(page, "forged papers in 2025") {
 		t.Errorf("the case does not say why the face is blocked:\n%s", page)
 	}
-	first.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}, "note": {"the same scar"}}).want(t, 303)
+	first.post(t, at+"/decide", url.Values{"outcome": {"blocklisted"}, "note": {"the same scar"}}).want(t, 303)
 	first.post(t, at+"/claim", nil).want(t, 409) // another person must
 	if page := second.get(t, "/console/approvals").want(t, 200).has(t, "Second review").has(t, at).page; strings.Contains(page, "Carla") {
 		t.Errorf("the approvals name the first reviewer:\n%s", page)
@@ -176,7 +176,7 @@ func TestSecondLook(t *testing.T) {
 	assert.Contains(t, page, "Second look", "the second person sees what the first has decided")
 	assert.NotContains(t, page, "the same scar", "the second person sees what the first has decided")
 	assert.NotContains(t, page, "<bdi>Carla", "the second person sees what the first has decided")
-	second.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}}).want(t, 303)
+	second.post(t, at+"/decide", url.Values{"outcome": {"blocklisted"}}).want(t, 303)
 	page = second.get(t, at).want(t, 200).page
 	assert.Contains(t, page, "the same scar", "when both have decided, neither sees it")
 	assert.Contains(t, page, "<bdi>Carla", "when both have decided, neither sees it")

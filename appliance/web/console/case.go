@@ -51,7 +51,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	}
 	mayBlock := v.mayOpen("blockFace") && hasFaceToBlock(s.Session)
 	p.Voted = c.State == state.CaseOpen && c.HasVoteOf(v.who.Client)
-	p.MayWithdraw = p.Voted && v.Reviews.CanUndo()
+	p.MayWithdraw = p.Voted
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
@@ -94,7 +94,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		Decision: decisionView(s.Decision), Seen: caseRevision(c), NotScreened: slices.Contains(c.Reasons, review.NotScreened),
 		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
 		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers,
-		MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
+		Steps: v.activity(c, s)}
 	p.Imported = state.IsImported(s.Session)
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1

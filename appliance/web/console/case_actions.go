@@ -116,7 +116,7 @@ func (v *requestContext) noteCase() error {
 
 // addAssignees adds the colleagues to whom the user can assign a case.
 func (v *requestContext) addAssignees(p *ui.Case, c *review.Case) error {
-	if c.State != state.CaseOpen || !v.worksOn(c) || !v.Reviews.CanAssign() {
+	if c.State != state.CaseOpen || !v.worksOn(c) {
 		return nil
 	}
 	all, err := v.Reviews.Colleagues(v.who.Tenant, c.Desk)

@@ -37,7 +37,7 @@ func TestEnterIdentity(t *testing.T) {
 	typed := func(name, birth string) url.Values {
 		return url.Values{"name": {name}, "birth_date": {birth}, "document_number": {"L898902C3"}, "note": {"half a thought"}}
 	}
-	approval := url.Values{"decision": {"approve"}, "approve": {"confirmed"}}
+	approval := url.Values{"outcome": {"confirmed"}}
 
 	at := claimUnread()
 	has(p.get(t, "/console/queue").want(t, 200).page, "Not screened")

@@ -30,7 +30,7 @@ func TestForgerReturns(t *testing.T) {
 	carla, at := newUser(t, n, home, "Carla", access.Compliance), "/console/cases/"+state.CaseID(forged.Id)
 	carla.post(t, at+"/reopen", nil).want(t, 303)
 	carla.post(t, at+"/claim", nil).want(t, 303)
-	carla.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {state.ReasonForged}}).want(t, 303)
+	carla.post(t, at+"/decide", url.Values{"outcome": {state.ReasonForged}}).want(t, 303)
 	again := verify("K-2")
 
 	var c api.Case
@@ -57,7 +57,7 @@ func TestForgerReturns(t *testing.T) {
 	at = "/console/cases/" + c.Id
 	carla.post(t, at+"/claim", nil).want(t, 303)
 	look("case with a finding", at, "this face and document was rejected for fraud", why, forged.Id+"/pictures/face", "two people from compliance")
-	next := carla.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303).header.Get("Location")
+	next := carla.post(t, at+"/decide", url.Values{"outcome": {"confirmed"}}).want(t, 303).header.Get("Location")
 	carla.get(t, next).want(t, 200).has(t, "is still open", "Shares a finding")
 	dora := newUser(t, n, home, "Dora", access.Compliance)
 	dora.get(t, "/console/approvals").want(t, 200).has(t, "in spite of a finding")

@@ -153,12 +153,9 @@ func decisionOf(answer string) string {
 	return answer
 }
 
-// submittedDecision returns the decision that follows from the form, and its reason. The form of an earlier release names both.
+// submittedDecision returns the decision that follows from the form, and its reason.
 func (v *requestContext) submittedDecision() (decision, reason string) {
 	in := v.r.PostForm
-	if in.Has("decision") {
-		return in.Get("decision"), in.Get(in.Get("decision"))
-	}
 	var answers []string
 	for _, topic := range in["asked"] {
 		answers = append(answers, in.Get("answer."+topic))

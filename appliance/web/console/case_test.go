@@ -107,7 +107,7 @@ func TestBlockedFace(t *testing.T) {
 	assert.Contains(t, page, "tried stolen cards", "the entry is not beside the face")
 	_, customer, _ := strings.Cut(page, "<h2>Open finding") // the entry has reached the customer on file
 	p.get(t, find(t, customer, `src="(/console/sessions/[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
-	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}}).want(t, 303)
+	p.post(t, at+"/decide", url.Values{"outcome": {"blocklisted"}}).want(t, 303)
 	page = p.get(t, at).want(t, 200).page
 	assert.Contains(t, page, "You have decided this case", "who has voted is asked again")
 	assert.NotContains(t, page, at+"/claim", "who has voted is asked again")

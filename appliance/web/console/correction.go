@@ -64,7 +64,7 @@ func (v *requestContext) reopenings(s *session.Session) []ui.Reopening {
 	default:
 		return nil
 	}
-	if s.State != state.Approved || state.IsReauthentication(s.Session) || !v.Reviews.CanUndo() {
+	if s.State != state.Approved || state.IsReauthentication(s.Session) {
 		return []ui.Reopening{reopen}
 	}
 

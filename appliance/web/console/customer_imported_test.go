@@ -62,7 +62,7 @@ func TestImportedCustomerIsShown(t *testing.T) {
 		at := "/console/cases/" + state.CaseID(of)
 		carla.post(t, at+"/claim", nil).want(t, 303)
 		look(fmt.Sprint("imported case ", i), at, face, again+"/pictures/face", "Photograph, imported on")
-		decision := url.Values{"decision": {"reject"}, "reject": {"several_identities"}}
+		decision := url.Values{"outcome": {"several_identities"}}
 		if of == record {
 			decision.Set("blocklist", "on")
 		}

@@ -56,7 +56,7 @@ func TestMistakesAreCorrected(t *testing.T) {
 	of := "/console/cases/cas_" + strings.TrimPrefix(twin, "ses_")
 	officer.post(t, of+"/claim", nil).want(t, 303)
 	link := find(t, officer.get(t, of).want(t, 200).has(t, "This is the same person as <bdi>"+own).page, `name="link" value="(\w+)"`)
-	decision := url.Values{"decision": {"approve"}, "approve": {"same_on_file"}}
+	decision := url.Values{"outcome": {"same_on_file"}}
 	officer.post(t, of+"/decide", decision).want(t, 400).has(t, "joins the applicant")
 	decision.Set("link", link)
 	officer.post(t, of+"/decide", decision).want(t, 303)
@@ -113,7 +113,7 @@ func TestLeaver(t *testing.T) {
 	first, open := verifySpecimen(t, home, "K-1", "review"), verifySpecimen(t, home, "K-2", "review")
 	decided, assigned := first.Text(t, "case"), "/v1/cases/"+open.Text(t, "case")
 	leaver.post(t, "/console/cases/"+decided+"/claim", nil).want(t, 303)
-	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"decision": {"reject"}, "reject": {"withdrawn"}}).want(t, 303)
+	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"outcome": {"withdrawn"}}).want(t, 303)
 	leaver.post(t, "/console/cases/"+open.Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 303)
 	officer.Do(t, "POST", "/v1/cases/next", nil, "Purpose: review").Want(t, 404)
 

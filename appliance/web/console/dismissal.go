@@ -15,7 +15,7 @@ import (
 
 // findingViews returns the findings of a customer. It offers to dismiss some for which the state has the last word.
 func (v *requestContext) findingViews(u *customers.Profile) (all []ui.CustomerFinding) {
-	mayDismiss := v.mayOpen("dismissFinding") && v.Reviews.CanUndo()
+	mayDismiss := v.mayOpen("dismissFinding")
 	for _, f := range u.Findings {
 		view := ui.CustomerFinding{Finding: f}
 		hasRole := !f.Confirmed || v.who.HasRole(access.Compliance)

@@ -23,7 +23,7 @@ func TestBlockedThenErased(t *testing.T) {
 	of := newDuplicateCase(t, home)
 	at, session := "/console/cases/"+of, id.WithKind(id.Session, of)
 	p.post(t, at+"/claim", nil).want(t, 303)
-	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"several_identities"}, "note": {"Tanaka"}, "blocklist": {"on"}}).want(t, 303)
+	p.post(t, at+"/decide", url.Values{"outcome": {"several_identities"}, "note": {"Tanaka"}, "blocklist": {"on"}}).want(t, 303)
 	p.get(t, "/console/blocklist").want(t, 200).has(t, "The person has tried").lacks(t, "Tanaka")
 	p.post(t, "/console/sessions/export", url.Values{"purpose": {"audit"}}).want(t, 200).has(t, ",rejected,review,", ",review,approved,")
 	p.get(t, "/console/sessions/"+session).want(t, 200).has(t, "<bdi>Carla</bdi></b>: rejected")

@@ -43,7 +43,7 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	p.post(t, at+"/decide", answers).want(t, 303)
 	second.post(t, at+"/claim", nil).want(t, 303)
 	second.get(t, at).want(t, 200).has(t, "the earlier holder was the same person")
-	second.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
+	second.post(t, at+"/decide", url.Values{"outcome": {"confirmed"}}).want(t, 303)
 	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")
 
 	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Revoke the approval")
@@ -59,7 +59,7 @@ func TestRejectedAsListed(t *testing.T) {
 	home := n.TestTenant(t, "specimens")
 	p, of := newUser(t, n, home, "Carla", access.Compliance), newCase(t, home)
 	p.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
-	p.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"listed"}}).want(t, 303)
+	p.post(t, "/console/cases/"+of+"/decide", url.Values{"outcome": {"listed"}}).want(t, 303)
 	session := home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Want(t, 200)
 	customer := "/console/customers/" + session.Text(t, "subject")
 	p.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Rejected as listed")

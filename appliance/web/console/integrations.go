@@ -8,7 +8,6 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
-	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -23,10 +22,6 @@ const (
 // newIntegration returns the common part of a page under Integrations, with the tabs that the user may open.
 func (v *requestContext) newIntegration() ui.Integration {
 	p := ui.Integration{Form: newForm()}
-	_ = v.State.View(func(s *state.View) error { // on error, the forms are offered and refuse by themselves
-		p.Upgrading = !s.SupportsKeyRotation() || !s.SupportsStatistics()
-		return nil
-	})
 	for _, tab := range [][2]string{{"openClients", "API clients"}, {"openWebhooks", "Webhooks"}, {"openProvider", "Single sign-on"},
 		{"openConnectors", "Connectors"}} {
 		if path := v.pages[tab[0]].Path; v.mayOpen(tab[0]) {

@@ -25,7 +25,6 @@ import (
 	"gatehouse/appliance/web/console"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
-	"gatehouse/ui"
 )
 
 const integrations = "/console/integrations"
@@ -123,21 +122,6 @@ func checkAPIClients(t *testing.T, p *person) {
 	p.post(t, at+"/revoke", nil).want(t, 400)
 	p.post(t, at+"/revoke", confirmedForm()).want(t, 303)
 	n.As(next).Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
-}
-
-func TestClientFormsDuringUpgrade(t *testing.T) {
-	t.Parallel()
-	look, err := ui.New()
-	require.NoError(t, err)
-	upgrading := ui.Integration{Upgrading: true}
-	for _, p := range []ui.Page{&ui.Clients{Integration: upgrading}, &ui.ClientDetail{Integration: upgrading, Manageable: true}} {
-		var b strings.Builder
-		require.NoError(t, look.Render(&b, &ui.Shell{}, p))
-		page := b.String()
-		assert.Contains(t, page, "upgrade is finalised", "%T", p)
-		assert.NotContains(t, page, "Rotate key", "%T", p)
-		assert.NotContains(t, page, "Save branch", "%T", p)
-	}
 }
 
 func checkSingleSignOn(t *testing.T, n *appliancetest.Node) {

@@ -33,15 +33,15 @@ func TestWithoutScript(t *testing.T) {
 	}
 	page := p.get(t, taken).want(t, 200).page
 	form := func(page, decision string, more url.Values) url.Values {
-		f := url.Values{"decision": {decision}, "seen": {formValue(t, page, taken+"/decide", "seen")},
+		f := url.Values{"outcome": {decision}, "seen": {formValue(t, page, taken+"/decide", "seen")},
 			"key": {formValue(t, page, taken+"/decide", "key")}, "note": {"seen at the counter"}}
 		maps.Copy(f, more)
 		return f
 	}
 
 	t.Run("refused, and nothing typed is lost", func(t *testing.T) {
-		for _, f := range []url.Values{{"decision": {"approve"}}, {"decision": {"reject"}, "approve": {"same_person"}},
-			{"decision": {"again"}}, {}, {"decision": {"x"}}} {
+		for _, f := range []url.Values{{"outcome": {"approve"}}, {"outcome": {"reject"}},
+			{"outcome": {"again"}}, {}, {"outcome": {"x"}}} {
 			f.Set("note", "typed <b>with care</b>")
 			a := p.post(t, taken+"/decide", f).want(t, 400)
 			assert.Contains(t, a.page, `role="alert"`, "%v", f)
@@ -49,7 +49,7 @@ func TestWithoutScript(t *testing.T) {
 		}
 	})
 	t.Run("sent twice, done once", func(t *testing.T) {
-		f := form(page, "approve", url.Values{"approve": {"same_person"}})
+		f := form(page, "same_person", nil)
 		for range 2 {
 			if to := p.post(t, taken+"/decide", f).want(t, 303).header.Get("Location"); !strings.HasPrefix(to, "/console/queue?case=") {
 				t.Errorf("it leads to %s", to)

@@ -66,12 +66,12 @@ func TestScreening(t *testing.T) {
 	page = p.get(t, of).want(t, 200).page
 	assert.Contains(t, page, "date of birth: the same", "the case does not show the entry")
 	assert.Contains(t, page, "False positive</button>", "the case does not show the entry")
-	if page := p.post(t, of+"/decide", url.Values{"decision": {"approve"}, "approve": {"not_listed"}}).want(t,
+	if page := p.post(t, of+"/decide", url.Values{"outcome": {"not_listed"}}).want(t,
 		409).page; !strings.Contains(page, "could name this person") {
 		t.Errorf("it does not say what to do first: %s", page)
 	}
 	p.post(t, of+"/hits", url.Values{"judge": {"other g watch w-1"}, "rationale.g": {"Another age."}}).want(t, 303)
-	p.post(t, of+"/decide", url.Values{"decision": {"approve"}, "approve": {"not_listed"}}).want(t, 303)
+	p.post(t, of+"/decide", url.Values{"outcome": {"not_listed"}}).want(t, 303)
 
 	p.post(t, at+"/undo", version()).want(t, 303)
 	page = p.get(t, at).want(t, 200).page

@@ -45,7 +45,7 @@ func (v *requestContext) modelsPage() (*ui.Models, error) {
 		p.Figures = append(modelFiguresView("Shadow", s.Figures.Shadow), modelFiguresView("Canary", s.Figures.Canary)...)
 	}
 	for _, n := range s.Nodes {
-		row := ui.ModelNode{Name: n.Name, Warning: n.Warning, Earlier: n.Earlier}
+		row := ui.ModelNode{Name: n.Name, Warning: n.Warning}
 		for _, l := range []packs.LoadState{n.Active, n.Other}[:len(p.Packs)] {
 			row.Missing = append(row.Missing, l.Detail)
 		}

@@ -84,7 +84,6 @@ func (v *requestContext) queuePage(in url.Values, text string) (*ui.Queue, error
 	}
 	p := &ui.Queue{Form: newForm(), View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases),
 		Matches: w.Matches, Text: text, Indexing: found.Building, Decided: f.View == review.Decided}
-	p.NotUpgraded = p.Decided && !v.Reviews.CanAssign()
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ const nobody = "nobody"
 
 // addQueueAssignees adds the colleagues to whom the user can assign the cases of a page.
 func (v *requestContext) addQueueAssignees(p *ui.Queue) error {
-	if p.Decided || len(p.Cases) == 0 || !v.Reviews.CanAssign() {
+	if p.Decided || len(p.Cases) == 0 {
 		return nil
 	}
 

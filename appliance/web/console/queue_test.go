@@ -82,8 +82,8 @@ func TestQueueAndAssignment(t *testing.T) {
 	assert.Contains(t, string(a.Body), "you know", "the API")
 
 	ben.post(t, at+"/claim", nil).want(t, 303)
-	ben.post(t, at+"/decide", url.Values{"decision": {"again"}, "again.selfie": {"liveness.doubtful"}}).want(t, 303)
-	anna.post(t, "/console/cases/"+second+"/decide", url.Values{"decision": {"reject"}, "reject": {"not_live"}, "blocklist": {"on"}}).want(t, 403)
+	ben.post(t, at+"/decide", url.Values{"outcome": {"again"}, "again.selfie": {"liveness.doubtful"}}).want(t, 303)
+	anna.post(t, "/console/cases/"+second+"/decide", url.Values{"outcome": {"not_live"}, "blocklist": {"on"}}).want(t, 403)
 	listed(anna, "", second)
 	if page := ben.post(t, at+"/claim", nil).want(t, 409).page; !strings.Contains(page, "<title>The case is waiting for new pictures") {
 		t.Errorf("the title does not name the state: %s", page)
@@ -147,7 +147,7 @@ func TestQueueSearchAndDecided(t *testing.T) {
 	want(anna.get(t, "/console/queue?view=decided"))
 	for _, of := range []string{second, first} {
 		anna.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
-		anna.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"not_live"}}).want(t, 303)
+		anna.post(t, "/console/cases/"+of+"/decide", url.Values{"outcome": {"not_live"}}).want(t, 303)
 	}
 	want(anna.get(t, "/console/queue"))
 	want(anna.get(t, "/console/queue?view=decided"), first, second)
@@ -164,7 +164,7 @@ func TestDecidedCasesInBrowser(t *testing.T) {
 	anna := newUser(t, n, home, "Anna", access.Reviewer)
 	for _, of := range []string{first, second} {
 		anna.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
-		anna.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"not_live"}}).want(t, 303)
+		anna.post(t, "/console/cases/"+of+"/decide", url.Values{"outcome": {"not_live"}}).want(t, 303)
 	}
 	testwait.For(t, "the search index is built", func() bool {
 		return !strings.Contains(anna.post(t, "/console/queue", url.Values{"text": {"anna"}}).page, "still being built")
@@ -186,7 +186,7 @@ func TestRejectAndBlock(t *testing.T) {
 	at, p := "/console/cases/"+of, newUser(t, n, home, "Carla", access.Compliance)
 	p.post(t, at+"/blocklist", url.Values{"note": {"too early"}}).want(t, 409)
 	p.post(t, at+"/claim", nil).want(t, 303)
-	form := url.Values{"decision": {"reject"}, "reject": {"several_identities"}, "blocklist": {"on"}, "then": {"stop"}, "key": {"once"}}
+	form := url.Values{"outcome": {"several_identities"}, "blocklist": {"on"}, "then": {"stop"}, "key": {"once"}}
 	p.post(t, at+"/decide", form).want(t, 303)
 	to := p.post(t, at+"/decide", form).want(t, 303).header.Get("Location")
 	if page := p.get(t, to).want(t, 200).page; !strings.Contains(page, of[len(of)-8:]+" was rejected, and the face is on the blocklist") {

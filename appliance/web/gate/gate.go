@@ -234,10 +234,8 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		}
 		defer release()
 	}
-	if !route.HasTrait(access.Sealed | access.Local | access.WhileRolledBack) {
-		if err := g.Backup.CheckServing(); err != nil {
-			return err
-		}
+	if err := g.checkServing(route.Route); err != nil {
+		return err
 	}
 	if err := g.checkSuspension(route.Route, c); err != nil {
 		return err
@@ -248,7 +246,7 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	if !route.HasTrait(access.Sealed|access.Local) && !g.Sources.WaitForKeyRing(r.Context()) {
 		return problem.New(problem.Unavailable, "this node does not have the cluster's current key-ring yet")
 	}
-	if err := g.checkUnlocked(route.Route, *c); err != nil {
+	if err := g.checkTenantOpen(route.Route, *c); err != nil {
 		return err
 	}
 	if route.HasTrait(access.Bulk) && g.Sources.Disk.Full() {

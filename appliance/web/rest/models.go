@@ -184,7 +184,7 @@ func modelsResponse(s *models.Status) api.Models {
 		Recommendation: opt.Of(s.Recommendation), Next: s.Next}
 	for _, n := range s.Nodes {
 		one := api.ModelNode{Node: n.ID, Name: n.Name, Reachable: n.Reachable, Warning: opt.Of(n.Warning),
-			EarlierRelease: opt.Of(n.Earlier), Packs: []api.ModelLoad{}}
+			Packs: []api.ModelLoad{}}
 		for _, l := range []packs.LoadState{n.Active, n.Other} {
 			if l.Name != "" {
 				one.Packs = append(one.Packs, api.ModelLoad{Pack: l.Name, Loaded: l.Loaded, Detail: opt.Of(l.Detail)})

@@ -44,7 +44,7 @@ func (e *endpoint) clientArgs() (all []string) {
 		all = append(all, "key")
 	}
 	for _, a := range e.Parameters {
-		if a.Required {
+		if a.Required && a.Name != "Gatehouse-Version" { // the client sends its version with every request
 			all = append(all, a.Name)
 		}
 	}

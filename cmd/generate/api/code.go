@@ -44,6 +44,7 @@ type endpoint struct {
 type tenantStates struct {
 	Suspended, Locked *bool
 	RolledBack        bool `yaml:"rolled_back"` // optional, because only the ways out of that state need it
+	OldData           bool `yaml:"old_data"`    // optional for the same reason
 }
 
 // argument is a parameter of an operation, or a reference to one.
@@ -174,6 +175,9 @@ func (e *endpoint) route() (string, error) {
 	}
 	if e.While.RolledBack {
 		names = append(names, "while_rolled_back")
+	}
+	if e.While.OldData {
+		names = append(names, "while_old_data")
 	}
 	if *e.While.Locked {
 		names = append(names, "while_locked")

@@ -28,9 +28,6 @@ const (
 	formMark = "gate-hsm"
 )
 
-// FormsVersion is the command version from which every node reads all forms.
-const FormsVersion = 6
-
 // form is the layout of a ciphertext.
 type form byte
 

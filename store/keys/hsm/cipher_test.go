@@ -45,8 +45,6 @@ func TestVendorsConventions(t *testing.T) {
 	token.ImportKnownKey("key", knownKey)
 	token.ImportKey("other")
 	client := token.Client()
-	token.Config.MayRollBack = func() bool { return true }
-	upgrading := token.Client()
 	for _, c := range []struct {
 		vendor []hsmtest.Fault
 		prefix string // empty for the first form
@@ -69,13 +67,11 @@ func TestVendorsConventions(t *testing.T) {
 			if !bytes.HasPrefix(ciphertext, []byte(c.prefix)) || bytes.Equal(ciphertext, again) {
 				t.Fatalf("encrypted to %q, and then to %q", ciphertext, again)
 			}
-			if got, err := upgrading.Decrypt(ctx, "key", ciphertext, []byte(place)); err != nil || string(got) != secret {
+			if got, err := client.Decrypt(ctx, "key", ciphertext, []byte(place)); err != nil || string(got) != secret {
 				t.Fatalf("decrypted %q: %v", got, err)
 			}
-			if old, err := upgrading.Encrypt(ctx, "key", []byte(secret), []byte(place)); c.prefix != "" {
-				wantText(t, err, "finalise the upgrade")
-			} else if want(t, err, nil); openAsEarlierRelease(t, old) != secret || openAsEarlierRelease(t, ciphertext) != secret {
-				t.Fatal("release 0.4.0 cannot read the result")
+			if c.prefix == "" && openAsEarlierRelease(t, ciphertext) != secret {
+				t.Fatal("the first form has changed")
 			}
 
 			wantGone := func(label string, ciphertext []byte, aad string) {

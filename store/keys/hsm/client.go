@@ -50,10 +50,6 @@ func (c *Client) Token() string { return c.config.Token }
 // The result says which. Only Decrypt proves that the token also reverses it.
 func (c *Client) Encrypt(ctx context.Context, label string, plaintext, aad []byte) ([]byte, error) {
 	ciphertext, err := c.call(ctx, request{Op: opEncrypt, Label: label, Data: plaintext, AAD: aad})
-	if bytes.HasPrefix(ciphertext, []byte(formMark)) && c.config.MayRollBack != nil && c.config.MayRollBack() {
-		return nil, fmt.Errorf("%w: the previous release cannot read what token %q encrypts: finalise the upgrade first, with 'gatehouse cluster finalise'",
-			ErrUnavailable, c.config.Token)
-	}
 	return ciphertext, err
 }
 

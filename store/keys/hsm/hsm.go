@@ -62,8 +62,6 @@ type Config struct {
 	LoginFile string
 	// Counter counts the logins of all nodes. If it is nil, they are counted in LoginFile.
 	Counter Counter
-	// MayRollBack reports whether release 0.4.0 may still have to read what is encrypted now. Nil means that it will not.
-	MayRollBack func() bool
 }
 
 // IsSet reports whether any part of a token's address is given.

@@ -7,7 +7,6 @@ export async function loadWeights(url: string): Promise<Blob> {
     const response = await fetch(`${url}?part=${parts.length}`, { priority: "low" });
     if (!response.ok) throw new Error(`the model: status ${response.status}`);
     const count = Number(response.headers.get("Gatehouse-Parts"));
-    if (!count) return response.blob(); // a node of an earlier release sends it whole
     parts.push(await response.blob());
     if (parts.length >= count) return new Blob(parts);
   }

@@ -295,12 +295,6 @@ func TestObservationsEndWithTheSession(t *testing.T) {
 	kyctest.WantProblem(t, err, problem.SubjectErased)
 }
 
-func TestRefusedDuringAnUpgrade(t *testing.T) {
-	c := kyctest.NewAt(t, 4)
-	_, err := liveness.New(c.Store, nil, nil).Start(t.Context(), kyctest.Caller(kyctest.Bank, "app"), c.Store.NewID(id.Session), false)
-	kyctest.WantProblem(t, err, problem.ClusterState)
-}
-
 func TestCheckTiming(t *testing.T) {
 	for _, c := range []struct {
 		span, since time.Duration

@@ -65,9 +65,6 @@ func (s *Service) load(ctx context.Context, c access.Caller, session string) (*p
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.store.CheckPresenceSupported("a challenge"); err != nil {
-		return nil, err
-	}
 	row, err := s.store.Session(c.Tenant, session)
 	if err != nil {
 		return nil, err

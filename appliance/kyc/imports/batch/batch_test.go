@@ -48,8 +48,8 @@ type bank struct {
 	officer  access.Caller
 }
 
-func newBank(t *testing.T, version uint32) *bank {
-	b := &bank{Cluster: kyctest.NewAt(t, version), t: t, policies: &policies{}, officer: kyctest.Caller(kyctest.Bank, "clara", access.Compliance)}
+func newBank(t *testing.T) *bank {
+	b := &bank{Cluster: kyctest.New(t), t: t, policies: &policies{}, officer: kyctest.Caller(kyctest.Bank, "clara", access.Compliance)}
 	s := b.Store
 	b.lists = screening.New(screening.Config{
 		Backend:  s.Backend,
@@ -158,7 +158,7 @@ const (
 )
 
 func TestScreeningStoresNobody(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.want(b.screen(customers, false), "result", "not screened", "not screened", "not screened")
 	b.activate("watch", listed, "w-2,organisation,Zanzibar Quartz Shipping Ltd,")
 	rows := b.screen(customers, false)
@@ -173,7 +173,7 @@ func TestScreeningStoresNobody(t *testing.T) {
 }
 
 func TestFormulasStayText(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", "=w1,organisation,@Zanzibar Quartz Shipping Ltd,")
 	rows := b.screen("reference,name\n+1,=SUM(A1)\n-2,@Zanzibar Quartz Shipping Ltd\n", false)
 	b.want(rows, "reference", "'+1", "'-2")
@@ -183,18 +183,17 @@ func TestFormulasStayText(t *testing.T) {
 }
 
 func TestRefusedFileStoresNothing(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	for _, last := range []string{"c-4,,\n", "c-1,Somebody Else,\n"} {
 		err := b.run(customers+last, true, io.Discard)
 		if kyctest.WantProblem(t, err, problem.BadDocument); !strings.Contains(err.Error(), "line 5") || len(b.sessions()) > 0 {
 			t.Errorf("%q: %v, with %d sessions", last, err, len(b.sessions()))
 		}
 	}
-	kyctest.WantProblem(t, newBank(t, 4).run(customers, true, io.Discard), problem.ClusterState)
 }
 
 func TestMonitoring(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", listed)
 	rows := b.screen(customers, true)
 	b.want(rows, "monitoring", "started", "started", "started")
@@ -230,7 +229,7 @@ func (w *failingWriter) Write(b []byte) (int, error) {
 
 // The rows have no reference, repeat each other, and have more alerts than one command has room for events.
 func TestInterruptedRunIsResumed(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", listed)
 	text := "name,birth_date,passport\nAnna Berg,,\nAnna Berg,,\n"
 	for i := range 600 {
@@ -247,7 +246,7 @@ func TestInterruptedRunIsResumed(t *testing.T) {
 }
 
 func TestRetentionWaitsForTheEnd(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	periods := &command.Periods{Pictures: 60, Templates: 60, Results: 60}
 	b.Advance(48 * time.Hour) // the cooling-off period of the credentials
 	b.Do(command.Type_SET_RETENTION, kyctest.Bank, &command.SetRetention{Periods: periods})
@@ -292,7 +291,7 @@ func (b *bank) wantText(row map[string]string, column, want string) {
 }
 
 func TestAnotherNameHidesNothing(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", listed)
 	first := b.screen(customers, true)
 	const slipped = "reference,name\nc-1,Harmless Name\nc-2,Totally Different\nc-3,Zanzibar Quartz Ltd\n"
@@ -307,7 +306,7 @@ func TestAnotherNameHidesNothing(t *testing.T) {
 }
 
 func TestVerifiedAndMonitoredShareOneCase(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	subject := b.screen("reference,name\nc-1,Harmless Name\n", true)[0]["subject"]
 	u, row, err := b.Store.Subject(kyctest.Bank, subject)
 	b.must(err)
@@ -336,8 +335,8 @@ func TestVerifiedAndMonitoredShareOneCase(t *testing.T) {
 	b.want(rows, "case", queue.Cases[0].ID)
 }
 
-func TestTrueMatchOutlastsItsName(t *testing.T) {
-	b := newBank(t, 6) // in which a file can rename a customer
+func TestTrueMatchOutlastsManySpellings(t *testing.T) {
+	b := newBank(t)
 	b.activate("watch", listed)
 	b.Do(command.Type_ADD_WEBHOOK, kyctest.Bank, &command.AddWebhook{Webhook: &command.Webhook{Id: "whk_a", Tenant: kyctest.Bank,
 		Url: "https://bank.example/", Secrets: []*command.Secret{{Sealed: []byte("x")}}}})
@@ -350,11 +349,10 @@ func TestTrueMatchOutlastsItsName(t *testing.T) {
 	_, err = reviews.Decide(t.Context(), b.officer, row["case"], review.Decision{Outcome: state.Rejected, Reason: "listed"}, nil)
 	b.must(err)
 	for i := range 21 {
-		row = b.screen(fmt.Sprintf("reference,name\nc-1,Harmless Name%c\n", 'a'+i), true)[0]
+		row = b.screen(fmt.Sprintf("reference,name\nc-1,Otto %cnders Lindqvist\n", 'A'+i), true)[0]
 		b.wantText(row, "result", "alert")
 	}
 	b.wantText(row, "note", "an old one is left out")
-	b.wantText(row, "note", "true match under other data")
 
 	b.NewDecidedSession(state.Approved, nil) // shows that the webhook works
 	b.must(b.Store.State.View(func(v *state.View) error {
@@ -367,7 +365,7 @@ func TestTrueMatchOutlastsItsName(t *testing.T) {
 }
 
 func TestAcceptedMatchSaysSo(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	up, err := b.lists.NewUpload(b.officer)
 	b.must(err)
 	b.must(up.Add(t.Context(), "peps.csv", strings.NewReader("id,type,name,birth_date,category\n"+listed+",pep\n")))
@@ -391,7 +389,7 @@ func TestAcceptedMatchSaysSo(t *testing.T) {
 }
 
 func TestPartsOfARowAreScreened(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", "w-1,person,Viktor Kolobanov,1961-03-14", "w-2,organisation,Zanzibar Quartz Shipping Ltd,")
 	for _, text := range []string{"Anna Berg and Viktor Kolobanov,1990-02-03,", "Viktor & Anna Kolobanov,,", "Viktor Kolobanov (deceased),,",
 		"Estate of Viktor Kolobanov,,", "Anna Berg c/o Viktor Kolobanov,,", "Viktor Kolobanov,1900-01-01,", "Viktor Kolobanov,1970-01-01,",
@@ -409,7 +407,7 @@ func TestPartsOfARowAreScreened(t *testing.T) {
 
 // No row is clear while a listed name stands in it, whatever its column is called.
 func TestOtherNameColumns(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", listed)
 	rows := b.screen("name,Joint Holder,Beneficial owner,contact,street\n"+
 		"Anna Berg,Viktor Drazenovic Kolobanov,,,\n"+
@@ -437,7 +435,7 @@ func TestOtherNameColumns(t *testing.T) {
 
 func TestWalletIsAnIdentifier(t *testing.T) {
 	const wallet = "1Q2TWHE3GMdB6BZKafqwxXtWAWgFt5Jvm3"
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	up, err := b.lists.NewUpload(b.officer)
 	b.must(err)
 	b.must(up.Add(t.Context(), "watch.csv", strings.NewReader("id,type,name,wallet\nw-1,person,Viktor Kolobanov,"+wallet+"\n")))
@@ -451,7 +449,7 @@ func TestWalletIsAnIdentifier(t *testing.T) {
 }
 
 func TestNearHitIsShown(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", listed)
 	rows := b.screen("name,dob\nViktor Kolobanov,1991-07-22\nOtto Lindqvist,\n", false)
 	b.want(rows, "result", "clear", "clear")
@@ -468,7 +466,7 @@ type noSelfies struct{ standing.Selfies }
 func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }
 
 func TestFileCannotReplaceAnIdentity(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	b.activate("watch", listed)
 	for _, step := range []struct{ row, want string }{
 		{"c-1,Otto Lindquist,1960-01-02", "Otto Lindquist"},

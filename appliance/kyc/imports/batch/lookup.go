@@ -134,7 +134,7 @@ func (in *intake) followEarlier(v *state.View, c *Row, earlier onFile) error {
 		// A bank that has sessions under the earlier reference expects it in answers and webhooks.
 		c.earlier.isReplaced = c.earlier.addsReference && len(v.SubjectSessionIDs(in.caller.Tenant, earlier.subject.Id, 2)) == 1
 		if !c.earlier.addsReference {
-			c.earlier.note += ": sessions must use that until the upgrade is finalised, and the file is sent to 'customers screen --monitor'"
+			c.earlier.note += ": sessions must use that, because the customer has too many references"
 		}
 	}
 	earlier.index = c.index

@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/imports/batch"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -22,7 +21,7 @@ func (b *bank) start(text string, monitor bool) *batch.Run {
 
 func TestEarlierReferenceIsMonitoredOnce(t *testing.T) {
 	const earlier, shown = "reference,name\n00418,Annelie Barkhuizen\n", "reference,name\nK-00418,Annelie Barkhuizen\n"
-	b := newBank(t, 7)
+	b := newBank(t)
 	subject := b.screen(earlier, true)[0]["subject"]
 	sendWorkbook := func(monitor bool) string {
 		run := b.start(shown, monitor)
@@ -33,11 +32,9 @@ func TestEarlierReferenceIsMonitoredOnce(t *testing.T) {
 		assert.Contains(t, out.String(), subject, "the result")
 		return out.String()
 	}
-	assert.Contains(t, sendWorkbook(true), "until the upgrade is finalised", "the result at version 7")
-	b.Finalise()
 	assert.NotContains(t, sendWorkbook(false), "both now find them", "the result without monitoring")
 	b.want(b.screen(shown, false), "subject", "")
-	assert.Contains(t, sendWorkbook(true), "both now find them", "the result after finalising")
+	assert.Contains(t, sendWorkbook(true), "both now find them", "the result with monitoring")
 	for _, file := range []string{shown, earlier} {
 		rows := b.screen(file, true)
 		b.want(rows, "subject", subject)
@@ -48,7 +45,7 @@ func TestEarlierReferenceIsMonitoredOnce(t *testing.T) {
 }
 
 func TestStatusColumnPointsToTheImport(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t)
 	for header, want := range map[string]bool{"Outcome": true, "Account status": true, "KYC-Ergebnis": true, "Marital status": false, "Branch": false} {
 		for _, monitor := range []bool{true, false} {
 			run := b.start("reference,name,"+header+"\nc-1,Annelie Barkhuizen,Fraud\n", monitor)

@@ -10,14 +10,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customerfile"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/table"
 	"gatehouse/engine/cgroup"
-	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
 const (
@@ -64,14 +61,6 @@ func (r *Run) Close() { r.s.runs.Release(1) }
 // that nothing was stored.
 func (r *Run) Start(ctx context.Context) (err error) {
 	if err := r.s.store.Cluster.Read(ctx); err != nil {
-		return err
-	}
-	if err := r.s.store.State.View(func(v *state.View) error {
-		if v.Version() >= uint64(command.MinVersion(command.Type_MONITOR_CUSTOMERS)) {
-			return nil
-		}
-		return problem.NotFinalised("a file cannot be screened", "")
-	}); err != nil {
 		return err
 	}
 	if r.tenant, err = r.s.store.TenantKey(r.caller.Tenant); err != nil {

@@ -58,10 +58,6 @@ func (in *intake) mayReplace(c *Row) bool {
 
 // isOtherPerson reports whether a row would change the customer's record more than the one person who sends a file may.
 func (in *intake) isOtherPerson(c *Row, own match.Query) (bool, error) {
-	isChecked, err := state.Read(in.s.store.State, func(v *state.View) (bool, error) { return v.SupportsFindings(), nil })
-	if !isChecked {
-		return false, err
-	}
 	record, err := in.s.store.Person(in.caller.Tenant, c.subject.Id)
 	if err != nil {
 		return false, err

@@ -180,8 +180,6 @@ func (nodes) Assign() string      { return worker }
 func (nodes) TakesJobs() bool     { return false }
 func (nodes) AssignOther() string { return worker }
 
-func (nodes) PictureLimits() ([]string, int64) { return []string{"image/jpeg"}, 1 << 20 }
-
 // metrics passes the stages to Bank.OnStage, and drops the rest.
 type metrics struct{ bank *Bank }
 

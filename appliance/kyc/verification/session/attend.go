@@ -40,5 +40,5 @@ func (s *Service) attendanceEvent(c access.Caller, row *command.Session) (*comma
 	}
 	e := proposal.Event(c, audit.LivenessAttend, "session", row.Id)
 	e.Subject = row.Subject
-	return e, s.store.CheckPresenceSupported("vouching for a customer's presence")
+	return e, nil
 }

@@ -20,9 +20,6 @@ func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (
 	if err != nil {
 		return nil, err
 	}
-	if err := s.requireKinds("a session cannot be cancelled", "let it expire"); err != nil {
-		return nil, err
-	}
 
 	err = s.examineAndCancel(ctx, c, x.Id)
 	for records.ShouldRetry(ctx, err) { // a picture may have come meanwhile
@@ -47,7 +44,7 @@ func (s *Service) examineAndCancel(ctx context.Context, c access.Caller, session
 	}
 
 	p := &command.CancelSession{Session: row.Id}
-	if state.IsCancellable(row) && s.store.SupportsUnfinished() {
+	if state.IsCancellable(row) {
 		p.Examined = row.Revision
 		if _, err := s.checkUnfinished(ctx, row, false); err != nil {
 			return problem.New(problem.Unavailable, "the session's document cannot be checked now").WithCause(err).

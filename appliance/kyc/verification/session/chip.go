@@ -46,14 +46,6 @@ func ChipProblem(err error) error {
 // CheckChip returns an error if no session of the caller would accept the chip data. It checks their structure and
 // leaves the signatures to the verification, whose findings the sender must not learn.
 func (s *Service) CheckChip(c access.Caller, f *chip.Files) error {
-	if err := s.store.State.View(func(v *state.View) error {
-		if v.SupportsSlot(state.LookupSlot(state.SlotChip)) {
-			return nil
-		}
-		return problem.NotFinalised("chip data is not accepted", "verify without the chip").WithField(state.SlotChip)
-	}); err != nil {
-		return err
-	}
 	if c.Test == state.SpecimenTenant {
 		return problem.New(problem.NotASpecimen, "a test tenant simulates its decisions from pictures and accepts no chip data").WithField(state.SlotChip).
 			WithAdvice("try a specimen chip in a real tenant, on a node that accepts specimens")

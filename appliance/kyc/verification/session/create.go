@@ -3,16 +3,13 @@ package session
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/subjectref"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -72,17 +69,6 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 		return nil, err
 	}
 	expects := r.Expected != measurement.ExpectedIdentity{}
-	if err := s.store.State.View(func(v *state.View) error {
-		if expects && !v.SupportsExpectedIdentity() { // a node of an earlier release would approve without comparing
-			return problem.NotFinalised("a session cannot name an expected identity", "leave expected out").WithField("expected")
-		}
-		if len(r.Metadata) > 0 && !v.SupportsApplicants() {
-			return fmt.Errorf("%w: sessions cannot have metadata yet", cluster.ErrVersion)
-		}
-		return nil
-	}); err != nil {
-		return nil, err
-	}
 	u := &command.Subject{Id: id.New(id.Subject, now, s.store.Rand), Tenant: c.Tenant, CreatedNs: now.UnixNano()}
 	var known []*command.Subject
 	var isAmbiguous bool

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/chip"
+	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
@@ -164,12 +165,7 @@ func (s *Service) checkFormat(slot, declared string, head []byte) (class string,
 	case declared != "" && !f.HasMediaType(declared):
 		return "", 0, problem.New(problem.BadMediaType, "the body is %s, but Content-Type says %s", class, declared).WithField(slot)
 	}
-	types, most := s.nodes.PictureLimits()
-	if !slices.Contains(types, class) {
-		return "", 0, problem.New(problem.BadMediaType, "a node of the cluster runs an earlier release, which reads no %s: until it is upgraded send %s",
-			class, format.JoinAlternatives(types)).WithField(slot)
-	}
-	return class, min(most, state.LookupSlot(slot).MaxBytes), nil
+	return class, min(int64(picture.DefaultLimits().Bytes), state.LookupSlot(slot).MaxBytes), nil
 }
 
 func tooLargeError(slot string, most int64) error {

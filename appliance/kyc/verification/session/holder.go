@@ -27,8 +27,7 @@ const (
 	maxForwarded = 32
 )
 
-// findHolder returns the holder of a session's memo, or "" if there is none, or if it is busy or does not answer. A node
-// of an earlier release answers 404.
+// findHolder returns the holder of a session's memo, or "" if there is none, or if it is busy or does not answer.
 func (s *Service) findHolder(ctx context.Context, row *command.Session) string {
 	last := state.EvidenceIn(row, state.SlotFront)
 	if last == nil || row.Ticket == nil || last.Specimen != "" || s.peers == nil {

@@ -14,24 +14,11 @@ import (
 	"gatehouse/store/state"
 )
 
-// requireKinds refuses what nodes of release 0.3.0 do not know. what and instead are parts of the message.
-func (s *Service) requireKinds(what, instead string) error {
-	return s.store.State.View(func(v *state.View) error {
-		if v.SupportsKinds() {
-			return nil
-		}
-		return problem.NotFinalised(what, instead)
-	})
-}
-
 // checkKind refuses a new session that its kind does not allow, so that nobody takes pictures in vain. known holds the
 // subjects that the request names.
 func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) error {
-	if state.NeedsDocument(r.Kind) && state.NeedsSelfie(r.Kind) {
+	if r.Kind != state.KindReauthentication {
 		return nil
-	}
-	if err := s.requireKinds("a session cannot be of the kind "+r.Kind, "use the kind identity"); err != nil || r.Kind != state.KindReauthentication {
-		return err
 	}
 	active, err := s.policies.Active(tenant)
 	if err != nil {
@@ -103,9 +90,6 @@ func (s *Service) maxReauthentications(tenant string) (uint32, error) {
 
 // Unlock gives a customer all attempts at re-authentication back.
 func (s *Service) Unlock(ctx context.Context, c access.Caller, subject string) error {
-	if err := s.requireKinds("a customer cannot be unlocked", "leave it: nobody is locked until then"); err != nil {
-		return err
-	}
 	e := proposal.Event(c, audit.SubjectUnlock, "subject", subject)
 	e.Subject = subject
 	if _, _, err := s.store.Subject(c.Tenant, subject); err != nil { // the log must not get an unchecked id

@@ -70,7 +70,7 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 		return
 	}
 	e.Refused, e.OneSided = v.Retake, v.OneSided
-	if e.Refused == "" && s.store.SupportsSetAside() {
+	if e.Refused == "" {
 		e.Refused = v.Unaccepted
 	}
 	s.recordLiveness(row, e, v)
@@ -78,9 +78,6 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 
 // recordLiveness records in e what liveness has said of a selfie.
 func (s *Service) recordLiveness(row *command.Session, e *command.Evidence, v *verdict) {
-	if !s.store.SupportsJudgedStills() {
-		return
-	}
 	e.Judged = v.Judged
 	if e.Refused == "" && (!v.IsOpenToChallenge || !s.hasChallenge(row)) {
 		e.Refused = v.Advice

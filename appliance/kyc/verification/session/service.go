@@ -34,8 +34,6 @@ type Nodes interface {
 	Assign() string
 	// TakesJobs reports whether this node may be given a job.
 	TakesJobs() bool
-	// PictureLimits returns the media types and the size in bytes that all nodes accept.
-	PictureLimits() (types []string, limit int64)
 }
 
 // Config holds the dependencies of a Service.

@@ -97,6 +97,9 @@ func (s *Service) CheckExpiring(ctx context.Context) {
 
 	failedAt := map[string]time.Time{}
 	for _, row := range overdue {
+		if s.store.IsMigrating(row.Tenant) { // its findings are not all known yet
+			continue
+		}
 		if at, hasFailed := s.failedAt[row.Id]; hasFailed && now.Sub(at).Abs() < examineAgainAfter {
 			failedAt[row.Id] = at
 			continue

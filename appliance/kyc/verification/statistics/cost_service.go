@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
@@ -47,9 +46,6 @@ func (s *Costs) SetTariff(ctx context.Context, c access.Caller, t Tariff) (*Tari
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.store.State.View(requireUpgraded); err != nil {
-		return nil, err
-	}
 	e := proposal.Event(c, audit.ConfigTariff, "tenant", c.Tenant)
 	e.Facts = map[string]string{"currency": t.Currency, "storage_months": strconv.Itoa(t.StorageMonths)}
 	for _, p := range t.Prices() {
@@ -59,14 +55,6 @@ func (s *Costs) SetTariff(ctx context.Context, c access.Caller, t Tariff) (*Tari
 		return nil, err
 	}
 	return &t, nil
-}
-
-func requireUpgraded(v *state.View) error {
-	if v.Version() >= uint64(command.MinVersion(command.Type_SET_TARIFF)) {
-		return nil
-	}
-	return problem.New(problem.ClusterState, "a tariff cannot be set until the upgrade of the cluster is finished").
-		WithAdvice("ask your administrator to upgrade every node and run 'gatehouse cluster finalise'")
 }
 
 func (s *Costs) load(tenant string) (t *Tariff, err error) {

@@ -89,6 +89,5 @@ func TestSetTariff(t *testing.T) {
 	got, err := s.Tariff(t.Context(), admin)
 	require.NoError(t, err)
 	assert.Equal(t, example(), *got, "Tariff")
-	_, err = statistics.NewCosts(kyctest.NewAt(t, 4).Store).SetTariff(t.Context(), admin, example())
-	kyctest.WantProblem(t, err, problem.ClusterState)
+
 }

@@ -113,8 +113,6 @@ func (r *Report) describe(v *state.View, tenant string, span span) error {
 		r.Since = time.Unix(0, ns).In(span.zone)
 	}
 	switch {
-	case !v.SupportsStatistics():
-		r.Notice = "There are no figures yet. Counting begins when the upgrade is finalised."
 	case days > 0 && time.Unix(0, v.Time()).AddDate(0, 0, -days).After(span.dayStart(-span.days)):
 		r.Notice = fmt.Sprintf("Figures are kept for %d days. Earlier verifications may no longer be counted.", days)
 	case r.Since.After(span.dayStart(-span.days)):

@@ -202,9 +202,6 @@ func TestWindowForgetsReusedMinutes(t *testing.T) {
 func TestAnUpgradeSaysSinceWhenFiguresExist(t *testing.T) {
 	c := kyctest.NewAt(t, 4)
 	c.NewDecidedSession(state.Approved, nil)
-	if r := report(t, c, access.Compliance, statistics.Query{}); !strings.Contains(r.Notice, "when the upgrade is finalised") {
-		t.Errorf("before: %q", r.Notice)
-	}
 	c.Do(command.Type_FINALISE, "", &command.Finalise{Version: command.Version})
 	if r := report(t, c, access.Compliance, statistics.Query{Zone: "Europe/Berlin"}); !strings.Contains(r.Notice, "since 20 Nov 2026 10:00 (Europe/Berlin)") {
 		t.Errorf("after: %q", r.Notice)

@@ -118,11 +118,6 @@ func describeStatus(s *api.Status) string {
 	for _, p := range cli.ValueOr(s.Problems, nil) {
 		w.Field("ALARM", cli.FormatProblem(p))
 	}
-	if s.Problems == nil { // a node of an earlier release
-		for _, a := range cli.ValueOr(s.Alarms, nil) {
-			w.Fieldf("ALARM", "%s: %s. %s", a.Alarm, a.Detail, a.Next)
-		}
-	}
 	if s.Placements != nil {
 		w.WriteString("\n")
 		cli.WritePlacements(&w, *s.Placements)

@@ -96,7 +96,7 @@ type providerOptions struct {
 
 func (o *providerOptions) runProviderSet(ctx context.Context, c *cli.Call, _ []string) error {
 	o.provider.Name, o.provider.Claim = cli.NonZero(o.name), cli.NonZero(o.claim)
-	o.provider.FormPost = cli.NonZero(o.formPost) // earlier releases refuse the field
+	o.provider.FormPost = cli.NonZero(o.formPost)
 	if o.authority != "" {
 		pem, err := cli.ReadText(o.authority, maxCAFile)
 		if err != nil {

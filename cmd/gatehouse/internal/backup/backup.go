@@ -215,7 +215,7 @@ func (o *backupOptions) runEnable(ctx context.Context, c *cli.Call, _ []string) 
 	}
 	b := api.BackupRequest{Target: o.source.Target, KeysTarget: o.source.Keys, Secret: o.source.Secret, Access: storeAccess(o.source.Access),
 		KeysAccess: storeAccess(o.source.KeysAccess), StoreAuthority: cli.NonZero(o.source.Authority), Second: cli.NonZero(o.second),
-		StoreTls12: cli.NonZero(o.source.AllowTLS12)} // only if set: a 0.3.0 node rejects unknown JSON fields
+		StoreTls12: cli.NonZero(o.source.AllowTLS12)}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return n.EnableBackup(ctx, b) }, describeBackup)
 }
 
@@ -352,7 +352,7 @@ func describeOneBackup(w *cli.Text, b *api.Backup) {
 	pictures := fmt.Sprintf("%.0f s behind", cli.ValueOr(b.PicturesLagSeconds, 0))
 	if b.PicturesMissing != nil {
 		pictures += fmt.Sprintf(", %d missing", *b.PicturesMissing)
-	} else if b.EnabledAt != nil { // otherwise the node runs 0.3.0, which does not count them
+	} else if b.EnabledAt != nil {
 		pictures = "not compared yet"
 	}
 	w.Field("pictures", pictures)

@@ -10,14 +10,10 @@ import (
 	"gatehouse/appliance/ops/membership"
 )
 
-// profileNodesVersion is the first command version whose releases can all read a profile with nodes. Until it
-// is active, a server may be rolled back to a release that cannot.
-const profileNodesVersion = 4
-
 // SaveNodes stores the cluster's current nodes in the profile, so that commands can fail over and no longer
 // trust removed nodes. If the profile cannot be written, it stays as it is.
 func (c *Call) SaveNodes(s *api.Cluster) {
-	if c.Node.Server != "" || c.Node.CA != "" || s.ActiveVersion < profileNodesVersion {
+	if c.Node.Server != "" || c.Node.CA != "" {
 		return
 	}
 	var nodes []api.ProfileNode

@@ -3,14 +3,12 @@ package cluster
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"flag"
 	"fmt"
 	"net"
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -156,13 +154,10 @@ type clusterOptions struct {
 
 func (o *clusterOptions) runInvite(ctx context.Context, c *cli.Call, _ []string) error {
 	r, describe := api.InvitationRequest{}, describeInvitation
-	if o.noVote { // an earlier release refuses the field
+	if o.noVote {
 		r.NoVote, describe = &o.noVote, describeInferenceInvitation
 	}
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) {
-		i, err := n.Invite(ctx, r)
-		return i, adviseUpgrade(err, problem.UnknownMember)
-	}, describe)
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) { return n.Invite(ctx, r) }, describe)
 }
 
 func runClusterTransfer(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Cluster, error) {
@@ -218,15 +213,6 @@ It was issued by CA %s. If 'gatehouse cluster status' on another node
 shows a different CA, the cluster will reject this node: see 'gatehouse help cluster renew'.
 `, cli.FormatTime(r.From), cli.FormatTime(r.Until), shortHash(r.Authority))
 	return nil
-}
-
-// adviseUpgrade replaces the advice of a refusal of this kind, with which an earlier release answers a request
-// that it does not know.
-func adviseUpgrade(err error, kind problem.Kind) error {
-	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Type == "urn:gatehouse:problem:"+string(kind) {
-		p.Next = cli.UpgradeAdvice
-	}
-	return err
 }
 
 func describeInvitation(i *api.Invitation) string {

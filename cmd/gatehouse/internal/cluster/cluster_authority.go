@@ -29,7 +29,6 @@ could impersonate the cluster to a server that joins, and so get the cluster's k
 The key gives no access to existing nodes, because they also identify each other by
 keys of their own. Unused invitations become invalid: create new ones.
 
-Requires command version 3 ('gatehouse cluster finalise').
 
 Exit codes: 0 the rotation is complete; 1 it was started, but the waiting was
 interrupted; 5 no node answers any more.

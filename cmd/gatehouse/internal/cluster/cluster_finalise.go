@@ -21,6 +21,10 @@ can still be rolled back. This command raises the active command version to the 
 one that all nodes support. After that, you can no longer go back to the earlier
 release.
 
+Data of a release before 0.7.0 is finalised in two steps. The first time, the command
+starts its migration, after which the cluster serves as if it had run 0.7.0. See
+'gatehouse manual older-releases'.
+
 The command fails if any node still runs the earlier release. A node that is down counts
 with the release that it last ran. 'gatehouse cluster status' shows each node's release.
 
@@ -61,6 +65,9 @@ func (f *finaliseResult) describe() string {
 	outcome := fmt.Sprintf("Nothing to finalise: command version %d, the newest that all nodes support, is already active.", f.ActiveVersion)
 	if f.Finalised {
 		outcome = fmt.Sprintf("Finalised: command version %d is now active. The nodes can no longer go back to the earlier release.", f.ActiveVersion)
+		if f.NewestVersion > f.ActiveVersion {
+			outcome += " Each tenant is served once its data is migrated. Finalise once more for the features of this release."
+		}
 	} else if newest, older := olderNodes(f.Cluster); len(older) > 0 {
 		outcome = fmt.Sprintf("Nothing was finalised: release %s cannot be finalised by or with a node of an earlier one. Upgrade %s, then run this again.",
 			newest, strings.Join(older, ", "))

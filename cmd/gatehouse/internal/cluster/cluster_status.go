@@ -93,15 +93,19 @@ func clusterExitCode(s *api.Cluster) int {
 	return cli.ExitDone
 }
 
-// isSteady reports whether a write can commit, every node is up and caught up, and no CA rotation is in
-// progress.
+// isSteady reports whether a write can commit, every node is up and caught up, and no CA rotation or
+// migration is in progress.
 func isSteady(s *api.Cluster) bool {
 	for _, m := range s.Members {
 		if !m.Up || m.Role == api.MemberRoleJoining || cli.ValueOr(m.Starting, false) || cli.ValueOr(m.Missing, 0) != 0 || cli.ValueOr(m.Lag, 0) > 1000 {
 			return false
 		}
 	}
-	return canWrite(s) && isCASettled(s)
+	return canWrite(s) && isCASettled(s) && !hasProblem(s, membership.OldData) && !hasProblem(s, membership.Migrating)
+}
+
+func hasProblem(s *api.Cluster, kind string) bool {
+	return slices.ContainsFunc(cli.ValueOr(s.Problems, nil), func(p membership.Problem) bool { return p.Kind == kind })
 }
 
 func canWrite(s *api.Cluster) bool {
@@ -144,11 +148,6 @@ func describeCluster(s *api.Cluster) string {
 	writeLocations(&w, s.Members)
 	for _, p := range cli.ValueOr(s.Problems, nil) {
 		w.Printf("\n  * %s\n", cli.FormatProblem(p))
-	}
-	if s.Problems == nil { // a node of an earlier release
-		for _, a := range s.Advice {
-			w.Printf("\n  * %s\n", cli.OneLine(a))
-		}
 	}
 	return w.String()
 }

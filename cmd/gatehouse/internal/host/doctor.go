@@ -237,11 +237,6 @@ func clusterChecks(s *api.Cluster) (all []installer.Check) {
 	for _, p := range cli.ValueOr(s.Problems, nil) {
 		add(membership.IsOutage(p), p.Kind+": "+p.Cause, manual.Cite(p.Fix, p.Runbook))
 	}
-	if s.Problems == nil { // a node of an earlier release
-		for _, a := range s.Advice {
-			add(!s.Quorum, "something needs to be done", a)
-		}
-	}
 	if all == nil {
 		return []installer.Check{{Name: "cluster", Verdict: installer.Pass, Found: fmt.Sprintf("%s, nothing to do", cli.Plural(len(s.Members), "node"))}}
 	}

@@ -17,6 +17,7 @@ import (
 	"gatehouse/installer"
 	"gatehouse/installer/bundle"
 	"gatehouse/installer/upgrade"
+	"gatehouse/store/disk"
 )
 
 func UpgradeCommands() []cli.Command {
@@ -37,7 +38,7 @@ Exit codes: 0 staged; 1 failure; 3 the bundle is refused, or the release lacks i
 pack: the message says why.
 
 Example:
-  gatehouse upgrade stage gatehouse-0.3.0.bundle`,
+  gatehouse upgrade stage gatehouse-0.8.0.bundle`,
 		Flags: func(fs *flag.FlagSet) {
 			u.defineRoot(fs)
 			u.defineRuntime(fs)
@@ -67,6 +68,10 @@ the release. The earlier release keeps its pack for a rollback.
 You can roll back ('gatehouse upgrade back') until you finalise the
 upgrade ('gatehouse cluster finalise').
 
+Coming from a release before 0.7.0, stop all nodes, and run the new program with
+--stopped. It tests the release and makes it the current one, without asking the cluster
+or starting the node. See 'gatehouse manual older-releases'.
+
 Run the command as root, with a platform administrator's profile. The profile must
 include the address of this server's node. A standby needs no profile: it is only tested
 and restarted.
@@ -76,7 +81,7 @@ rollback; 3 refused, nothing was changed: the message says why; 5 no node can be
 
 Example:
   gatehouse upgrade apply`,
-		Flags: u.defineChange, Run: u.runApply,
+		Flags: u.defineApply, Run: u.runApply,
 	}, {
 		Name: "upgrade status", Online: true, Summary: "show the releases on this server and on each node",
 		Manual: `
@@ -107,7 +112,10 @@ Example:
 }
 
 // upgradeOptions holds this server's paths and its restart command.
-type upgradeOptions struct{ root, pack, data, restart string }
+type upgradeOptions struct {
+	root, pack, data, restart string
+	isStopped                 bool
+}
 
 func (u *upgradeOptions) defineRoot(fs *flag.FlagSet) {
 	fs.StringVar(&u.root, "root", "", "use the releases in `DIR`/opt/gatehouse (default: those in /opt/gatehouse)")
@@ -128,8 +136,35 @@ func (u *upgradeOptions) defineChange(fs *flag.FlagSet) {
 	u.defineRuntime(fs)
 }
 
+func (u *upgradeOptions) defineApply(fs *flag.FlagSet) {
+	u.defineChange(fs)
+	fs.BoolVar(&u.isStopped, "stopped", false, "change the release of a stopped node, and leave it stopped")
+}
+
 func (u *upgradeOptions) runApply(ctx context.Context, c *cli.Call, _ []string) error {
+	if u.isStopped {
+		return u.applyToStopped(ctx, c)
+	}
 	return u.change(ctx, c, (*upgrade.Server).Apply, (*upgrade.Server).ApplyToStandby)
+}
+
+// applyToStopped holds the directory's lock, so that the node cannot start with the old release meanwhile.
+func (u *upgradeOptions) applyToStopped(ctx context.Context, c *cli.Call) error {
+	path := filepath.Join(u.data, "lock")
+	if _, err := os.Stat(path); err != nil { // a new one would belong to root
+		return c.FailWithCode(fmt.Errorf("no node has run in %s: name its directory with --data: %w", u.data, err), cli.ExitRefused)
+	}
+	lock, err := disk.Lock(path)
+	if errors.Is(err, disk.ErrLocked) {
+		return c.FailWithCode(errors.New("the node is running: stop it first, with 'systemctl stop gatehouse'"), cli.ExitRefused)
+	}
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+
+	s := u.newServer(c, nil)
+	return reportChange(c, s, s.ApplyToStopped(ctx))
 }
 
 func (u *upgradeOptions) runBack(ctx context.Context, c *cli.Call, _ []string) error {
@@ -252,7 +287,11 @@ func (u *upgradeOptions) change(ctx context.Context, c *cli.Call, do, onStandby 
 	} else if s, err = u.connectUpgradeServer(ctx, c); err != nil {
 		return err
 	}
-	err = do(s, ctx)
+	return reportChange(c, s, do(s, ctx))
+}
+
+// reportChange gives the error of a change its exit code, or shows the release that is now current.
+func reportChange(c *cli.Call, s *upgrade.Server, err error) error {
 	if errors.Is(err, upgrade.ErrUnhealthy) { // whether or not the rollback succeeded
 		return c.FailWithCode(err, cli.ExitFailure)
 	}

@@ -10,13 +10,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer/upgrade"
-	"gatehouse/store/state"
 )
 
 // upgradeCluster gives package upgrade access to the cluster through the API.
@@ -128,12 +126,9 @@ func (n *upgradeCluster) convertStatus(c *api.Cluster, err error) (*upgrade.Clus
 	return s, nil
 }
 
-// troubleOf returns a node's problems in a form that can be compared across its upgrade: their kinds, once all nodes report those.
+// troubleOf returns a node's problems in a form that can be compared across its upgrade: their kinds.
 func troubleOf(c *api.Cluster, name string) (all []string) {
-	if c.Problems == nil || c.ActiveVersion < state.SinceAcknowledgements {
-		return slices.DeleteFunc(slices.Clone(c.Advice), func(a string) bool { return !mentionsNode(a, name) })
-	}
-	for _, p := range *c.Problems {
+	for _, p := range cli.ValueOr(c.Problems, nil) {
 		if !p.Past && slices.Contains(p.Nodes, name) {
 			all = append(all, "'gatehouse cluster status' reports "+p.Kind)
 		}
@@ -141,26 +136,9 @@ func troubleOf(c *api.Cluster, name string) (all []string) {
 	return all
 }
 
-// mentionsNode reports whether advice contains name as a whole word.
-func mentionsNode(advice, name string) bool {
-	for word := range strings.FieldsFuncSeq(advice, func(r rune) bool { return strings.ContainsRune(" :,;'", r) }) {
-		if word == name {
-			return true
-		}
-	}
-	return false
-}
-
-const (
-	// defaultCommandVersion is the command version of release 0.2.0, which does not report one.
-	defaultCommandVersion = 3
-	// defaultCUDAPack identifies the CUDA pack of release 0.3.0, which does not report it.
-	defaultCUDAPack = "d69d8d2c97db743af230fd6c59c71356cf22c696437aef74e433a0183757516a"
-)
-
 // readReleaseVersions runs a release's binary to learn what it supports and needs.
 func readReleaseVersions(ctx context.Context, binary string) (versions, error) {
-	v := versions{Commands: defaultCommandVersion, CUDAPack: defaultCUDAPack}
+	var v versions
 	out, err := exec.CommandContext(ctx, binary, "version", "--json").Output()
 	if err == nil {
 		err = json.Unmarshal(out, &v)

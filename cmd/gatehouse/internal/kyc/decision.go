@@ -116,7 +116,7 @@ func describeDecision(w *cli.Text, s *api.Session) {
 		}
 	}
 	w.PrintOptional("  not screened: %s\n", d.NotScreened)
-	if a := d.Assurance; a != nil { // not sent by nodes of earlier releases
+	if a := d.Assurance; a != nil {
 		w.Printf("  assurance: %s\n",
 			cli.OneLine(measurement.Assurance{Document: a.Document, Proof: cli.ValueOr(a.Proof, ""), CloningExcluded: a.CloningExcluded, Presence: a.Presence,
 				Waived: cli.ValueOr(a.Waived, nil)}.String()))

@@ -323,8 +323,6 @@ func describeList(l *api.ScreeningList) string {
 			whom := "customers in a sample"
 			if f.Complete {
 				whom = "customers"
-			} else if f.Invented { // from a node of 0.3.0
-				whom = "invented people, as there are few customers"
 			}
 			w.Fieldf("forecast", "would raise alerts for %d of %d %s", f.Alerts, f.Compared, whom)
 			if f.Cases != nil {
@@ -408,7 +406,7 @@ func describeListEntry(e *api.ListEntry) string {
 
 func writeListEntryFields(w *cli.Text, e *api.ListEntry) {
 	w.Field("kind", string(e.Kind))
-	w.Optional("category", e.Category) // not sent by nodes of earlier releases
+	w.Optional("category", e.Category)
 	for i, n := range e.Names {
 		w.Field(map[bool]string{true: "name", false: "also"}[i == 0], n)
 	}

@@ -77,9 +77,6 @@ func describeModelNode(n api.ModelNode) string {
 	if !n.Reachable {
 		return n.Name + ": does not answer"
 	}
-	if cli.ValueOr(n.EarlierRelease, false) {
-		return n.Name + ": runs an earlier release, with its own pack"
-	}
 	var all []string
 	for _, p := range n.Packs {
 		if p.Loaded {

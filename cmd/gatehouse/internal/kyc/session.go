@@ -317,7 +317,7 @@ func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
 // failed.
 func reportRetakes(f *local.VerifyFiles, c *cli.Call, s *api.Session) error {
 	reason, slot, _ := strings.Cut(cli.ValueOr(s.Failure, ""), ":")
-	all := []api.Retake{{Slot: api.Slot(slot), Code: reason}} // as reported by a node of an earlier release
+	all := []api.Retake{{Slot: api.Slot(slot), Code: reason}} // a session that has failed has no retakes
 	if s.Retakes != nil {
 		all = *s.Retakes
 	}

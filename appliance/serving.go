@@ -1,15 +1,24 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/cluster"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/command"
 )
 
-// isServing reports whether the node may act on customers' data, which it must not after a rollback.
-func (n *Node) isServing() bool { return n.archive.CheckServing() == nil }
+// checkFinalised returns a problem while the cluster has data of a release before 0.7.0 that waits to be finalised.
+func (n *Node) checkFinalised() error { return n.state.View(barrier.CheckCluster) }
+
+func (n *Node) isFinalised() bool { return n.checkFinalised() == nil }
+
+// checkServing returns why the node must not act on customers' data: it is too old, or the cluster was rolled back.
+func (n *Node) checkServing() error { return cmp.Or(n.checkFinalised(), n.archive.CheckServing()) }
+
+func (n *Node) isServing() bool { return n.checkServing() == nil }
 
 func (n *Node) isServingLeader() bool { return n.raft.IsLeader() && n.isServing() }
 
@@ -21,13 +30,18 @@ func (n *Node) blockWorkers() {
 	n.setAlarm(watch.RolledBack, n.archive.RollbackProblem())
 }
 
-// rollbackGuard refuses the commands that must wait after a rollback, whichever request or task proposes them.
-type rollbackGuard struct {
+// servingGuard refuses the commands that must wait while the node does not serve, whichever request or task proposes them.
+type servingGuard struct {
 	*cluster.Node
 	node *Node
 }
 
-func (g rollbackGuard) Propose(ctx context.Context, c *command.Command) (*command.Answer, error) {
+func (g servingGuard) Propose(ctx context.Context, c *command.Command) (*command.Answer, error) {
+	if !barrier.IsUpkeep(c) {
+		if err := g.node.checkFinalised(); err != nil {
+			return nil, err
+		}
+	}
 	if g.node.open.Load() && waitsAfterRollback(c) {
 		if err := g.node.archive.CheckServing(); err != nil {
 			return nil, err
