@@ -8,7 +8,7 @@ import (
 )
 
 // Edit is a change that no command makes, for the offline work on a state that no other node shares: packages restore and
-// transfer. Its methods are the rules that they need. It follows the corrected rules regardless of the active version, and may
+// transfer. Its methods are the rules that they need. It has no legacy defects regardless of the active version, and may
 // delete any number of rows.
 type Edit struct{ *applier }
 

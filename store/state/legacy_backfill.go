@@ -13,10 +13,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// maxRowsScanned limits the rows that one entry scans. It equals one page of a listing, and takes ten
-// milliseconds.
-const maxRowsScanned = 1024
-
 // backfill calls look once for each row of a table, a bounded number per entry, to migrate what earlier
 // releases wrote. The meta row mark holds the last key visited, and is empty when the scan is done. A row on
 // which the rules fail is reported and left unchanged.

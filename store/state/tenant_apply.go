@@ -49,7 +49,7 @@ func (a *applier) BootstrapCluster(p *command.Found) error {
 	}
 	if ca := p.ApiAuthority; ca != nil && !rule.IsLegacy(a, sinceClusterTrust) {
 		p.ApiAuthority = nil // a key rotation could not reseal it in this row
-		if err := a.Store(table.Meta, table.MetaAPIAuthority, ca); err != nil {
+		if err := roster.BootstrapAPIAuthority(&a.Context, ca); err != nil {
 			return err
 		}
 	}

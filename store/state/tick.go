@@ -25,6 +25,10 @@ type tickStage struct {
 	due  func(v *View, ns int64) bool // reports whether work is waiting; nil if it can wait for the next TICK
 }
 
+// maxRowsScanned limits the rows that one entry scans. It equals one page of a listing, and takes ten
+// milliseconds.
+const maxRowsScanned = 1024
+
 // tickStages lists the work of a TICK. The order is part of the state's hash.
 func tickStages() []tickStage {
 	backfill := func(mark []byte) func(*View, int64) bool {

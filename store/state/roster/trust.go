@@ -10,6 +10,11 @@ import (
 	"gatehouse/store/state/table"
 )
 
+// BootstrapAPIAuthority stores the CA of the API's certificates with which a new cluster begins.
+func BootstrapAPIAuthority(a *rule.Context, ca *command.Authority) error {
+	return a.Store(table.Meta, table.MetaAPIAuthority, ca)
+}
+
 // SetAPIAuthority introduces the next CA of the API's certificates, or activates it. An introduced CA is never
 // replaced, because clients may trust it already.
 func SetAPIAuthority(a *rule.Context, p *command.SetAPIAuthority) error {

@@ -70,7 +70,7 @@ const (
 	Shards            // tenant, shard → lowest accepted key epoch, and since when
 	Erasures          // entry ‖ tenant, subject → key epoch and time; erasures that are not final yet
 	Renewals          // last entry whose erasures the shard rotation covers
-	Statistics        // tenant, branch, length of the interval ‖ its number → StatisticsRow
+	Statistics        // tenant, branch, length of the interval ‖ its number → tally.Row
 	Findings          // tenant, subject, session
 	Sharers           // tenant, index of a document or a list entry ‖ subject → nothing
 	Revisions         // tenant, subject → number of changes to its standing

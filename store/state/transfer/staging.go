@@ -168,7 +168,7 @@ func (s *Staging) setTenant(k, v []byte) error {
 	return nil
 }
 
-// LogOf returns this cluster's name for a log of the source, or "" if the export does not have it.
+// logName returns this cluster's name for a log of the source, or "" if the export does not have it.
 func (s *Staging) logName(inSource string) string {
 	if i := slices.Index(s.LogNames, inSource); i >= 0 {
 		return eventlog.ImportedLogName(s.Logs[i].Origin)
@@ -298,7 +298,7 @@ func (s *Staging) Check(ctx context.Context) error {
 // Rows returns the number of rows to import. It is known after Check.
 func (s *Staging) Rows() uint64 { return s.rows }
 
-// EachRow calls do for the rows to import, in an order that depends only on the input. Deadlines come last, because
+// eachRow calls do for the rows to import, in an order that depends only on the input. Deadlines come last, because
 // every TICK has to pass over those that are due until the import is finished.
 func (s *Staging) eachRow(do func(t table.Table, k, v []byte) error) error {
 	order := slices.DeleteFunc(table.OfTenants(), func(t table.Table) bool { return t == table.Tenants || t == table.Deadlines })

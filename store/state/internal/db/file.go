@@ -129,8 +129,8 @@ func Open(path string, o Options) (*File, error) {
 		f.deferred, err = f.newInspection()
 	}
 	if err != nil {
-		db.Close()
-		f.file.Close()
+		_ = db.Close() // err says more, and nothing was written
+		_ = f.file.Close()
 		return nil, wrapUnusable(path, err)
 	}
 	return f, nil

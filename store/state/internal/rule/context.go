@@ -30,7 +30,7 @@ func (a *Context) IsVersionActive(version uint32) bool {
 }
 
 // DeriveEventID returns the id of an event that the state machine generates itself. Up to version 4 the
-// caller numbers the event within the entry. The corrected rules use a counter instead, so that no two events
+// caller numbers the event within the entry. Later rules use a counter instead, so that no two events
 // get the same id.
 func (a *Context) DeriveEventID(n uint64) string {
 	if !a.LegacyDefects {
@@ -48,7 +48,6 @@ func (a *Context) MonotonicTime() int64 {
 }
 
 // AddFact adds a name and value to an audit event.
-// AddFact sets a fact of an audit event.
 func AddFact(e *command.Event, name, value string) {
 	if e.Facts == nil {
 		e.Facts = map[string]string{}

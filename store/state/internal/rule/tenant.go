@@ -12,7 +12,6 @@ import (
 // SinceTenantLife is the version from which tenants can be suspended and deleted.
 const SinceTenantLife = 5
 
-// LoadTenant returns the command's tenant.
 // LoadTenant returns the command's tenant, and refuses the command if there is none.
 func (a *Context) LoadTenant() (*command.Tenant, error) {
 	t, err := db.Load[command.Tenant](a, table.Tenants, table.Key(a.Tenant))
