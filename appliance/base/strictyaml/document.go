@@ -16,6 +16,8 @@ import (
 
 	"github.com/gowebpki/jcs"
 	"go.yaml.in/yaml/v4"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
 
 	"gatehouse/store/textfile"
 )
@@ -80,16 +82,17 @@ func Read(text []byte, into any) *Document {
 	return d
 }
 
-// notUTF8Error reports the first line with bytes that do not decode.
-type notUTF8Error struct{ line int }
+// notUTF8Error reports the first byte that does not decode.
+type notUTF8Error struct{ line, column int }
 
 func (notUTF8Error) Error() string { return "the document is not UTF-8: save it in that encoding" }
 
 // parse returns the document node, whose only child is the root.
 func parse(text []byte) (*yaml.Node, error) {
 	text = textfile.TrimMark(text)
-	if !utf8.Valid(text) {
-		return nil, notUTF8Error{line: 1 + slices.IndexFunc(bytes.Split(text, []byte{'\n'}), func(line []byte) bool { return !utf8.Valid(line) })}
+	if valid, _, err := transform.Bytes(encoding.UTF8Validator, text); err != nil {
+		lines := bytes.Split(valid, []byte{'\n'})
+		return nil, notUTF8Error{line: len(lines), column: 1 + utf8.RuneCount(lines[len(lines)-1])}
 	}
 	loader, err := yaml.NewLoader(bytes.NewReader(text))
 	if err != nil {
@@ -115,7 +118,7 @@ func parse(text []byte) (*yaml.Node, error) {
 func (d *Document) addSyntaxError(err error) {
 	m := Mistake{Text: err.Error()}
 	if undecodable, ok := errors.AsType[notUTF8Error](err); ok {
-		m.Line = undecodable.line
+		m.Line, m.Column = undecodable.line, undecodable.column
 	}
 	if wrong := (*yaml.LoadError)(nil); errors.As(err, &wrong) {
 		m.Line, m.Column = wrong.Mark.Line, wrong.Mark.Column

@@ -53,7 +53,7 @@ func TestMistakes(t *testing.T) {
 	for name, c := range map[string]struct{ text, says string }{
 		"empty":           {"", "empty"},
 		"a comment":       {"# nothing", "empty"},
-		"not UTF-8":       {"name: \xff", "UTF-8"},
+		"not UTF-8":       {"# a comment\nname: \xff", "line 2, column 7: the document is not UTF-8: save it"},
 		"no form":         {"name: [", "neither YAML nor JSON"},
 		"two documents":   {"name: a\n---\nname: b", "second document"},
 		"a list":          {"- a", "must have members"},

@@ -56,7 +56,7 @@ func TestBadCustomersAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                     "is empty",
 		"name\nAnna\nJ\xfcrgen\n":              "line 3: the text is not UTF-8",
-		"n\x00a\x00m\x00e\x00\n\x00A\x00":      "line 1: the text is not UTF-8",
+		"n\x00a\x00m\x00e\x00\n\x00A\x00":      "line 1: the text has a zero byte",
 		"name\n":                               "no customers",
 		"Anna Berg\nOtto Berg\n":               "no header",
 		"ref,name\n1,Anna\n2,\n":               "line 3: the name is empty",

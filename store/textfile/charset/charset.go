@@ -26,14 +26,23 @@ type Error struct {
 	Line     int // from 1
 	Encoding string
 	IsMarked bool // the file declares its encoding, so naming another has no effect
+	IsZero   bool // the byte is zero, which is text only if the encoding is known
 }
 
-func (e *Error) Error() string { return "the text is not " + e.Encoding }
+func (e *Error) Error() string {
+	if e.IsZero {
+		return "the text has a zero byte, as UTF-16 without a byte order mark does"
+	}
+	return "the text is not " + e.Encoding
+}
 
 // Advice says how to get the file accepted.
 func (e *Error) Advice() string {
 	if e.IsMarked {
 		return "the file's byte order mark declares that encoding, so correct the line, or export the file again"
+	}
+	if e.IsZero {
+		return "remove it, or give the file's encoding with --encoding or the field encoding: UTF-16LE, UTF-16BE or UTF-8"
 	}
 	return "save the file as UTF-8, or give its encoding with --encoding or the field encoding, " +
 		"such as windows-1252 for Western Europe or windows-874 for Thai"
@@ -117,7 +126,7 @@ func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err
 	c.lineFeeds += bytes.Count(dst[:n], []byte{'\n'})
 	c.returns += bytes.Count(dst[:n], []byte{'\r'})
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
-		err = &Error{Line: 1 + cmp.Or(c.lineFeeds, c.returns), Encoding: c.encoding, IsMarked: c.isMarked}
+		err = &Error{Line: 1 + cmp.Or(c.lineFeeds, c.returns), Encoding: c.encoding, IsMarked: c.isMarked, IsZero: src[n] == 0}
 	}
 	return n, n, err
 }

@@ -43,7 +43,7 @@ func TestUndecodableBytesNameTheirLine(t *testing.T) {
 		"lines of an old Mac":             {"name\rJ\x9frgen\r", "", charset.Error{Line: 2, Encoding: "UTF-8"}},
 		"far down":                        {strings.Repeat("Jürgen\n", 20_000) + "\xfc\n", "", charset.Error{Line: 20_001, Encoding: "UTF-8"}},
 		"half a character at the end":     {"name\nJ\xc3", "", charset.Error{Line: 2, Encoding: "UTF-8"}},
-		"UTF-16 without a mark":           {"n\x00a\x00", "", charset.Error{Line: 1, Encoding: "UTF-8"}},
+		"UTF-16 without a mark":           {"n\x00a\x00", "", charset.Error{Line: 1, Encoding: "UTF-8", IsZero: true}},
 		"a byte that the code page lacks": {"name\n\x81\n", "windows-1252", charset.Error{Line: 2, Encoding: "windows-1252"}},
 		"half a Korean character":         {"name\n\xb5\n", "EUC-KR", charset.Error{Line: 2, Encoding: "EUC-KR"}},
 		"a mark before a code page":       {"\ufeffname\n\xfc\n", "windows-1252", charset.Error{Line: 2, Encoding: "UTF-8", IsMarked: true}},
