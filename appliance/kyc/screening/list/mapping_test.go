@@ -31,10 +31,10 @@ func TestMapped(t *testing.T) {
 	require.Equal(t, "Reason: Fraud", want.Entries[0].Remarks, "want.Entries[0].Remarks")
 	require.True(t, want.Mapped, "want.Mapped")
 	for content, columns := range map[string]string{
-		"Name,Date of birth,Nationality,Comment\n" + row:                             "",
-		"Watch list\nLFD,NM,DT,NAT,WHY\n1," + row:                                    "NM=name&dt=birth_date&nat=nationalities&why=reason",
+		"Name,Date of birth,Nationality,Comment\n" + row:                    "",
+		"Watch list\nLFD,NM,DT,NAT,WHY\n1," + row:                           "NM=name&dt=birth_date&nat=nationalities&why=reason",
 		"Geprüft;Geb;Land;Grund\nJürgen Müller;12.08.1974;spanisch;Fraud\n": "gepr%C3%BCft=name&geb=birth_date&land=nationalities",
-		"No,Name,DOB,Nationality,Remarks\n7," + row + "8," + row:                     "no=",
+		"No,Name,DOB,Nationality,Remarks\n7," + row + "8," + row:            "no=",
 		workbookOf(t, "", "<row>"+textCells("NM", "DOB", "NAT", "Notes")+"</row><row>"+textCells("Jürgen Müller", "1974-08-12", "Spanish", "Fraud")+
 			"</row>"): "nm=name&nat=nationalities",
 	} {
