@@ -53,6 +53,6 @@ func TestStoredListsKeepTheirGuessedEncoding(t *testing.T) {
 
 func TestOtherFormatsSayTheirEncoding(t *testing.T) {
 	for _, file := range append(files("sdn.csv", "un.xml", "extended/ofsi.csv"), text("a.xlsx", []byte(workbookOf(t, "", sheetOf(""))))) {
-		assert.False(t, list.IsOwnText(t.Context(), &list.Mapping{}, file), file.Name)
+		assert.False(t, list.IsOwnText(t.Context(), &list.Mapping{}, file), "whether %s is taken for a text of the bank", file.Name)
 	}
 }
