@@ -29,14 +29,15 @@ type releasedBackup struct {
 	Until                   time.Time
 	People                  map[string]struct{ Session, Subject string }
 
-	dir    string
-	source offline.Source
-	model  *backupModel
+	dir     string
+	source  offline.Source
+	model   *backupModel
+	version uint64 // the command version at the backup's end
 }
 
 func unpackReleasedBackup(t *testing.T) *releasedBackup {
 	t.Helper()
-	b := &releasedBackup{dir: t.TempDir()}
+	b := &releasedBackup{dir: t.TempDir(), version: 4}
 	out, err := exec.Command("tar", "xzf", "testdata/backup-0.3.0.tar.gz", "--no-same-owner", "-C", b.dir).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	manifest, err1 := os.ReadFile(filepath.Join(b.dir, "manifest.json"))
@@ -69,18 +70,25 @@ func (b *releasedBackup) restore(t *testing.T, r offline.RestoreOptions) *offlin
 	err = errors.Join(b.model.compare(t, b.source, out, out.Index), inspectRestored(t, b.source, out, func(_ *restoredData, v *state.View) error {
 		holds, err := v.Holds(b.model.tenant, "", 2)
 		assert.Len(t, holds, 1, "holds")
-		assert.EqualValues(t, 4, v.Version(), "Version")
+		assert.Equal(t, b.version, v.Version(), "Version")
 		return err
 	}))
 	require.NoError(t, err)
 	return out
 }
 
-// start runs a node at the time when the backup was written, so that its sessions have not expired.
+// start runs a node at the time when the backup was written, so that its sessions have not expired. It takes the node through the
+// maintenance window.
 func (b *releasedBackup) start(t *testing.T, data string) *appliancetest.Node {
 	n := appliancetest.Open(t, appliancetest.Config(frequentBackups), func(n *appliancetest.Node) { n.Clock.Advance(time.Until(b.Until) + 2*time.Minute) },
 		appliancetest.Config(func(c *appliance.Config) { c.Data, c.SealFile = data, data+".seal" }))
-	testwait.Until(t, func() bool { return n.As(b.Admin).Do(t, "GET", "/v1/keys", nil).Status == 200 }, n.Log)
+	admin, operator := n.As(b.Admin), n.As(b.Operator)
+	testwait.Until(t, func() bool { return admin.Do(t, "GET", "/v1/cluster", nil).Status == 200 }, n.Log)
+	operator.Do(t, "GET", "/v1/sessions", nil).Want(t, 503)
+
+	testwait.Until(t, func() bool { return admin.Do(t, "POST", "/v1/cluster/finalise", nil).Status == 200 }, n.Log)
+	testwait.Until(t, func() bool { return operator.Do(t, "GET", "/v1/sessions", nil).Status == 200 }, n.Log)
+	b.version = 8
 	return n
 }
 

@@ -3,13 +3,11 @@ package main_test
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -17,6 +15,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/internal/process"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -39,7 +38,7 @@ func unpackRelease(t *testing.T, archive string) (s *testNode, in func(name stri
 	return s, in
 }
 
-// All data from the release is present before and after the upgrade is finalised, and the current models find
+// All data from the release is present after the maintenance window and after a restart, and the current models find
 // the faces that its models enrolled.
 func TestDirectoryOfTheRelease(t *testing.T) {
 	t.Parallel()
@@ -76,14 +75,11 @@ func TestDirectoryOfTheRelease(t *testing.T) {
 		}
 	}
 	s.start(t)
+	s.finishUpgrade(t, "branch")
 	holds()
-	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	of := "cas_" + strings.TrimPrefix(doubtful.ID, "ses_")
-	for end := time.Now().Add(2 * time.Minute); s.runAs(t, "branch", "case", "claim", of).code != 0; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the session in review has no case")
-		}
-	}
+	testwait.For(t, "the session in review has a case", func() bool { return s.runAs(t, "branch", "case", "claim", of).code == 0 })
+	s.finaliseNewest(t)
 	s.stop(t)
 	s.start(t)
 	holds()
@@ -93,6 +89,7 @@ func TestDirectoryOfTheRelease(t *testing.T) {
 // Release 0.4.0 has written this directory. It has approved two people under one reference, and has a proposal whose
 // proposer is revoked. Beside it is the export of a second tenant, which has one customer.
 func TestDirectoryOfVersion5(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, in := unpackRelease(t, "testdata/directory.0.4.0.tar.gz")
 	hasSelfies := func(s *testNode, profile string, want int) {
@@ -108,15 +105,12 @@ func TestDirectoryOfVersion5(t *testing.T) {
 	}
 	isProposed := func() bool { return runJSON[api.Retention](t, s, "admin", "retention", "show").Proposal != nil }
 	s.start(t)
-	if !isProposed() {
-		t.Error("the proposal has lapsed before the upgrade is finalised")
-	}
-	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
+	s.finishUpgrade(t, "staff")
 	testwait.For(t, "the proposal lapses", func() bool { return !isProposed() })
 	hasSelfies(s, "staff", 2)
-	if changed := runJSON[api.FaceChanges](t, s, "staff", "report", "faces"); len(changed.Customers) != 1 {
-		t.Errorf("the report of changed faces: %+v", changed)
-	}
+	testwait.For(t, "the reference of two people has a case", func() bool {
+		return len(runJSON[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases) == 1
+	})
 	if !runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}
@@ -127,11 +121,8 @@ func TestDirectoryOfVersion5(t *testing.T) {
 	o := other.runAs(t, "admin", "tenant", "import", in("second.tar.age"), "--identity", in("receiver.key"))
 	require.Zero(t, o.code, "exit code: %+v", o)
 	other.runAs(t, "admin", "tenant", "resume", exported).requireSuccess(t)
-	profile := decodeOne[map[string]any](t, string(readFile(t, other.profile("admin"))))
-	profile["key"] = decodeOne[map[string]any](t, string(readFile(t, in("second-staff.json"))))["key"]
-	text, err := json.Marshal(profile)
-	require.NoError(t, err)
-	writeFile(t, other.profile("staff"), text)
+	other.adoptKey(t, "staff", in("second-staff.json"))
+	other.waitForTenant(t, "staff")
 	hasSelfies(other, "staff", 1)
 	if o := other.runAs(t, "admin", "models", "status"); !strings.Contains(o.stdout, "gatehouse-default-2") {
 		t.Errorf("the cluster has not taken over the tenant's pack: %+v", o)
@@ -142,9 +133,11 @@ func TestDirectoryOfVersion5(t *testing.T) {
 // Release 0.5.0 has written this directory. It has a rated customer with an attachment, and a blocklist entry. Beside it
 // are the cluster's CA and what the release answered.
 func TestDirectoryOfVersion6(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, in := unpackRelease(t, "testdata/directory.0.5.0.tar.gz")
 	s.start(t)
+	s.finishUpgrade(t, "staff")
 	session := runJSON[api.Sessions](t, s, "staff", "session", "list").Sessions[0]
 	assertResultKept(t, s, session.Id, in("result.json"))
 	staff, err := client.New(client.Config{Server: s.Address, CA: readFile(t, in("ca.pem")), Key: s.key(t, "staff")})
@@ -182,6 +175,7 @@ func TestDirectoryOfVersion7(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, "testdata/directory.0.6.0.tar.gz")
 	s.start(t)
+	s.finishUpgrade(t, "staff")
 	forger := decodeOne[sessionJSON](t, string(readFile(t, in("forger.json"))))
 	assertResultKept(t, s, forger.ID, in("result.json"))
 	s.runAs(t, "staff", "session", "evidence", forger.ID, "selfie", "--purpose", "audit", "--out", in("selfie.jpg")).requireSuccess(t)
@@ -244,5 +238,8 @@ func TestDirectoryOfVersion8(t *testing.T) {
 	s.runAs(t, "second", "case", "claim", open[0].Id).requireSuccess(t)
 	decided := runJSON[api.Case](t, s, "second", "case", "decide", open[0].Id, "--outcome", "approved", "--reason", "confirmed")
 	assert.EqualValues(t, "decided", decided.State, "the case after its second vote")
+
+	s.finaliseNewest(t)
+	assertResultKept(t, s, holder.Id, in("result.json"))
 	s.stop(t)
 }

@@ -21,18 +21,13 @@ const stuckDirectory = "testdata/directory.0.3.0.tar.gz"
 // repeats the refused approval. Both customers must then be enrolled.
 func (s *testNode) repairCommandFault(t *testing.T) {
 	t.Helper()
-	alarmed := func() bool {
-		return strings.Contains(s.runAs(t, "admin", "status", "--json").stdout, "command_fault")
-	}
-	testwait.For(t, "the fault raises an alarm", alarmed)
-	if o := s.runAs(t, "auditor", "audit", "search", "--action", "command.refused", "--json"); !strings.Contains(o.stdout, `"fault"`) {
-		t.Errorf("the audit log has no event of the fault: %+v", o)
-	}
-	testwait.For(t, "the upgrade can be finalised", func() bool { return s.runAs(t, "admin", "cluster", "finalise").code == 0 })
+	s.finishUpgrade(t, "staff")
+	refusals := s.runAs(t, "auditor", "audit", "search", "--action", "command.refused", "--json")
+	assert.Contains(t, refusals.stdout, `"fault"`, "the audit log's event of the fault")
 	testwait.For(t, "the face is repaired", func() bool {
 		return strings.Contains(s.runAs(t, "auditor", "audit", "search", "--action", "gallery.rebuild", "--json").stdout, "enrolment_repaired")
 	})
-	testwait.For(t, "the alarm ends", func() bool { return !alarmed() })
+	assert.NotContains(t, s.runAs(t, "admin", "status", "--json").stdout, "command_fault", "alarms after the repair")
 	open := runJSON[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases
 	if len(open) != 1 {
 		t.Fatalf("open cases: %+v", open)
@@ -51,9 +46,6 @@ func TestStuckDirectory(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, stuckDirectory)
 	s.start(t)
-	if runJSON[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {
-		t.Error("the proposal is gone before the upgrade is finalised")
-	}
 	s.repairCommandFault(t)
 	for _, one := range runJSON[api.Sessions](t, s, "staff", "session", "list").Sessions {
 		s.runAs(t, "staff", "session", "result", one.Id, "--purpose", "audit").requireSuccess(t)

@@ -45,7 +45,7 @@ func restoreScreenedBackup(t *testing.T) (*appliancetest.Node, *screenedBackup) 
 	require.NoError(t, err)
 	n := appliancetest.Open(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(b.Until) + time.Minute) },
 		appliancetest.Config(func(c *appliance.Config) { c.Data, c.SealFile = out.Data, out.Data+".seal" }))
-	testwait.Until(t, func() bool { return n.As(b.Admin).Do(t, "GET", "/v1/keys", nil).Status == 200 }, n.Log)
+	testwait.Until(t, func() bool { return n.As(b.Admin).Do(t, "GET", "/v1/cluster", nil).Status == 200 }, n.Log)
 	return n, b
 }
 
@@ -71,8 +71,8 @@ func TestRescreeningAfterUpgrade(t *testing.T) {
 			t.Fatalf("%s: the sessions are %v, want %s", stage, got, states)
 		}
 	}
-	waitFor("not_needed", 0, "approved approved approved")
 	testwait.Until(t, func() bool { return admin.Do(t, "POST", "/v1/cluster/finalise", nil).Status == 200 }, n.Log)
+	testwait.Until(t, func() bool { return staff.Do(t, "GET", "/v1/rescreening", nil).Status == 200 }, n.Log)
 	waitFor("due", 0, "approved approved approved")
 	want := []api.RescreeningCount{{List: "watch", Category: "own", Alerts: 1, Customers: 1}, {List: "watch", Category: "pep", Alerts: 1, Customers: 1}}
 	rescreeningPreview := f.Preview
