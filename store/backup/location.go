@@ -78,12 +78,6 @@ func parseProxy(text string) *url.URL {
 	return u
 }
 
-// HasProxy reports whether l is a store that is reached through a proxy.
-func (l Location) HasProxy() bool {
-	u, err := l.parse()
-	return err == nil && u.Query().Has("proxy")
-}
-
 // Open opens the target. writer must be unique among concurrent writers. Errors: ErrLocation, ErrNoArchive.
 func (l Location) Open(writer string) (Target, error) {
 	if !l.IsRemote() {

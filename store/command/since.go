@@ -25,7 +25,7 @@ const (
 // action, and clears the field.
 //
 // If package state changes how it applies an existing command, it must check the version too: see
-// applier.isVersionActive.
+// rule.Context.IsVersionActive.
 var addedInVersion = addActionVersions(map[any]uint32{})
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

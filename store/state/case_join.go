@@ -41,9 +41,6 @@ func IsHitReason(code string) bool {
 	return code == "screening.hit" || code == "screening.pep" || code == "screening.adverse_media" || code == ReasonSameFace
 }
 
-// SupportsHitCategories reports whether all members know the categories of screening hits.
-func (v *View) SupportsHitCategories() bool { return v.Version() >= sinceJoinedCases }
-
 // DecidingCaseID returns the id of the case that decides the session of c.
 func DecidingCaseID(c *command.Case) string {
 	if c.Follows == "" || c.Separate {

@@ -22,9 +22,6 @@ const (
 	MaxOldKeys = 8
 )
 
-// SupportsKeyRotation reports whether all members can replace a client's API key.
-func (v *View) SupportsKeyRotation() bool { return v.Version() >= sinceKeyRotation }
-
 // WorkingOldKeys returns the replaced keys of a client that still work at time ns.
 func WorkingOldKeys(c *command.Client, ns int64) []*command.OldKey {
 	return slices.DeleteFunc(slices.Clone(c.GetOldKeys()), func(k *command.OldKey) bool { return c.RevokedNs != 0 || k.UntilNs <= ns })

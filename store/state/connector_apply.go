@@ -25,9 +25,6 @@ const (
 	MaxConnectorNames = 2 * MaxConnectors
 )
 
-// SupportsConnectors reports whether every node asks the connectors.
-func (v *View) SupportsConnectors() bool { return v.Version() >= sinceConnectors }
-
 // ConnectorSecrets returns the secrets of a tenant's connector, or nil if it has none.
 func ConnectorSecrets(t *command.Tenant, name string) *command.ConnectorSecrets {
 	if i := slices.IndexFunc(t.GetConnectors(), func(c *command.ConnectorSecrets) bool { return c.Name == name }); i >= 0 {

@@ -37,11 +37,6 @@ const (
 	sinceExactImports = 8
 )
 
-// SupportsCustomerImports reports whether every node knows imported customers.
-func (v *View) SupportsCustomerImports() bool {
-	return v.Version() >= uint64(command.MinVersion(command.Type_IMPORT_CUSTOMER))
-}
-
 // ImportClosesNs returns when an import stops accepting rows.
 func ImportClosesNs(m *command.CustomerImport) int64 {
 	return m.Proposal.GetAtNs() + ImportDays*nsPerDay

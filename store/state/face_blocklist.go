@@ -12,9 +12,6 @@ import (
 // sinceBlockedPictures is the version from which a blocklist entry keeps the picture that it was made from.
 const sinceBlockedPictures = 6
 
-// SupportsBlockedPictures reports whether every node deletes a blocklist entry's picture with the entry.
-func (v *View) SupportsBlockedPictures() bool { return v.Version() >= sinceBlockedPictures }
-
 // BlockedEvidence returns the picture of a blocklist entry, if it has one.
 func BlockedEvidence(b *command.Blocked) []*command.Evidence {
 	if b.GetPicture() == nil {

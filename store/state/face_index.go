@@ -5,11 +5,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// SupportsFaceIndex reports whether the state can record that a tenant has enabled the HNSW index.
-func (v *View) SupportsFaceIndex() bool {
-	return v.Version() >= uint64(command.MinVersion(command.Type_SET_FACE_INDEX))
-}
-
 // setFaceIndex records only the tenant's choice. Each node builds an index of its own, in memory.
 func (a *applier) setFaceIndex(p *command.SetFaceIndex) error {
 	t, err := a.LoadTenant()

@@ -18,9 +18,6 @@ import (
 // sinceFindings is the version from which what speaks against a person outlasts the session in which it came up.
 const sinceFindings = 7
 
-// SupportsFindings reports whether every node keeps findings.
-func (v *View) SupportsFindings() bool { return v.Version() >= sinceFindings }
-
 // States of a finding.
 const (
 	FindingOpen      = "open"

@@ -12,9 +12,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// SupportsShardRotation reports whether all members support the rotation of erasure keys.
-func (v *View) SupportsShardRotation() bool { return v.Version() >= sinceShardRotation }
-
 // ShardRotation returns the rotation of erasure keys that is in progress. Error: ErrNotFound.
 func (v *View) ShardRotation() (*command.Renewal, error) {
 	return db.Load[command.Renewal](v, table.Meta, table.MetaRenewal)

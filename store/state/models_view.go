@@ -23,9 +23,6 @@ const (
 // its nodes use the recognisers of the earlier release.
 func (v *View) Models() (*command.Models, error) { return LoadModels(v) }
 
-// SupportsModels reports whether the active version can migrate to another model pack.
-func (v *View) SupportsModels() bool { return v.Version() >= sinceModels }
-
 // LoadModels returns the Models row, without a proposal that has lapsed.
 func LoadModels(r db.Reader) (*command.Models, error) {
 	m, err := db.Load[command.Models](r, table.Meta, table.MetaModels)

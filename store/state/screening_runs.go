@@ -25,9 +25,6 @@ const (
 // AfterAll is the cursor of a run that has passed every session.
 const AfterAll = "~"
 
-// SupportsRuns reports whether the state keeps a run's changes, part and skipped sessions.
-func (v *View) SupportsRuns() bool { return v.Version() >= sinceRuns }
-
 // PendingRuns returns the unfinished runs of a list, the oldest first. l may be nil.
 func PendingRuns(l *command.List) []*command.Repeat {
 	r := l.GetRepeat()

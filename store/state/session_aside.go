@@ -13,9 +13,6 @@ import (
 // customer can submit a document that was refused on arrival.
 const sinceSetAside = 7
 
-// SupportsSetAside reports whether every node keeps an unaccepted document that is replaced.
-func (v *View) SupportsSetAside() bool { return v.Version() >= sinceSetAside }
-
 // Reasons for which a customer needs another document, and not a better picture.
 const (
 	ReasonExpired  = "document.expired"

@@ -23,9 +23,6 @@ const (
 // SlotChallengeFace is the slot of the challenge's frame that is compared with the selfie.
 const SlotChallengeFace = FramePrefix + "1"
 
-// SupportsPresence reports whether every node knows challenges and attendance.
-func (v *View) SupportsPresence() bool { return v.Version() >= sincePresence }
-
 // ChallengeTriesLeft returns the number of tries that may still fail, including a running one.
 func ChallengeTriesLeft(c *command.Challenge) int {
 	draws := MaxChallengeDraws - int(c.GetDraws())

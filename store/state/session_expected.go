@@ -6,10 +6,6 @@ import "gatehouse/store/command"
 // side of the document that was never sent.
 const sinceApplicantChecks = 5
 
-// SupportsExpectedIdentity reports whether every node compares a session's expected identity, supports the
-// holder's attributes in rules and settings, and can ask for the other side of an identity card.
-func (v *View) SupportsExpectedIdentity() bool { return v.Version() >= sinceApplicantChecks }
-
 // resolvesMissingBack reports whether a picture for a slot satisfies the request for a missing document back.
 // An unrequested new front also does, because the customer may have switched to a passport.
 func resolvesMissingBack(s *command.Session, slot string) bool {

@@ -25,9 +25,6 @@ const (
 	maxSessionParts = 4 * (MaxRecordingBytes/PartBytes + 1)
 )
 
-// SupportsRecordings reports whether every node knows recordings.
-func (v *View) SupportsRecordings() bool { return v.Version() >= sinceRecordings }
-
 // IsRecording reports whether evidence is a recording, or a part of one.
 func IsRecording(e *command.Evidence) bool {
 	return IsAttachment(e) && strings.HasPrefix(e.Class, "video/")

@@ -15,10 +15,6 @@ const (
 	JudgedAttack   = "attack"
 )
 
-// SupportsJudgedStills reports whether every node remembers an attack after its selfie is replaced. Until then, the check on arrival
-// must not ask for another one.
-func (v *View) SupportsJudgedStills() bool { return v.Version() >= sinceRecords }
-
 // IsAdvised reports whether e, which may be nil, is a selfie that was refused on arrival and has not passed liveness. That is only
 // advice: a program of an earlier release submits it anyway, and the verification then judges it.
 func IsAdvised(e *command.Evidence) bool {

@@ -37,12 +37,6 @@ func MayMove(t *command.Ticket) bool { return t.GetRequests() < MaxTicketRequest
 // always a way out, but a request above the limit is final.
 func MayResume(t *command.Ticket) bool { return t.GetRequests() <= MaxTicketRequests }
 
-// SupportsTickets reports whether every node knows capture links.
-func (v *View) SupportsTickets() bool { return v.Version() >= sinceTickets }
-
-// SupportsJourneys reports whether every node keeps a ticket's return address and language.
-func (v *View) SupportsJourneys() bool { return v.Version() >= sinceJourneys }
-
 // TenantOfSession returns the tenant that has a session, or "". A link names no tenant, so that it stays short.
 func (v *View) TenantOfSession(session string) (tenant string) {
 	v.Scan(table.Tenants, nil, nil, func(k, _ []byte) bool {

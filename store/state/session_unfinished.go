@@ -17,10 +17,6 @@ const actorNode = "node"
 // stays sealed over a holiday, and keeps a document that can never be loaded from staying for ever.
 const MaxExaminationDelay = 7 * 24 * time.Hour
 
-// SupportsUnfinished reports whether every node keeps the replaced documents of all channels, and lets a node submit a session
-// that its client has not finished.
-func (v *View) SupportsUnfinished() bool { return v.Version() >= sinceRecords }
-
 // HasUndecidedDocument reports whether an open session has got a side of a real document since its last decision, if any.
 func HasUndecidedDocument(s *command.Session) bool {
 	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool {

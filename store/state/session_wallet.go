@@ -15,9 +15,6 @@ import (
 // sinceWallets is the version from which a wallet's presentation can replace the pictures of a document.
 const sinceWallets = 8
 
-// SupportsWallets reports whether every node knows wallets.
-func (v *View) SupportsWallets() bool { return v.Version() >= sinceWallets }
-
 // Outcomes of a customer's use of a wallet that the state knows. Any but the first sends them on with pictures.
 const (
 	WalletPresented = "presented"

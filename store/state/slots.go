@@ -78,9 +78,6 @@ func LookupSlot(name string) Slot {
 // IsPicture reports whether the slot's evidence may be given to a picture decoder or viewer.
 func (s Slot) IsPicture() bool { return s.Kind == PictureSlot || s.Kind == FrameSlot }
 
-// SupportsSlot reports whether every node knows a slot.
-func (v *View) SupportsSlot(s Slot) bool { return s.Since <= 1 || v.Version() >= uint64(s.Since) }
-
 // MaxTries returns how many captures a slot accepts, or 0 for an unknown slot.
 func MaxTries(slot string) uint32 { return LookupSlot(slot).Tries }
 

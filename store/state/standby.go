@@ -108,9 +108,6 @@ func (c *checker) checkStandbys() error {
 	return err
 }
 
-// SupportsStandbys reports whether the active version records standbys and fences.
-func (v *View) SupportsStandbys() bool { return v.Version() >= sinceStandbys }
-
 // Standbys returns the cluster's standbys, removed ones included, oldest first.
 func (v *View) Standbys() ([]*command.Standby, error) { return loadStandbys(v) }
 

@@ -20,9 +20,6 @@ import (
 // sinceCredentialLimits is the version from which a credential can be limited to its branch or to newer API versions.
 const sinceCredentialLimits = 6
 
-// SupportsCredentialLimits reports whether all members enforce the limits of credentials, and the kinds of webhooks.
-func (v *View) SupportsCredentialLimits() bool { return v.Version() >= sinceCredentialLimits }
-
 // isValidBranch reports whether a credential may have this label. The empty one means none, to which nobody can be limited.
 func isValidBranch(name string, limited bool) bool {
 	return (name == "" && !limited) || (rule.IsValidName(name) && name[0] != '(')
@@ -226,6 +223,3 @@ func (a *applier) countClaim(c *command.Case) {
 	held := ClaimLease - time.Duration(max(0, c.LeaseNs-a.MonotonicTime()))
 	tally.Count(&a.Context, s, tally.Of(tally.CountReviewMS, "", uint64(max(0, held.Milliseconds()))))
 }
-
-// SupportsStatistics reports whether all members count verifications and know branches.
-func (v *View) SupportsStatistics() bool { return v.Version() >= tally.SinceStatistics }

@@ -55,12 +55,6 @@ func hasImports(r db.Scanner) (found bool) {
 	return found
 }
 
-// SupportsImport reports whether all members can import a tenant.
-func (v *View) SupportsImport() bool { return v.Version() >= sinceImport }
-
-// SupportsPackTakeover reports whether all members let an import change the pack of a cluster without faces.
-func (v *View) SupportsPackTakeover() bool { return v.Version() >= sincePackTakeover }
-
 // Imports returns the imports that are unfinished or are being undone.
 func (v *View) Imports() ([]*command.TenantImport, error) { return LoadImports(v) }
 

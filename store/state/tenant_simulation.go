@@ -41,9 +41,6 @@ const sinceShortLoadTests = 8
 // deadlineLoadTest is the kind of deadline at which a load test's session or blocklist entry is deleted.
 const deadlineLoadTest = "day"
 
-// SupportsTestTenants reports whether all members support test tenants.
-func (v *View) SupportsTestTenants() bool { return v.Version() >= sinceTestTenants }
-
 // Specimens that go to review, where a simulated reviewer decides them a few seconds later.
 const (
 	ReviewApproved = "review.approved"

@@ -14,9 +14,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// SupportsTenantLife reports whether all members can suspend and delete tenants.
-func (v *View) SupportsTenantLife() bool { return v.Version() >= rule.SinceTenantLife }
-
 // isNewWork reports whether a command brings a new person, picture or list into a tenant. Everything else goes on in a
 // suspended tenant, so that running jobs finish and the obligations towards its customers can be met.
 func isNewWork(t command.Type) bool {

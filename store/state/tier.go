@@ -83,12 +83,6 @@ func coldBlockedPicture(r db.Reader, k []byte, createdBy int64) (*command.Eviden
 	return b.Picture, nil
 }
 
-// SupportsTier reports whether the active version allows a storage tier.
-func (v *View) SupportsTier() bool { return v.Version() >= sinceTier }
-
-// KeepsScrubPlace reports whether the active version stores how far the tier's scrub has come.
-func (v *View) KeepsScrubPlace() bool { return v.Version() >= sinceTierForAll }
-
 // IsLocalBlob reports whether the nodes must keep a blob: it is referenced, and not in the storage tier.
 func (v *View) IsLocalBlob(name string) bool {
 	return v.HasBlob(name) && v.Get(table.Tiered, table.Key(name)) == nil

@@ -272,13 +272,3 @@ func ParseFromPeer(answer []byte) *Problem {
 	}
 	return New(t.Kind, "%s", t.Detail)
 }
-
-// NotFinalised refuses what the nodes of an earlier release would not understand. what begins the sentence, and instead,
-// if not empty, says what the caller can do until then.
-func NotFinalised(what, instead string) *Problem {
-	advice := "upgrade all nodes and run 'gatehouse cluster finalise'"
-	if instead != "" {
-		advice += ", or " + instead
-	}
-	return New(ClusterState, "%s before the cluster's upgrade is finalised", what).WithAdvice(advice)
-}

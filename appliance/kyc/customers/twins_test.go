@@ -44,14 +44,10 @@ func outsideView(t *testing.T, b *banktest.Bank, s *session.Session) map[string]
 		require.NoError(t, err, "encoding the %s", name)
 		view[name] = incidental.ReplaceAllString(string(text), "")
 	}
-	for version, first := range map[string]bool{"": false, " in version 1": true} {
-		operator := b.Operator
-		operator.First = first
-		x := b.Get(operator, s)
-		add("session"+version, []any{x.State, x.Reasons, x.Decision, x.Case == state.CaseID(s.Id), len(x.Votes), x.CheckReference}, nil)
-		result, err := b.Sessions.Result(t.Context(), operator, s.Id)
-		add("result"+version, result, err)
-	}
+	x := b.Get(b.Operator, s)
+	add("session", []any{x.State, x.Reasons, x.Decision, x.Case == state.CaseID(s.Id), len(x.Votes), x.CheckReference}, nil)
+	result, err := b.Sessions.Result(t.Context(), b.Operator, s.Id)
+	add("result", result, err)
 	report, err := b.Statistics.Report(t.Context(), b.Operator, statistics.Query{Bucket: statistics.Month})
 	add("statistics", report, err)
 	files := b.DataCopy(s)

@@ -152,7 +152,7 @@ func TestGalleriesFollowTheSorting(t *testing.T) {
 	}
 	w.saved()
 	old := w.loaded()
-	if f, err := old.Identify(t.Context(), home, "sub_x", probe(305, 1)); err != nil || f.Applicants != nil ||
+	if f, err := old.Identify(t.Context(), home, "sub_x", probe(305, 1)); err != nil || f.Applicants.Compared != 0 ||
 		!slices.Equal(ids(&f.Subjects), []string{session(305) + " "}) {
 		t.Fatalf("before: %+v, %v", f, err)
 	}

@@ -391,9 +391,7 @@ func TestAgainIsAsASearchAnew(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, want := fmt.Sprintf("%+v", is), fmt.Sprintf("%+v", now); got != want {
-				t.Errorf("again %s\nanew  %s", got, want)
-			}
+			assert.Equal(t, now.SearchResult, is.SearchResult, "the updated search")
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -77,7 +78,7 @@ var actions = []action{
 	{5, "DAYS days pass", (*world).wait, ""},
 	{3, "a backup is made", (*world).backUp, ""},
 	{4, "the BACKUP is restored", (*world).restore, ""},
-	{16, "the UPGRADE is finalised", (*world).finalise, "finaliseVersion"},
+	{2, "the UPGRADE is finalised", (*world).finalise, "finaliseVersion"},
 }
 
 // step is a parsed sentence.
@@ -149,7 +150,7 @@ func (a *author) pickOf(words []string) string {
 }
 
 func (a *author) opening() string {
-	return fmt.Sprintf(opening, a.pick("new new new new recent old"), a.pick("default default lax harsh"))
+	return fmt.Sprintf(opening, a.pick("new new upgrading"), a.pick("default default lax harsh"))
 }
 
 func (a *author) next(w *world) string {
@@ -210,7 +211,7 @@ func (a *author) word(w *world, who, placeholder string) string {
 		name, _, _ := strings.Cut(a.pick(habit.passports), "/")
 		for _, word := range []string{name + "/chipped", name + "-aadhaar/signed", name + "-ktp/registered"} {
 			document, _, _ := strings.Cut(word, "/")
-			add(word, w.hasProofs && passports[document].Number != "")
+			add(word, passports[document].Number != "")
 		}
 	case "SELFIE":
 		return a.pick(habit.selfies)
@@ -230,7 +231,7 @@ func (a *author) word(w *world, who, placeholder string) string {
 	case "PICTURES":
 		scan, _, _ := strings.Cut(a.pick(habit.passports), "/")
 		photograph := a.pickOf([]string{who, who, a.pickOf(a.people)})
-		add(a.pickOf([]string{"photo:" + who, "photo:" + photograph, "scan:" + scan, "photo:" + photograph + "+scan:" + scan, "nothing"}), !w.old)
+		add(a.pickOf([]string{"photo:" + who, "photo:" + photograph, "scan:" + scan, "photo:" + photograph + "+scan:" + scan, "nothing"}), true)
 	case "FILE":
 		for _, f := range w.files {
 			add(f.name, !f.undone)
@@ -242,7 +243,7 @@ func (a *author) word(w *world, who, placeholder string) string {
 	case "BACKUP":
 		add("backup", w.backup != nil)
 	case "UPGRADE":
-		add("upgrade", !w.hasRecords())
+		add("upgrade", w.version < command.Version)
 	default:
 		return a.pick(choices[placeholder])
 	}

@@ -35,9 +35,6 @@ func (w *world) do(format string, args ...any) { w.play(fmt.Sprintf(format, args
 // putRight closes every case, and then lets each honest customer of the history come again.
 func (w *world) putRight() {
 	w.isEnding = true
-	if !w.hasRecords() {
-		w.do("the upgrade is finalised")
-	}
 	w.unblockHonestFaces()
 	w.separateStrangers()
 	w.dismissWrongFindings()

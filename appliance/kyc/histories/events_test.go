@@ -83,7 +83,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 		w.raise(v, suspicion, certain)
 	case v.has("match.other_person"), // a re-authentication on appeal
 		v.wasRetaken && v.has("document.set_aside"), // it keeps the suspicion of the pictures in between
-		some(own, hasOtherFace) && (w.old || !w.conflicts(v).name),
+		some(own, hasOtherFace) && !w.conflicts(v).name,
 		some(onFile, func(o *visit) bool { return o.hasShown(v.document) && (o.look() != v.look() || o.wasRetaken) }):
 		w.raise(v, suspicion, possible)
 	}
@@ -98,7 +98,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	switch {
 	case v.has("blocklist.face", "duplicate.attempts"), v.has("duplicate.face") && !isKnown:
 		w.raise(v, similar, certain)
-	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2, w.old,
+	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2,
 		some(alike, func(o *visit) bool { return o.accepted.hasEnded() || o.accepted.isRenamed }),
 		some(records, func(o *visit) bool { return some(o.names, v.read.isStrangerTo) }): // the bank's records disagree on who that is
 		w.raise(v, similar, possible)
@@ -125,7 +125,6 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	earlier := filter(w.findings, func(f *finding) bool { return f.entry == party && w.isOwn(v, f) })
 	f := w.raise(v, alert, isCertain && evidence > most)
 	f.entry, f.key = party, party
-	f.hidden = w.old && most > 0
 	f.elsewhere = v.before.state == state.Rejected && v.state == state.Rejected
 	for _, o := range earlier {
 		f.since = min(f.since, o.since)
@@ -156,12 +155,12 @@ func (w *world) listChanged(party string) {
 		isCustomer = isCustomer && !(v.accepted.isMistaken && v.state == state.Rejected)
 		due := isCustomer && v.relationship != state.RelationshipEnded &&
 			some(v.approved, func(i identity) bool { return i.evidence(party) == v.evidence(party) })
-		if due && !w.old && !seen[v.person] {
+		if due && !seen[v.person] {
 			seen[v.person] = true
 			at := w.record(v).LastScreened.At
 			w.expect("D: the record has the last screening", at.Equal(w.bank.Cluster.Now()), "that of %s says %v", v, at)
 		}
-		if w.screen(v, party, due && (!w.old || v.before.isCleared())) {
+		if w.screen(v, party, due) {
 			rule := "D: a listing reaches every customer"
 			if v.before.state == state.Rejected {
 				rule = "D: a listing reaches a revoked customer"
@@ -208,7 +207,7 @@ func (w *world) importedRow(v *visit, row identity, people int) {
 		w.expect("B: a file replaces no identity", w.record(v).Name != row.name || v.read.name == row.name, "%s is now %s", v.reference, row.name)
 	}
 	isCorrection := people > 1 && !v.customer // after the monitoring has ended
-	if w.old || isCorrection || v.read.name == "" || !row.isStrangerTo(v.read) {
+	if isCorrection || v.read.name == "" || !row.isStrangerTo(v.read) {
 		v.read = row
 	}
 	v.approved, v.owns = []identity{v.read}, true
@@ -272,7 +271,7 @@ func (w *world) displace(approved []*visit, by verdict) {
 	}
 
 	reason := map[string]string{state.EarlierMistake: "not_established", state.EarlierImpostor: "other_person"}[by.earlierHolder]
-	if reason != "" && w.hasRecords() {
+	if reason != "" {
 		w.rejectedByStaff(nil, verdict{reason: reason, people: by.people, agreeing: by.people})
 		for _, o := range filter(w.visits, func(o *visit) bool { return o.inCase && o.wasAccepted() && o.accepted.replacedIn == w.now }) {
 			w.revoke(o) // its case stays
@@ -291,14 +290,14 @@ func (w *world) displaceUnapproved(o *visit, by verdict, isElsewhere bool) {
 	if o.owns && o.before.state == state.Rejected && by.earlierHolder == state.EarlierImpostor {
 		w.raise(o, fraud, possible)
 	}
-	if o.kind != imported && o.before.state == state.Rejected && o.accepted.replacedIn == w.now && by.earlierHolder != "" && w.hasRecords() {
+	if o.kind != imported && o.before.state == state.Rejected && o.accepted.replacedIn == w.now && by.earlierHolder != "" {
 		o.owns = false
 	}
 }
 
 // overrule notes the findings and the look-alikes in view of which staff have approved a session.
 func (w *world) overrule(v *visit, by verdict) {
-	isInformed := !w.old && !v.wasRetaken && !w.isFaded(v)
+	isInformed := !v.wasRetaken && !w.isFaded(v)
 	against := w.against(v)
 	for _, f := range w.findings {
 		v.noteOverruling(overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
@@ -327,7 +326,7 @@ func (w *world) overrule(v *visit, by verdict) {
 
 func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
-	v.faceless = w.isFaded(v) || w.old && w.days-v.day >= applicantDays
+	v.faceless = w.isFaded(v)
 	v.live, v.notLive, v.revoked = v.live || v.kind == state.KindIdentity, false, false
 	v.unproven = v.unproven && v.kind != state.KindIdentity
 	v.isQuestioned = false
@@ -372,19 +371,6 @@ func (w *world) foundNotValid(v *visit, byTwo bool) {
 	}
 	for _, f := range own {
 		f.certain = f.certain && !isDoubt(f) && (!byTwo || w.find(v, fraud) == nil)
-	}
-}
-
-// upgraded takes in that the sessions of the old version have been filed.
-func (w *world) upgraded() {
-	w.finalised = w.now
-	for _, f := range w.findings {
-		if f.hidden && (topics[f.entry] != "sanction" || !w.visit(f.source).isCleared()) { // a report or its case shows it
-			f.certain = false
-		}
-		if f.kind != blocked {
-			w.loseOldFace(f)
-		}
 	}
 }
 
@@ -453,8 +439,8 @@ func (w *world) separated(v *visit) {
 		}
 	}
 	for _, f := range w.findings {
-		// The old version keeps no face or document, and an alert stays with the case that has it.
-		if (w.old || f.elsewhere) && v.detached && f.kind != blocked && f.source == cmp.Or(v.successor, v.id) {
+		// An alert stays with the case that has it.
+		if f.elsewhere && v.detached && f.kind != blocked && f.source == cmp.Or(v.successor, v.id) {
 			f.certain = false
 		}
 	}

@@ -135,7 +135,7 @@ func (w *world) checkServed(v *visit) {
 	switch {
 	case v.kind == state.KindReauthentication:
 		if w.mustReauthenticate(v) {
-			w.expectOfRecord("J: the owner re-authenticates", v.state == state.Approved, "%s is %s: %s", v, v.state, objections{w, v})
+			w.expect("J: the owner re-authenticates", v.state == state.Approved, "%s is %s: %s", v, v.state, objections{w, v})
 		}
 	case w.isUntouched(v) && w.peopleFor(v) == 0:
 		w.expect("J: the rules approve an honest customer", v.state == state.Approved, "%s is %s: %s", v, v.state, objections{w, v})
@@ -145,7 +145,7 @@ func (w *world) checkServed(v *visit) {
 // checkTurnedAway checks a session that could not be created or submitted.
 func (w *world) checkTurnedAway(v *visit, err error) {
 	if v.kind == state.KindReauthentication {
-		w.expectOfRecord("J: the owner re-authenticates", !w.mustReauthenticate(v), "%s is refused: %v", v, err)
+		w.expect("J: the owner re-authenticates", !w.mustReauthenticate(v), "%s is refused: %v", v, err)
 		return
 	}
 	w.expect("J: anybody can apply", false, "%s is refused: %v", v, err)

@@ -102,6 +102,6 @@ func (m *model) isKept(v *visit) bool {
 // checkImpostorsKept checks, after the erasure of their victim, that some impostors are still known.
 func (w *world) checkImpostorsKept(impostors []*visit) {
 	for _, v := range impostors {
-		w.expectOfRecord("A: erasing the victim keeps the impostor's finding", w.isKept(v), "that of %s is gone", v)
+		w.expect("A: erasing the victim keeps the impostor's finding", w.isKept(v), "that of %s is gone", v)
 	}
 }

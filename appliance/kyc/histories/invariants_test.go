@@ -17,7 +17,7 @@ import (
 
 // expect ends the history unless a rule holds. The rule begins with the letter of its invariant.
 func (w *world) expect(rule string, holds bool, format string, args ...any) {
-	if w.old || !strings.HasPrefix(rule, w.t.invariant) {
+	if !strings.HasPrefix(rule, w.t.invariant) {
 		return
 	}
 	w.t.counts[rule]++
@@ -182,23 +182,11 @@ func (w *world) checkRefusal(v *visit, err error) {
 		verified := some(w.visits, func(o *visit) bool {
 			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless && !o.accepted.hasEnded()
 		})
-		mayBeRefused := w.days > retentionDays || (!w.hasRecords() && w.isNewestFaceReplaced(v.reference))
+		mayBeRefused := w.days > retentionDays
 		w.expect("F: a verified customer can re-authenticate", !verified || mayBeRefused, "%s has no face on file", v.reference)
 		isImported := some(w.visits, func(o *visit) bool { return o.reference == v.reference && w.vouchesFor(o) && !w.isFaded(o) })
 		w.expect("H: an imported customer can re-authenticate", !isImported || w.wasRestored, "%s has no face on file", v.reference)
 	}
-}
-
-// isNewestFaceReplaced reports whether an older session has replaced the face of the newest approval under a reference. The previous
-// release compares with no other.
-func (m *model) isNewestFaceReplaced(reference string) (is bool) {
-	for _, v := range m.visits {
-		isOwn := some(m.visitsOf(v), func(o *visit) bool { return o.reference == reference })
-		if isOwn && v.kind == state.KindIdentity && v.state == state.Approved {
-			is = v.accepted.isReplaced
-		}
-	}
-	return is
 }
 
 // These are a little less than the retention periods of applicants' templates, of pictures, and of everything else.
@@ -218,7 +206,7 @@ func (w *world) checkStep(named *visit) {
 		}
 		if v.inCase && !v.before.inCase && (v.before.isCleared() || v.kind == imported) && v.has("finding.shared", "screening.same_face") {
 			w.raise(v, reached, possible)
-			v.isOnlyReached = v.before.isCleared() && named != nil && named.person != v.person && w.hasRecords()
+			v.isOnlyReached = v.before.isCleared() && named != nil && named.person != v.person
 		}
 		if v.state != v.before.state {
 			w.checkChange(v)
@@ -253,12 +241,12 @@ func (w *world) checkReach(v *visit) {
 		if v.state == state.Unmonitored && w.isOwn(v, f) && !some(w.visitsOf(v), func(o *visit) bool { return o.state == state.Approved }) {
 			continue // nobody is left to question
 		}
-		isNew := f.since == w.now || w.finalised == w.now && topics[f.entry] == "sanction" // the upgrade only reports the others
+		isNew := f.since == w.now
 		isWithdrawn := v.kind == imported && v.accepted.isReplaced
 		if f.confirmed && isNew && !isWithdrawn && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
 			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
 		}
-		if f.kind == alert && f.since > w.finalised && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
+		if f.kind == alert && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
 			w.expect("A: a customer's alert has a case", w.hasCase(v) || !v.isCleared(), "%s is approved in spite of %s", v, w.name(f))
 		}
 	}
@@ -275,9 +263,6 @@ func (w *world) checkReach(v *visit) {
 	hasCause = hasCause || v.accepted.hasLapsed || v.accepted.isDisputed
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
 	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
-	if w.finalised == w.now && some(opened, func(o *visit) bool { return o.accepted.isDisputed }) { // a contradiction is another question than a finding
-		opened = opened[1:]
-	}
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
 }
 
@@ -327,7 +312,7 @@ func (w *world) record(v *visit) *customers.Record {
 func (w *world) checkRecords(visits []*visit) {
 	seen := map[string]bool{}
 	for _, v := range visits {
-		if !w.old && v.state != state.Erased && !seen[v.person] {
+		if v.state != state.Erased && !seen[v.person] {
 			seen[v.person] = true
 			record := w.record(v)
 			w.checkRisk(v, record)
@@ -349,8 +334,6 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
 		hasCause = hasCause || (f.elsewhere && w.visit(f.source).detached && w.visit(f.source).person == v.person) // its case has stayed
-		isLinkedIn := w.isOwn(v, f) && w.visit(f.source).subject != v.subject
-		hasCause = hasCause || (isLinkedIn && f.since < w.finalised) // the old version has not noted whose document it was
 
 		// A revoked or replaced record has no face that could show otherwise.
 		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool {

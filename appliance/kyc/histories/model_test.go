@@ -16,7 +16,6 @@ import (
 type model struct {
 	memory
 	now, days int // the number of the step, and the days that have passed
-	finalised int // the step of the upgrade
 
 	listed    map[string]bool   // by party
 	entryIDs  map[string]int    // how often a party's entry has got a new ID
@@ -28,21 +27,17 @@ type model struct {
 
 	files               []*importFile
 	allowsImportedFaces bool
-	isNewTenant         bool // it was created on the newest version
-	hasProofs           bool // its settings enable them, which the old version cannot
 }
 
-func newModel(version uint32) model {
+func newModel() model {
 	return model{
-		isNewTenant: version > recentVersion,
-		hasProofs:   version >= recentVersion,
-		listed:      map[string]bool{},
-		entryIDs:    map[string]int{},
-		published:   map[string]int{},
-		gone:        map[string]bool{},
-		held:        map[string]bool{},
-		lowered:     map[string]int{},
-		impostors:   map[string]string{},
+		listed:    map[string]bool{},
+		entryIDs:  map[string]int{},
+		published: map[string]int{},
+		gone:      map[string]bool{},
+		held:      map[string]bool{},
+		lowered:   map[string]int{},
+		impostors: map[string]string{},
 	}
 }
 
@@ -196,7 +191,6 @@ type finding struct {
 	entry              string // the party of an alert, or the ID of a blocklist entry
 	face, document     string
 	certain, confirmed bool
-	hidden             bool   // by a false positive on weaker facts, in the old version
 	elsewhere          bool   // a listing has raised it in the case of another session, because its source is rejected
 	since              int    // the step in which it was raised or confirmed
 	key                string // equal for findings that one approval overrules together

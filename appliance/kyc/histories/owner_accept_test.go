@@ -30,10 +30,6 @@ func (w *world) establish(v *visit, by verdict) {
 		return
 	}
 
-	if w.old {
-		w.startOver(v)
-	}
-
 	current, holders := w.ownerOf(v), w.otherHolders(v)
 	needed := w.peopleFor(v)
 	isKnownDocument := current.hasAcceptedDocument(v, w.visitsOf(v))
@@ -65,23 +61,6 @@ func (w *world) establish(v *visit, by verdict) {
 	}
 }
 
-// startOver takes in that the old version has approved v while no other approval stands. It lets one person type over the identity,
-// and anybody follow a revoked face. The upgrade sees no contradiction in either.
-func (m *model) startOver(v *visit) {
-	if m.ownerOf(v) == nil || some(m.visitsOf(v), func(o *visit) bool { return o != v && o.mayOwn() }) {
-		return
-	}
-
-	o := m.takeOver(v)
-	if o.isRetired {
-		o.face, o.faceFrom = "", ""
-		o.isRetired = false
-	}
-	if v.wasAccepted() && v.typed.name != "" {
-		o.name, o.anchor = v.typed, v.typed
-	}
-}
-
 func (m *model) isJustJoined(v *visit) bool {
 	return some(m.visitsOf(v), func(o *visit) bool { return o.before.person != "" && o.person != o.before.person })
 }
@@ -103,36 +82,6 @@ func (w *world) join(v *visit, by verdict) {
 	o.anchor = identity{}
 }
 
-// disputeContradictions takes in the cases that the upgrade has opened for approvals that contradict each other.
-func (m *model) disputeContradictions() {
-	for _, v := range filter(m.visits, func(v *visit) bool { return v.state != state.Erased && v.hasBroughtPictures() }) {
-		contradicts := func(o *visit) bool {
-			if o.person == v.person {
-				isRetyped := o.id < v.id && o.accepted.typed.name != "" && o.accepted.typed.isStrangerTo(v.identity())
-				isOther := o.wasAccepted() && (o.identity().isStrangerTo(v.identity()) || o.look() != v.look())
-				isJoined := isOther && (o.subject != v.subject || v.accepted.isBorrowed)
-				isSeparated := o.accepted.isBorrowed && o.wasSeparated
-				isAppealed := o.id < v.id && o.wasRejected && v.accepted.isReplaced // the upgrade takes that for the earlier approval
-				return o.accepted.hasLapsed || isRetyped || isJoined || isSeparated || isAppealed
-			}
-			return o.hasBroughtPictures() && o.look() != v.look() && some(m.visitsOf(v), func(own *visit) bool { return o.hasShown(own.document) })
-		}
-		if o := m.ownerOf(v); o != nil && v.wasRejected && v.accepted.read == o.anchor { // the upgrade dates an appeal by its session
-			o.anchor = identity{}
-		}
-		if v.inCase && some(m.visits, contradicts) {
-			v.accepted.isDisputed = true
-			for _, o := range m.ownersOf(v) {
-				o.isNameOpen = true
-			}
-		}
-		if o := m.ownerOf(v); o != nil && o.isRetired && v.state == state.Approved && same(o.face, v.face) && m.visit(o.faceFrom).detached {
-			v.accepted.hasLapsed = false // nothing is left that it contradicts
-			o.giveFace(v)
-		}
-	}
-}
-
 // otherHolders returns the standing approvals of other people that have v's document with another face. It returns none if
 // that was accepted for v's person too, as it is when two people take both holders for the same.
 func (m *model) otherHolders(v *visit) []*visit {
@@ -152,7 +101,7 @@ func (m *model) otherHolders(v *visit) []*visit {
 
 func (w *world) takeFace(v *visit, by verdict) {
 	matching := first(w.ownersOf(v), func(o *owner) bool { return o.hasStandingFace() && o.face == v.face })
-	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson && w.hasRecords()
+	isOldPortrait := v.face == "" && by.earlierHolder == state.EarlierSamePerson
 	isJoining := w.isJustJoined(v) && matching != nil
 	if isJoining {
 		w.retireFaces(v, by, matching.face)
@@ -186,7 +135,7 @@ func (w *world) retireFaces(v *visit, by verdict, except string) {
 		if !earlier.accepted.isReplaced && !same(earlier.look(), except) {
 			earlier.accepted.isReplaced = true
 			earlier.accepted.replacedIn = w.now
-			earlier.accepted.isOutgrown = by.earlierHolder == state.EarlierSamePerson && w.hasRecords()
+			earlier.accepted.isOutgrown = by.earlierHolder == state.EarlierSamePerson
 		}
 	}
 }
@@ -217,11 +166,6 @@ func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
 		return !own.accepted.read.differsFrom(v.read) && (own.accepted.hasEnded() || own.accepted.isRenamed || own.isInDispute())
 	})
 
-	// Without records, the newest session gives the name, whenever it was approved and whichever document it has.
-	if !w.hasRecords() && (isKnownDocument || some(others, func(own *visit) bool { return own.id > v.id })) {
-		o.isNameOpen = true
-	}
-
 	if by.people > 1 || o.anchor.name == "" {
 		o.anchor = o.name
 	}
@@ -230,10 +174,8 @@ func (w *world) takeName(v *visit, by verdict, isKnownDocument bool) {
 // award takes in that two people have given a document to another holder.
 func (w *world) award(holders []*visit) {
 	for _, holder := range holders {
-		w.expectOfRecord("I: the earlier holder of a document loses the approval", holder.state != state.Approved, "%s is approved", holder)
-		if w.hasRecords() {
-			w.revoke(holder)
-		}
+		w.expect("I: the earlier holder of a document loses the approval", holder.state != state.Approved, "%s is approved", holder)
+		w.revoke(holder)
 	}
 }
 
@@ -247,7 +189,7 @@ func (w *world) nameFromFile(v *visit, row identity, people int) {
 	if current != nil && !some(w.visitsOf(v), func(o *visit) bool { return o.wasAccepted() && !o.accepted.hasLapsed }) {
 		current.isNameOpen = true // a revoked approval keeps its place only if it has brought the name
 	}
-	isReplaceable := w.old || (people > 1 && !v.customer) // its monitoring has ended
+	isReplaceable := people > 1 && !v.customer // its monitoring has ended
 	if isNamed || (current != nil && current.hasOtherIdentity(row) && !isReplaceable) {
 		return
 	}

@@ -10,16 +10,6 @@ import (
 
 // This file checks invariant I: only the person whom the bank has last established for a reference is its customer.
 
-// hasRecords reports whether the cluster stores a record for each person. Until then, the state must act as the previous release does.
-func (w *world) hasRecords() bool { return w.version > recentVersion }
-
-// expectOfRecord is expect for a rule that needs the stored records.
-func (w *world) expectOfRecord(rule string, holds bool, format string, args ...any) {
-	if w.hasRecords() {
-		w.expect(rule, holds, format, args...)
-	}
-}
-
 // checkFollowers checks that the decision of a case has settled no stranger's session along with its own. An approval also returns
 // those that are on the record, a replaced approval has no case of its own, and a rejection as listed is about the whole reference.
 func (w *world) checkFollowers(decided *visit, reason string) {
@@ -32,7 +22,7 @@ func (w *world) checkFollowers(decided *visit, reason string) {
 		for _, o := range settled {
 			isReplacement := v == decided && decided.state != state.Rejected && !slices.Contains(applications, o)
 			isApart := reason != state.ReasonListed && !isReplacement && v.look() != o.look() && (o == decided || v == decided)
-			w.expectOfRecord("I: one decision is about one person", !isApart, "%s was decided together with %s", v, o)
+			w.expect("I: one decision is about one person", !isApart, "%s was decided together with %s", v, o)
 		}
 	}
 }
@@ -64,18 +54,18 @@ func (w *world) checkNoticed(v *visit) {
 	for _, o := range filter(w.visits, func(o *visit) bool { return o.state == state.Monitored && o.person != v.person }) {
 		isKnown := some(w.visitsOf(v), func(own *visit) bool { return own.accepted.read.number == v.document || own.kind == imported })
 		if same(o.read.number, v.document) && !isKnown && !o.accepted.isReplaced {
-			w.expectOfRecord("I: an imported document under a new reference is noticed", isHeld, "%s has that of %s", v, o)
+			w.expect("I: an imported document under a new reference is noticed", isHeld, "%s has that of %s", v, o)
 		}
 	}
 
 	for _, o := range w.rivalsOf(v) {
-		w.expectOfRecord("I: an application in review keeps its reference from another face", isHeld, "%s is approved while %s waits", v, o)
+		w.expect("I: an application in review keeps its reference from another face", isHeld, "%s is approved while %s waits", v, o)
 		isApart := !v.inCase || v.before.inCase || v.decidedIn != o.decidedIn
-		w.expectOfRecord("I: two applicants for one reference have a case each", isApart, "%s shares that of %s", v, o)
+		w.expect("I: two applicants for one reference have a case each", isApart, "%s shares that of %s", v, o)
 	}
 
 	for _, o := range w.duplicatesOf(v) {
-		w.expectOfRecord("I: a customer's face under another reference is noticed", isHeld, "%s has that of %s, which is %s", v, o, o.state)
+		w.expect("I: a customer's face under another reference is noticed", isHeld, "%s has that of %s, which is %s", v, o, o.state)
 	}
 
 	for _, f := range w.findings {
@@ -127,8 +117,8 @@ func (w *world) checkReauthenticated(v *visit, by verdict) {
 	}
 
 	o := w.ownerOf(v)
-	w.expectOfRecord("I: only the owner re-authenticates", o != nil && o.face == v.face, "%s has passed, and the owner is %+v", v, o)
-	w.expectOfRecord("I: a retired face does not re-authenticate", o == nil || !o.isRetired, "%s has passed", v)
+	w.expect("I: only the owner re-authenticates", o != nil && o.face == v.face, "%s has passed, and the owner is %+v", v, o)
+	w.expect("I: a retired face does not re-authenticate", o == nil || !o.isRetired, "%s has passed", v)
 }
 
 // checkName checks the name in the profile of v's person.

@@ -18,8 +18,8 @@ func (w *world) revoke(v *visit) {
 	for _, o := range filter(w.visitsOf(v), func(o *visit) bool { return o.id > v.id && o.wasAccepted() && same(o.face, v.face) }) {
 		o.accepted.isDisputed = o.accepted.isDisputed || (o.inCase && !o.before.inCase) // it may have been compared with that selfie
 	}
-	mayName := func(o *visit) bool { // a file's newer name has only waited, and without records a joined customer's returns
-		return o.read.differsFrom(v.accepted.read) && (o.kind == imported || (!w.hasRecords() && o.subject != v.subject))
+	mayName := func(o *visit) bool { // a file's newer name has only waited
+		return o.read.differsFrom(v.accepted.read) && o.kind == imported
 	}
 	if o := w.ownerOf(v); o != nil && some(w.visitsOf(v), mayName) {
 		o.isNameOpen = true
@@ -28,7 +28,7 @@ func (w *world) revoke(v *visit) {
 		if o.faceFrom != v.id || o.isRetired {
 			continue
 		}
-		mayStay := !w.hasRecords() || v.kind == imported // a verification does not rest on a file, nor in the previous release on another
+		mayStay := v.kind == imported // a verification does not rest on a file
 		source := w.sourceOfFace(o, v)
 		isIndependent := source != nil && source.wasAccepted() && source.subject != v.subject && source.accepted.person != v.accepted.person
 		if isIndependent || (mayStay && source != nil) {
@@ -95,8 +95,8 @@ func (w *world) separateOwners(together []*visit) {
 		v.wasSeparated = true
 		isAlone := !some(w.visitsOf(v), func(o *visit) bool { return o.subject != v.subject })
 		if v.accepted.isBorrowed && isAlone && !v.accepted.hasLapsed {
-			w.expectOfRecord("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)
-			v.accepted.hasLapsed = w.hasRecords()
+			w.expect("I: an approval that rests on a link ends with it", v.state != state.Approved, "%s is approved", v)
+			v.accepted.hasLapsed = true
 		}
 		hasOtherName := func(o *visit) bool { return o.mayOwn() && some(o.names, v.identity().differsFrom) }
 		if v.wasAccepted() && v.inCase && !v.accepted.isReplaced && some(w.visitsOf(v), hasOtherName) { // its name may have passed only because of the link

@@ -113,11 +113,10 @@ func (w *world) examineOverdue() {
 type backup struct {
 	state  kyctest.Backup
 	memory memory
-	old    bool
 }
 
 func (w *world) backUp(step) error {
-	w.backup = &backup{w.bank.Cluster.Backup(), w.memory.clone(), w.old}
+	w.backup = &backup{w.bank.Cluster.Backup(), w.memory.clone()}
 	return nil
 }
 
@@ -128,7 +127,7 @@ func (w *world) restore(step) error {
 	}
 	w.bank.Cluster.Restore(w.backup.state)
 	w.bank.Restart()
-	newest, wasOld := w.memory, w.backup.old
+	newest := w.memory
 	w.memory, w.backup, w.wasRestored = w.backup.memory, nil, true
 	for _, v := range newest.visits { // an erasure is repeated, and so what it has left of an impostor stays
 		if w.impostors[v.id] != "" && w.visit(v.id) == nil && v.state != state.Erased {
@@ -142,12 +141,7 @@ func (w *world) restore(step) error {
 	}
 	w.restored(newest)
 	w.forgetUndone()
-	if wasOld {
-		w.upgraded()
-	}
-	if w.hasRecords() {
-		w.keepRetired(newest)
-	}
+	w.keepRetired(newest)
 	w.corrected = everybody
 	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 		w.publish(party)
@@ -156,16 +150,10 @@ func (w *world) restore(step) error {
 }
 
 func (w *world) finalise(step) error {
-	if w.hasRecords() {
+	if w.version == command.Version {
 		return errImpossible
 	}
 	w.bank.Cluster.Finalise()
 	w.version = command.Version
-	if w.old {
-		w.old = false
-		w.upgraded()
-	}
-	w.settle()
-	w.disputeContradictions()
 	return nil
 }

@@ -25,9 +25,6 @@ func (w *world) applyOnce(s step) error {
 
 // prove is apply with a document that only its chip, its signed code or a registry proves.
 func (w *world) prove(s step) error {
-	if !w.hasProofs {
-		return errImpossible
-	}
 	s.words["PASSPORT"] = s.words["PROVEN"]
 	return w.apply(s)
 }
@@ -36,7 +33,7 @@ func (w *world) prove(s step) error {
 func (w *world) attachPreviousSelfie(s step) error {
 	previous := s.visit
 	isOwn := some(w.visitsOf(previous), func(o *visit) bool { return o.reference == referenceOf(s) })
-	if !w.hasFiledSelfie(previous) || isOwn || referenceOf(s) == "" || w.old { // the old version knows no file again
+	if !w.hasFiledSelfie(previous) || isOwn || referenceOf(s) == "" {
 		return errImpossible
 	}
 
@@ -156,7 +153,7 @@ func (w *world) replaceDocument(s step) error {
 func (w *world) uploadListed(s step) (*visit, error) {
 	party := s.words["LISTED"]
 	isJudged := some(w.judgements, func(j *judgement) bool { return j.party == party })
-	if !w.listed[party] || isJudged || !w.hasRecords() || w.staleList() != "" {
+	if !w.listed[party] || isJudged || w.staleList() != "" {
 		return nil, errImpossible
 	}
 

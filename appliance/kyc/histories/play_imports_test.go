@@ -60,7 +60,7 @@ func (m *model) mayVouchFor(v *visit) bool {
 func (w *world) bring(s step) error {
 	f := &importFile{name: s.words["NEW"], reference: referenceOf(s), risk: s.words["RISK"], row: identityOf(s.words["IDENTITY"])}
 	f.status, f.risk = s.words["STATUS"], cmp.Or(f.risk, "low")
-	if w.old || f.reference == "" || (f.status != "" && !w.hasRecords()) || (f.isApplication() && w.hasApplied(f.reference)) {
+	if f.reference == "" || (f.isApplication() && w.hasApplied(f.reference)) {
 		return errImpossible
 	}
 	age, err := strconv.Atoi(cmp.Or(s.words["AGE"], "0"))
@@ -262,7 +262,7 @@ func (w *world) forgetUndone() {
 }
 
 func (w *world) allowImportedFaces(step) error {
-	if w.old || w.allowsImportedFaces {
+	if w.allowsImportedFaces {
 		return errImpossible
 	}
 	w.bank.AgreeSettings(settings + "reauthentication: {imported_faces: true}\n")

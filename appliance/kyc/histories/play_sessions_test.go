@@ -139,9 +139,6 @@ func onCase(act func(w *world, by access.Caller, of string, s step) error) func(
 
 func (w *world) vote(by access.Caller, of string, s step) error {
 	d := review.Decision{Outcome: state.Approved, Reason: s.words["APPROVAL"], EarlierHolder: s.words["EARLIER"]}
-	if !w.hasRecords() { // nobody is asked that
-		d.EarlierHolder = ""
-	}
 	switch d.Reason {
 	case "":
 		d.Outcome, d.Reason = state.Rejected, s.words["REJECTION"]

@@ -21,7 +21,7 @@ func (w *world) withdrawVote(s step) error {
 		w.requireNoFault(result)
 		w.observe()
 		if v.before.queued {
-			w.expectOfRecord("J: a voter can withdraw until the decision", !slices.Contains(v.voters, by.Client), "the vote on %s stays: %v", v, result)
+			w.expect("J: a voter can withdraw until the decision", !slices.Contains(v.voters, by.Client), "the vote on %s stays: %v", v, result)
 		}
 	}
 	return result
@@ -56,7 +56,7 @@ func (w *world) dismiss(s step) (err error) {
 	officers := filter(people, func(by access.Caller) bool { return by.HasRole(access.Compliance) && !isSender(by) })
 	if len(officers) > 1 {
 		stands := some(w.dismissibleIn(v), func(f *finding) bool { return f.certain })
-		w.expectOfRecord("J: two officers can dismiss a finding", !stands, "that of %s stays: %v", v, err)
+		w.expect("J: two officers can dismiss a finding", !stands, "that of %s stays: %v", v, err)
 	}
 	return err
 }
@@ -109,12 +109,12 @@ func (w *world) correct(s step) error {
 // in a tenant that is as new as the records.
 func (m *model) isExemptAlert(v *visit, f *finding) bool {
 	isPEP := f.kind == alert && !f.confirmed && topics[f.entry] == "role.pep"
-	return isPEP && m.isNewTenant && v.kind == state.KindReauthentication
+	return isPEP && v.kind == state.KindReauthentication
 }
 
 // mayVouchInReview reports whether an approval is in review for a reason that need not stop re-authentication.
 func (m *model) mayVouchInReview(v *visit) bool {
-	return v.state == state.InReview && (v.isCorrecting || (m.isNewTenant && v.has("screening.pep")))
+	return v.state == state.InReview && (v.isCorrecting || v.has("screening.pep"))
 }
 
 // vouchesInReview reports whether, besides, nothing else has happened in its case.

@@ -25,14 +25,11 @@ import (
 	"gatehouse/store/state"
 )
 
-// opening is the first line of a story. An old cluster is at oldVersion, and nothing is checked until it is finalised. A recent
-// one is at recentVersion, where only the rules that need stored records wait for that.
+// opening is the first line of a story. A new cluster is at the newest command version, and an upgrading one at the version before,
+// until it is finalised. The same invariants hold for both.
 const opening = "the cluster is %s and the rules are %s"
 
-// oldVersion is the last command version without findings, and recentVersion the last without a record for each person.
-const oldVersion, recentVersion = 6, 7
-
-var versions = map[string]uint32{"old": oldVersion, "recent": recentVersion, "new": command.Version}
+var versions = map[string]uint32{"upgrading": command.OldestServed, "new": command.Version}
 
 // endingMark begins the lines that the ending adds to a story. They are not replayed, because every story gets its own ending.
 const endingMark = "+ "
@@ -94,27 +91,22 @@ func (s *stage) newWorld(line string) *world {
 		s.banks[line] = s.newBank(versions[age], rules)
 	}
 	return &world{
-		model:   newModel(versions[age]),
+		model:   newModel(),
 		t:       s,
 		ctx:     s.Context(),
 		bank:    s.banks[line].Bank,
 		story:   []string{line},
 		rules:   rules,
 		version: versions[age],
-		old:     age == "old",
 	}
 }
 
 func (s *stage) newBank(version uint32, rules string) *emptyBank {
-	b := banktest.NewAt(s, version)
+	b := banktest.On(s, kyctest.NewAt(s, version))
 	b.Cluster.Store.Log = slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelError}))
 	b.Restart()
-	if version < recentVersion {
-		b.AgreeSettings(settings)
-	} else {
-		require.NoError(s, errorOf(b.Connectors.AddSecret(s.Context(), b.Officer, "civil", nil)), "adding the registry's secret")
-		b.AgreeSettings(settings + proofSettings)
-	}
+	require.NoError(s, errorOf(b.Connectors.AddSecret(s.Context(), b.Officer, "civil", nil)), "adding the registry's secret")
+	b.AgreeSettings(settings + proofSettings)
 	if rules != "default" {
 		b.SetRules(1, ruleSets[rules])
 	}
@@ -200,7 +192,6 @@ type world struct {
 	story       []string
 	rules       string
 	version     uint32
-	old         bool
 	isEnding    bool
 	backup      *backup
 	wasRestored bool
@@ -287,9 +278,6 @@ func (w *world) observe() {
 					v.customer, v.owns, v.before = false, false, observed{}
 					v.overruled = nil
 					v.accepted = acceptance{}
-					if w.old { // the old version keeps only the name
-						v.face, v.document = "", ""
-					}
 				}
 				w.visits = append(w.visits, v)
 			}

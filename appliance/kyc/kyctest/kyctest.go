@@ -53,34 +53,54 @@ type Cluster struct {
 // New returns a cluster at the current command version.
 func New(t testing.TB) *Cluster { return NewAt(t, command.Version) }
 
-// NewAt returns a cluster whose active command version is version.
+// NewAt returns a cluster whose active command version is version. The use cases write only the data of the versions that they
+// serve; Recorded has older data.
 func NewAt(t testing.TB, version uint32) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, Dir: t.TempDir(), now: time.Date(2026, 11, 20, 9, 0, 0, 0, time.UTC)}
-	s := &records.Store{Backend: proposal.Backend{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: c, Now: c.Now, Rand: rand.Reader}, Cluster: c,
-		Log: slog.New(slog.DiscardHandler)},
-		Memory: semaphore.NewWeighted(records.MaxEvidence())}
-	s.Walks = walk.New(walk.Config{Now: c.Now, Log: s.Log})
-	c.Store = s
-	var err error
-	s.Keys, err = keys.Create(c.Dir, "clu_a", rand.Reader, func(k *keys.Store) error {
-		_, err := k.AddKeyFile(filepath.Join(c.Dir, "seal"))
+	dir := t.TempDir()
+	seal, err := keys.Create(dir, "clu_a", rand.Reader, func(k *keys.Store) error {
+		_, err := k.AddKeyFile(filepath.Join(dir, "seal"))
 		return err
 	})
-	c.must(err)
-	s.State, err = state.Open(filepath.Join(c.Dir, "state.db"), true)
-	c.must(err)
-	t.Cleanup(func() { s.State.Close() })
-	s.Blobs, err = blob.Open(c.Dir, blob.Config{})
-	c.must(err)
-	s.Copies = replica.New(replica.Config{Blobs: s.Blobs, Peers: noPeers{}, Log: s.Log,
-		WalkReferenced: func(context.Context, func(string) error) error { return nil }})
+	require.NoError(t, err, "creating the keys")
+	rows, err := state.Open(filepath.Join(dir, "state.db"), true)
+	require.NoError(t, err, "creating the state")
+	c := newCluster(t, dir, seal, rows, time.Date(2026, 11, 20, 9, 0, 0, 0, time.UTC))
 
-	c.Do(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: s.Node, SetupCode: hash("code"), Version: version})
+	c.Do(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: c.Store.Node, SetupCode: hash("code"), Version: version})
 	tenant, admin := c.newTenant(Bank)
 	c.Do(command.Type_SETUP, "", &command.Setup{SetupCode: hash("code"), Tenant: tenant, Admin: admin})
 	tenant, admin = c.newTenant(OtherBank)
 	c.Do(command.Type_CREATE_TENANT, "", &command.CreateTenant{Tenant: tenant, Admin: admin})
+	return c
+}
+
+func newCluster(t testing.TB, dir string, seal *keys.Store, rows *state.State, now time.Time) *Cluster {
+	t.Cleanup(func() { rows.Close() })
+	c := &Cluster{t: t, Dir: dir, now: now}
+	c.index, _ = rows.Applied()
+	blobs, err := blob.Open(dir, blob.Config{})
+	c.must(err)
+
+	log := slog.New(slog.DiscardHandler)
+	c.Store = &records.Store{
+		Backend: proposal.Backend{
+			Proposer: &proposal.Proposer{Node: "nod_a", Cluster: c, Now: c.Now, Rand: rand.Reader},
+			Cluster:  c,
+			State:    rows,
+			Keys:     seal,
+			Log:      log,
+		},
+		Memory: semaphore.NewWeighted(records.MaxEvidence()),
+		Walks:  walk.New(walk.Config{Now: c.Now, Log: log}),
+		Blobs:  blobs,
+		Copies: replica.New(replica.Config{
+			Blobs:          blobs,
+			Peers:          noPeers{},
+			Log:            log,
+			WalkReferenced: func(context.Context, func(string) error) error { return nil },
+		}),
+	}
 	return c
 }
 

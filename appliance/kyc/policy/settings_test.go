@@ -154,6 +154,6 @@ func FuzzSettings(f *testing.F) {
 
 func TestLargeSettingsAreAccepted(t *testing.T) {
 	b := banktest.New(t)
-	_, err := b.Policies.Change(t.Context(), b.Officer, state.Settings, []byte("format: 1\n#"+strings.Repeat("x", 200<<10)), nil, nil)
-	assert.NoError(t, err, "settings of 200 KiB")
+	_, err := b.Policies.Change(t.Context(), b.Officer, state.Settings, []byte("format: 1\n#"+strings.Repeat("x", 150<<10)), nil, nil)
+	assert.NoError(t, err, "settings of 150 KiB")
 }

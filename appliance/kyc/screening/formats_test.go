@@ -2,7 +2,10 @@ package screening_test
 
 import (
 	"bytes"
+	"slices"
 	"testing"
+
+	"gatehouse/store/command"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -31,7 +34,7 @@ func TestListsAreNamedByTheirFiles(t *testing.T) {
 func TestEmptyCommentsFile(t *testing.T) {
 	w := founded(t)
 	l := w.activated(bank, "", map[string][]byte{"cons_prim.csv": file(t, "sdn.csv"), "cons_comments.csv": nil})
-	if len(l.Active.Files) != 1 {
+	if slices.ContainsFunc(l.Active.Files, func(f *command.ListFile) bool { return f.Name == "cons_comments.csv" }) {
 		t.Errorf("stored %v", l.Active.Files)
 	}
 	if _, err := w.deliver(officer(bank, "a"), "", map[string][]byte{"cons_prim.csv": file(t, "sdn.csv"), "cons_alt.csv": nil}); err == nil {

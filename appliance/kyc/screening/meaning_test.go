@@ -1,7 +1,9 @@
 package screening_test
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -10,7 +12,6 @@ import (
 
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
-	"gatehouse/store/command"
 )
 
 // meaningCase is an entry of OpenSanctions, with its category in release 0.6.0 and now.
@@ -39,7 +40,7 @@ func party(id, schema, codes string, before, now screening.Category, records ...
 	return meaningCase{id, text, before, now}
 }
 
-// checkMeanings imports the cases, and reads them again as another node does: as they are stored now, and as an early release did.
+// checkMeanings imports the cases, and compares them with what a version of 0.6.0 gives, whose mapping has no day.
 func checkMeanings(t *testing.T, name, text string, cases []meaningCase) {
 	t.Helper()
 	for _, c := range cases {
@@ -47,11 +48,12 @@ func checkMeanings(t *testing.T, name, text string, cases []meaningCase) {
 	}
 	files := map[string][]byte{name: []byte(text)}
 	w := founded(t)
-	second := w.activated(bank, "all", files).Active
-	first := withoutMapping(second)
-	read := func(v *command.ListVersion) map[string]*list.Entry {
-		l, err := w.service().ReadVersion(t.Context(), bank, v)
-		require.NoError(t, err)
+	imported, err := w.service().ReadVersion(t.Context(), bank, w.activated(bank, "all", files).Active)
+	require.NoError(t, err)
+	open := func(context.Context) (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
+	stored, err := list.ReadMapped(t.Context(), nil, &list.Mapping{Extras: true}, list.File{Name: name, Open: open})
+	require.NoError(t, err)
+	read := func(l *list.List) map[string]*list.Entry {
 		byID := map[string]*list.Entry{}
 		for i, e := range l.Entries {
 			byID[e.ID] = &l.Entries[i]
@@ -59,7 +61,7 @@ func checkMeanings(t *testing.T, name, text string, cases []meaningCase) {
 		return byID
 	}
 
-	before, now := read(first), read(second)
+	before, now := read(stored), read(imported)
 	for _, c := range cases {
 		assert.Equal(t, c.before, screening.CategoryOf(before[c.id]), "%s: category in the stored version", c.id)
 		assert.Nil(t, before[c.id].Terms, "%s: terms in the stored version", c.id)

@@ -20,19 +20,15 @@ import (
 const missedList = "id,type,name,category\n" +
 	"p-1,person,Petronella Quastenflosser,pep\np-2,person,Ottokar Zwiebelfisch,\np-3,person,Kunigunde Wolpertinger,\np-4,person,Baldur Rasselbock,\n"
 
-// upgraded returns a cluster, not yet finalised, whose customers a to d are on its list without an alert.
+// upgraded returns a cluster whose customers a to d are on its list without an alert, because an earlier matcher has compared them.
 func upgraded(t *testing.T) *world {
-	w := foundedAt(t, 4)
-	w.activated(bank, "own", map[string][]byte{"own.csv": []byte(missedList)})
-	must(t, w.lists.Rescreen(t.Context()))
+	w := founded(t)
+	l := w.activated(bank, "own", map[string][]byte{"own.csv": []byte(missedList)})
+	w.Do(command.Type_REPEAT_SCREENING, bank, &command.RepeatScreening{List: "own", Version: l.Active.Id, Finished: true})
 	for i, name := range []string{"Petronella Quastenflosser", "Ottokar Zwiebelfisch", "Kunigunde Wolpertinger", "Baldur Rasselbock", "Maria Mustermann"} {
 		w.customer(string(rune('a'+i)), called(name))
 	}
 	return w
-}
-
-func (w *world) finalise() {
-	w.Do(command.Type_FINALISE, "", &command.Finalise{Version: command.Version})
 }
 
 // rescreenFully lets the leader take a turn, and checks the stage and the customers a to e.
@@ -67,8 +63,6 @@ const allApproved = "approved approved approved approved approved"
 
 func TestFullRescreeningKeepsItsPace(t *testing.T) {
 	w := upgraded(t)
-	assert.Contains(t, w.rescreenFully(screening.NotNeeded, allApproved).Summary(), "will be due once")
-	w.finalise()
 	f := w.rescreenFully(screening.Due, allApproved)
 	var counts string
 	for _, c := range f.Preview.Counts {
@@ -111,7 +105,6 @@ func TestFullRescreeningKeepsItsPace(t *testing.T) {
 
 func TestFullRescreeningCannotBeForgotten(t *testing.T) {
 	w := upgraded(t)
-	w.finalise()
 	w.rescreenFully(screening.Due, allApproved)
 	notes, err := w.lists.FullRescreeningNotes("")
 	require.NoError(t, err)
@@ -126,7 +119,6 @@ func TestFullRescreeningCannotBeForgotten(t *testing.T) {
 	w.rescreenFully(screening.Finished, "review review review review approved")
 
 	w = upgraded(t)
-	w.finalise()
 	w.control(state.PauseRescreening, 1)
 	w.rescreenFully(screening.Paused, allApproved)
 	w.Advance(state.RescreeningGrace)
@@ -148,7 +140,6 @@ func TestFullRescreeningKeepsEarlierWork(t *testing.T) {
 		w.Do(command.Type_JUDGE_HIT, bank, &command.JudgeHit{Subject: subject, List: h.List, Entry: h.Entry,
 			Judgement: &command.Judgement{Sum: e.Sum[:], Same: j[1] == screening.Same}})
 	}
-	w.finalise()
 	w.control(state.StartRescreening, 5)
 	w.rescreenFully(screening.Finished, "approved approved approved review approved")
 }
@@ -156,7 +147,6 @@ func TestFullRescreeningKeepsEarlierWork(t *testing.T) {
 // A new entry is raised at once, whatever the full rescreening does, and makes one of its cases urgent.
 func TestNewListOvertakesFullRescreening(t *testing.T) {
 	w := upgraded(t)
-	w.finalise()
 	w.control(state.StartRescreening, 3)
 	w.rescreenFully(screening.Running, "approved review review review approved")
 	w.control(state.PauseRescreening, 3)
@@ -169,7 +159,6 @@ func TestNewListOvertakesFullRescreening(t *testing.T) {
 // A monitored customer is rescreened, and a person with two sessions takes one place of the pace.
 func TestFullRescreeningCountsPeople(t *testing.T) {
 	w := upgraded(t)
-	w.finalise()
 	tenant, err := w.Store.TenantKey(bank)
 	must(t, err)
 	monitor := func(session string, u *keys.Subject, row *command.Subject) {
@@ -216,7 +205,6 @@ func TestFullRescreeningSkipsUnreadableCustomer(t *testing.T) {
 	w.Submit("ses_0")
 	w.Do(command.Type_COMPLETE, bank, &command.Complete{Session: "ses_0", Attempt: 1, Outcome: state.Approved, Result: &command.Result{Session: "ses_0"},
 		Identity: []byte("damaged")})
-	w.finalise()
 	w.control(state.StartRescreening, 10)
 	require.ErrorContains(t, w.lists.RescreenFully(t.Context()), "ses_0")
 	assert.Equal(t, "review review review review approved ", w.states("a", "b", "c", "d", "e"), "the other customers")

@@ -111,24 +111,22 @@ func TestRescreeningStalls(t *testing.T) {
 	assert.Contains(t, describe(failing, time.Minute), "no quorum")
 }
 
-// Hits are batched only from version 5, and withdrawals never.
+// Hits are batched, and withdrawals are not.
 func TestRescreeningBatches(t *testing.T) {
-	for version, batch := range map[uint32]int{4: 1, 5: 3} {
-		w := foundedAt(t, version)
-		for _, id := range []string{"a", "b", "c"} {
-			w.customer(id, called("Otto Specimen"))
-		}
-		var raised, withdrawn int
-		w.intercept(func(p *command.RepeatScreening) (*command.Answer, error) {
-			raised, withdrawn = max(raised, len(p.Raised)), max(withdrawn, len(p.Withdrawn))
-			return nil, nil
-		})
-		for _, name := range []string{"Otto Specimen", "Xenia Simkute"} {
-			w.listOf("p-1,person," + name + "\n")
-			must(t, w.lists.Rescreen(t.Context()))
-		}
-		if got := w.states("a", "b", "c"); raised != batch || withdrawn != 1 || got != "approved approved approved " {
-			t.Errorf("version %d: up to %d hits and %d withdrawals in one entry; %s", version, raised, withdrawn, got)
-		}
+	w := founded(t)
+	for _, id := range []string{"a", "b", "c"} {
+		w.customer(id, called("Otto Specimen"))
 	}
+	var raised, withdrawn int
+	w.intercept(func(p *command.RepeatScreening) (*command.Answer, error) {
+		raised, withdrawn = max(raised, len(p.Raised)), max(withdrawn, len(p.Withdrawn))
+		return nil, nil
+	})
+	for _, name := range []string{"Otto Specimen", "Xenia Simkute"} {
+		w.listOf("p-1,person," + name + "\n")
+		must(t, w.lists.Rescreen(t.Context()))
+	}
+	assert.Equal(t, 3, raised, "hits in one entry")
+	assert.Equal(t, 1, withdrawn, "withdrawals in one entry")
+	assert.Equal(t, "approved approved approved ", w.states("a", "b", "c"), "states")
 }

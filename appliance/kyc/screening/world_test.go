@@ -31,12 +31,9 @@ func officer(tenant, name string) access.Caller { return kyctest.Caller(tenant, 
 
 func sum(s string) []byte { h := sha256.Sum256([]byte(s)); return h[:] }
 
-func founded(t testing.TB) *world { return foundedAt(t, command.Version) }
-
-// foundedAt returns a world whose active command version is version.
-func foundedAt(t testing.TB, version uint32) *world {
+func founded(t testing.TB) *world {
 	t.Helper()
-	w := &world{Cluster: kyctest.NewAt(t, version), t: t}
+	w := &world{Cluster: kyctest.New(t), t: t}
 	w.lists = w.service()
 	return w
 }

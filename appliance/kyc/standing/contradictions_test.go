@@ -39,18 +39,3 @@ func TestReportNamesAForgerWhoCameBeforeTheImport(t *testing.T) {
 	revoke(b, forged, state.ReasonForged)
 	assert.NotContains(t, contradicted(t, b), forged.Id, "contradictions after the rejection")
 }
-
-func TestReportNamesACustomerWhomTheUpgradeLeavesWithoutAFace(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	own := b.Onboard("K-1", emeka)
-	takeover := b.Onboard("K-1", impostor)
-	approveByTwo(t, b, takeover, "confirmed")
-	revoke(b, takeover, state.ReasonOtherPerson)
-	assert.Contains(t, contradicted(t, b), own.Id, "contradictions before the finalisation")
-
-	b.Cluster.Finalise()
-	require.NoError(t, b.CatchUp(t.Context()))
-	assert.Contains(t, contradicted(t, b), own.Id, "contradictions after it")
-	approveByTwo(t, b, b.Onboard("K-1", emeka), "confirmed")
-	assert.Empty(t, contradicted(t, b), "contradictions once the customer has verified again")
-}

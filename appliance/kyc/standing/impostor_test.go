@@ -237,18 +237,6 @@ func TestRestoreKeepsTheImpostor(t *testing.T) {
 	})
 }
 
-func TestUpgradeGivesImpostorsTheirRecords(t *testing.T) {
-	a := &abuse{Bank: banktest.NewAt(t, 7)}
-	a.victim = a.Onboard("K-1", emeka)
-	a.Reject(a.Officer, a.Onboard("K-1", emeka.WithFaceOf(rafael)), state.ReasonOtherPerson)
-
-	a.Cluster.Finalise()
-	for range 2 { // the walk asks for a follow-up
-		require.NoError(t, a.CatchUp(t.Context()))
-	}
-	a.findRecord(t)
-}
-
 func TestLookAlikeIsForgottenWithEitherPerson(t *testing.T) {
 	b := banktest.New(t)
 	first := b.Onboard("K-1", emeka)

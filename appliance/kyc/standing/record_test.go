@@ -160,42 +160,6 @@ func TestSeparationEndsWhatRestedOnTheLink(t *testing.T) {
 	assert.Equal(t, state.Approved, b.State(joined), "the state of the applicant who was joined")
 }
 
-func TestMigrationKeepsWhatTwoPeopleHaveDecided(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	b.Onboard("K-1", impostor)
-	genuine := b.Onboard("K-1", emeka)
-	approveByTwo(t, b, genuine, "confirmed")
-	b.Reopen(genuine)
-	assert.False(t, passes(b, "K-1", impostor), "the impostor passes before the finalisation")
-
-	forged, holder := b.Onboard("K-2", ingrid.WithFaceOf(banktest.Yuki)), b.Onboard("K-3", ingrid)
-	approveByTwo(t, b, holder, "confirmed")
-	b.Cluster.Finalise()
-	require.NoError(t, b.CatchUp(t.Context()))
-
-	assert.False(t, passes(b, "K-1", impostor), "the impostor passes after the migration")
-	b.Approve(b.Officer, genuine, "confirmed")
-	assert.True(t, passes(b, "K-1", emeka), "the customer passes after one vote")
-	assert.Equal(t, state.InReview, b.State(forged), "whoever came first with the document")
-	assert.Equal(t, state.Approved, b.State(holder), "the holder whom two have confirmed")
-
-	stored, err := state.Read(b.Cluster.Store.State, func(v *state.View) (*state.Record, error) { return v.Record(kyctest.Bank, holder.Subject) })
-	require.NoError(t, err)
-	assert.NotEmpty(t, stored.Entries[0].Sealed, "the facts of a stored entry")
-}
-
-func TestFirstVoteOutlastsTheFinalisation(t *testing.T) {
-	b := banktest.NewAt(t, 7)
-	b.Onboard("K-1", impostor)
-	genuine := b.Onboard("K-1", emeka)
-	b.Approve(b.Officer, genuine, "confirmed")
-
-	b.Cluster.Finalise()
-	approveAsSecond(t, b, genuine, "confirmed")
-	assert.True(t, passes(b, "K-1", emeka), "the customer passes")
-	assert.False(t, passes(b, "K-1", impostor), "the impostor passes")
-}
-
 func isConfirmed(f *standing.Finding) bool { return f.Confirmed }
 
 func TestRestoreRevivesNoReplacedFace(t *testing.T) {

@@ -88,15 +88,14 @@ func TestPEPAlertStopsReauthenticationIfTheTenantChooses(t *testing.T) {
 		setting   string
 		passes    bool
 	}{
-		{"a new tenant", command.Version, "", true},
-		{"a new tenant that stops", command.Version, "true", false},
+		{"a new tenant", command.OldestServed, "", true},
+		{"a new tenant that stops", command.OldestServed, "true", false},
 		{"an older tenant", 7, "", false},
 		{"an older tenant that continues", 7, "false", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := banktest.NewAt(t, c.createdAt)
+			b := banktest.Migrated(t, kyctest.NewAt(t, c.createdAt))
 			b.Approve(b.Reviewer, b.OpenCase("K-1", emeka), "same_person")
-			b.Cluster.Finalise()
 			if c.setting != "" {
 				b.SetSettings("reauthentication: {stop_for_pep_alerts: " + c.setting + "}\n")
 			}
@@ -109,7 +108,7 @@ func TestPEPAlertStopsReauthenticationIfTheTenantChooses(t *testing.T) {
 
 func TestFormTurnsOffTheDefaultOfAnOlderTenant(t *testing.T) {
 	const path = "reauthentication/stop_for_pep_alerts"
-	form, err := banktest.NewAt(t, 7).Policies.Form(kyctest.Bank)
+	form, err := banktest.Migrated(t, kyctest.NewAt(t, 7)).Policies.Form(kyctest.Bank)
 	require.NoError(t, err)
 	assert.Equal(t, policy.Rows{{"on"}}, form.Read([]byte("format: 1\n"))[path].Rows, "the default that is shown")
 

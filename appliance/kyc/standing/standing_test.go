@@ -322,19 +322,6 @@ func TestJoiningTwoIdentitiesTakesTwoAfterASeparation(t *testing.T) {
 	}
 }
 
-func TestReopeningJoinsCustomersWhomTheLastReleaseLeftApart(t *testing.T) {
-	b := banktest.NewAt(t, 6)
-	first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-2", ingrid.WithFaceOf(emeka))
-	b.Approve(b.Officer, first, "same_person")
-	b.Approve(b.Officer, second, state.ReasonSameOnFile)
-	require.Empty(t, linksOf(t, b, second), "links at version 6")
-	b.Cluster.Finalise()
-	require.NoError(t, b.CatchUp(t.Context()))
-	b.Reopen(second)
-	approveByTwo(t, b, second, state.ReasonSameOnFile)
-	assert.Equal(t, []string{first.Subject}, linksOf(t, b, second), "links")
-}
-
 // A list whose new entries have not reached a customer holds their last screening back, but not that of one who arrives later.
 func TestLastScreenedIsTrueForEachList(t *testing.T) {
 	b := banktest.New(t)

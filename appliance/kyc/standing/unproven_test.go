@@ -9,7 +9,6 @@ import (
 	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/verification/session"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -23,20 +22,13 @@ func persist(b *banktest.Bank, reference string, pictures ...banktest.Picture) *
 }
 
 func TestTrueMatchFollowsASelfieOfUnprovenLiveness(t *testing.T) {
-	for _, version := range []uint32{6, command.Version} {
-		for _, fault := range []string{"liveness.doubtful", "liveness.not_assessed"} {
-			b := banktest.NewAt(t, version)
-			b.ActivateList(banktest.Entry("s-1", emeka, "sanctions"))
-			listed := persist(b, "K-1", emeka.Passport(), emeka.Selfie().With(fault))
-			b.Judge(b.Officer, listed, "s-1", "true_match")
-			b.Reject(b.Officer, listed, state.ReasonListed)
-			if version < command.Version {
-				b.Cluster.Finalise()
-				require.NoError(t, b.CatchUp(t.Context()))
-			}
-			assert.Contains(t, b.Onboard("K-2", ingrid.WithFaceOf(emeka)).Reasons, state.ReasonSameFace,
-				"reasons under a new name, after %s at version %d", fault, version)
-		}
+	for _, fault := range []string{"liveness.doubtful", "liveness.not_assessed"} {
+		b := banktest.New(t)
+		b.ActivateList(banktest.Entry("s-1", emeka, "sanctions"))
+		listed := persist(b, "K-1", emeka.Passport(), emeka.Selfie().With(fault))
+		b.Judge(b.Officer, listed, "s-1", "true_match")
+		b.Reject(b.Officer, listed, state.ReasonListed)
+		assert.Contains(t, b.Onboard("K-2", ingrid.WithFaceOf(emeka)).Reasons, state.ReasonSameFace, "reasons under a new name, after %s", fault)
 	}
 }
 

@@ -34,7 +34,7 @@ func (n *node) advice(t *testing.T) (text string) {
 
 // healthyThree returns the overview of three voters, of which a leads.
 func healthyThree() *membership.Overview {
-	o := &membership.Overview{Leader: "a", Quorum: true}
+	o := &membership.Overview{Leader: "a", Quorum: true, Active: command.Version}
 	for _, name := range []string{"a", "b", "c"} {
 		o.Members = append(o.Members, membership.MemberStatus{Member: membership.Member{Node: name}, Role: "voter", Up: true, Commands: command.Version})
 	}

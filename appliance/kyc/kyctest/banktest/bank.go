@@ -52,13 +52,23 @@ type Bank struct {
 }
 
 // New returns a bank without customers, with the default settings and rules.
-func New(t testing.TB) *Bank { return NewAt(t, command.Version) }
+func New(t testing.TB) *Bank { return On(t, kyctest.New(t)) }
 
-// NewAt is like New, for a cluster whose active command version is version.
-func NewAt(t testing.TB, version uint32) *Bank {
+// Migrated returns the bank of an earlier release's cluster, once that is finalised and migrated as in a maintenance window.
+func Migrated(t testing.TB, old *kyctest.Cluster) *Bank {
+	t.Helper()
+	b := On(t, old)
+	b.shots.Store(1 << 32) // a repeated picture would count as a replay
+	old.Do(command.Type_FINALISE, "", &command.Finalise{Version: command.OldestServed})
+	require.NoError(t, b.CatchUp(t.Context()), "migrating")
+	return b
+}
+
+// On returns the bank of a cluster.
+func On(t testing.TB, cluster *kyctest.Cluster) *Bank {
 	t.Helper()
 	b := &Bank{
-		Cluster:       kyctest.NewAt(t, version),
+		Cluster:       cluster,
 		Operator:      Staff("operator", access.Operator),
 		Reviewer:      Staff("reviewer", access.Reviewer),
 		Officer:       Staff("officer", access.Compliance),

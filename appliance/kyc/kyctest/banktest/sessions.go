@@ -88,8 +88,12 @@ func (b *Bank) TrySubmit(s *session.Session, pictures ...Picture) error {
 // Work runs the pipeline on a session, if that is submitted.
 func (b *Bank) Work(s *session.Session) {
 	b.t.Helper()
-	job := jobs.Job{Tenant: kyctest.Bank, Session: s.Id, Attempt: b.Cluster.Session(s.Id).Attempt}
-	require.NoError(b.t, b.pipeline.Work(b.t.Context(), job), "running the pipeline")
+	require.NoError(b.t, b.TryWork(s), "running the pipeline")
+}
+
+// TryWork is like Work, but returns the pipeline's error.
+func (b *Bank) TryWork(s *session.Session) error {
+	return b.pipeline.Work(b.t.Context(), jobs.Job{Tenant: kyctest.Bank, Session: s.Id, Attempt: b.Cluster.Session(s.Id).Attempt})
 }
 
 // Abandon lets the time pass until a session has expired, or the node has submitted and verified it. It returns the session as
