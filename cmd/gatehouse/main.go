@@ -16,7 +16,7 @@ import (
 // Set by the linker: a version, for tests of an upgrade; the commit; and the release keys that this
 // program trusts, as bundle.ParseKeys reads them ('make release').
 var (
-	version     = "0.7.0"
+	version     = "0.8.0"
 	commit      = ""
 	releaseKeys = ""
 )

@@ -26,8 +26,7 @@ A settings document is UTF-8 YAML or JSON of at most 190 KiB, and starts with �
 refused, and absent ones have their defaults. A dot in a name stands for nesting. ‹gatehouse settings show› prints an example.
 
 A rate is a fraction in a document, and a percentage in the console. The thresholds' defaults and ranges are those of the built-in
-pack, and [depend on the model pack](configuration.md#thresholds-and-model-packs). After an [upgrade](../operations/upgrade.md),
-a setting that the earlier release did not have is refused until the upgrade is finalised.`)
+pack, and [depend on the model pack](configuration.md#thresholds-and-model-packs).`)
 	section := ""
 	for _, s := range settings {
 		if s.Section != section {
