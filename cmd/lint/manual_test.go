@@ -49,7 +49,7 @@ func TestExamplesSendTheAPIVersion(t *testing.T) {
 	sendsVersion := regexp.MustCompile(`Gatehouse-Version[":, ]+3`)
 	for path, blocks := range examples {
 		for _, block := range blocks {
-			isCustomer := strings.Contains(block, "Bearer TOKEN") // the capture protocol has no versions
+			isCustomer := strings.Contains(block, "Bearer TOKEN") || strings.Contains(block, "Bearer $(field .token)") // the capture protocol has no versions
 			if sendsKey.MatchString(block) && !isCustomer {
 				assert.Regexp(t, sendsVersion, block, "an example in %s", path)
 			}

@@ -14,7 +14,6 @@ import (
 )
 
 const (
-	sinceKeyRotation = 5
 	// MaxKeyOverlap is how long a replaced API key may keep working. It covers a bank's change freeze.
 	MaxKeyOverlap = 90 * 24 * time.Hour
 	// MaxOldKeys limits a client's replaced keys that still work. There is more than one only if a rotation is

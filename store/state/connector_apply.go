@@ -14,10 +14,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// sinceConnectors is the command version that introduced connectors. A node of an earlier release would decide
-// without asking them.
-const sinceConnectors = 5
-
 const (
 	// MaxConnectors limits the connectors in a tenant's settings. Each verification asks all of them.
 	MaxConnectors = 8

@@ -9,9 +9,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// sinceBlockedPictures is the version from which a blocklist entry keeps the picture that it was made from.
-const sinceBlockedPictures = 6
-
 // BlockedEvidence returns the picture of a blocklist entry, if it has one.
 func BlockedEvidence(b *command.Blocked) []*command.Evidence {
 	if b.GetPicture() == nil {

@@ -17,8 +17,6 @@ const (
 	MaxStandbyName = 63
 	// MaxFence is several times the size of a fence with two signatures.
 	MaxFence = 4 << 10
-	// sinceStandbys is the version that records standbys and fences.
-	sinceStandbys = 5
 )
 
 // noteStandby adds a standby, brings a removed one back, or records that it has wiped erased data. If the row

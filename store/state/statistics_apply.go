@@ -17,9 +17,6 @@ import (
 	"gatehouse/store/state/tally"
 )
 
-// sinceCredentialLimits is the version from which a credential can be limited to its branch or to newer API versions.
-const sinceCredentialLimits = 6
-
 // isValidBranch reports whether a credential may have this label. The empty one means none, to which nobody can be limited.
 func isValidBranch(name string, limited bool) bool {
 	return (name == "" && !limited) || (rule.IsValidName(name) && name[0] != '(')

@@ -19,12 +19,6 @@ import (
 // tables, and FINISH_IMPORT writes its own row. Until then it has no row and no key, so nothing lists it and nothing
 // can decrypt its data. Code that reads a table across tenants skips it: see IsImporting.
 
-// sinceImport is the version from which tenants can be imported.
-const sinceImport = 5
-
-// sincePackTakeover is the version from which an import can change the pack of a cluster without faces.
-const sincePackTakeover = 6
-
 // ImportPatience is how long an import may make no progress before it is abandoned. An IMPORT_ROWS without rows
 // counts as progress, so a long upload of pictures can keep its import alive.
 const ImportPatience = 7 * 24 * time.Hour

@@ -15,9 +15,6 @@ import (
 	"gatehouse/store/state/table"
 )
 
-// sinceTestTenants is the version that introduced test tenants.
-const sinceTestTenants = 4
-
 // Kinds of test tenant. A tenant's kind never changes.
 const (
 	SpecimenTenant = "specimens" // developers choose the outcome by the specimen picture
