@@ -12,8 +12,13 @@ import (
 
 func TestChipRulesHoldBesideAnySet(t *testing.T) {
 	for name, rules := range map[string]*ruleset.Rules{"default": standard(t), "copied": copiedSet(t)} {
-		for signal, code := range map[string]string{ruleset.ChipAuthentic: "chip.invalid", ruleset.ChipOriginal: "chip.copy",
-			ruleset.ChipData: "chip.other_document", ruleset.ChipPortrait: "chip.other_person", ruleset.ChipRequired: "chip.required"} {
+		for signal, code := range map[string]string{
+			ruleset.ChipAuthentic: "chip.invalid",
+			ruleset.ChipOriginal:  "chip.copy",
+			ruleset.ChipData:      "chip.other_document",
+			ruleset.ChipPortrait:  "chip.other_person",
+			ruleset.ChipRequired:  "chip.required",
+		} {
 			d := decided(t, rules, failing(signal))
 			assert.Equal(t, "review "+code, reasons(d), "%s, %s: reasons", name, signal)
 			assert.NotEqual(t, signal == ruleset.ChipRequired, ruleset.RevealsSuspicion(d.Reasons[0].Signal),

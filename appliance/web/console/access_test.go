@@ -47,8 +47,16 @@ func (p *person) requestRoute(t testing.TB, r access.Route, ids map[string]strin
 	if r.Method == "GET" {
 		return p.get(t, path)
 	}
-	return p.post(t, path, url.Values{"role": {"reviewer"}, "outcome": {"escalate"}, "after": {"x"}, "reason": {"error"}, "rationale": {"x"},
-		"purpose": {"legal"}, "confirm": {"yes"}, "step": {"propose"}})
+	return p.post(t, path, url.Values{
+		"role":      {"reviewer"},
+		"outcome":   {"escalate"},
+		"after":     {"x"},
+		"reason":    {"error"},
+		"rationale": {"x"},
+		"purpose":   {"legal"},
+		"confirm":   {"yes"},
+		"step":      {"propose"},
+	})
 }
 
 // isPublic reports whether a route needs no login.

@@ -33,8 +33,12 @@ func TestWithoutScript(t *testing.T) {
 	}
 	page := p.get(t, taken).want(t, 200).page
 	form := func(page, decision string, more url.Values) url.Values {
-		f := url.Values{"outcome": {decision}, "seen": {formValue(t, page, taken+"/decide", "seen")},
-			"key": {formValue(t, page, taken+"/decide", "key")}, "note": {"seen at the counter"}}
+		f := url.Values{
+			"outcome": {decision},
+			"seen":    {formValue(t, page, taken+"/decide", "seen")},
+			"key":     {formValue(t, page, taken+"/decide", "key")},
+			"note":    {"seen at the counter"},
+		}
 		maps.Copy(f, more)
 		return f
 	}

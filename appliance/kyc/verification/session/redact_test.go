@@ -88,8 +88,11 @@ func TestOperatorSeesNoScreeningOrConnector(t *testing.T) {
 			Reasons: []records.Reason{{Signal: ruleset.NoHit, Text: "listed (a politically exposed person)"}, {Rule: "bank.pep", Signal: ruleset.PEP},
 				{Signal: connector}, {Rule: records.HeldRule, Signal: ruleset.NoHit}},
 			Signals: []engine.Signal{{Name: ruleset.Match}, {Name: ruleset.NoHit}, {Name: ruleset.PEP}, {Name: ruleset.Sanctions}, {Name: connector}}}})
-	want := &records.Decision{Outcome: state.InReview, Signals: []engine.Signal{},
-		Reasons: []records.Reason{{Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}}}
+	want := &records.Decision{
+		Outcome: state.InReview,
+		Signals: []engine.Signal{},
+		Reasons: []records.Reason{{Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}},
+	}
 	if !reflect.DeepEqual(x.Decision, want) || x.Reasons[0] != withheld || len(x.Votes) != 1 || x.Votes[0].Reason != "same_person" {
 		t.Errorf("%+v with codes %q and votes %v", x.Decision, x.Reasons, x.Votes)
 	}

@@ -81,7 +81,8 @@ rollback; 3 refused, nothing was changed: the message says why; 5 no node can be
 
 Example:
   gatehouse upgrade apply`,
-		Flags: u.defineApply, Run: u.runApply,
+		Flags: u.defineApply,
+		Run:   u.runApply,
 	}, {
 		Name: "upgrade status", Online: true, Summary: "show the releases on this server and on each node",
 		Manual: `
