@@ -137,9 +137,7 @@ func (c *testCluster) assertFinaliseBlocked(now, old *testNode) {
 	name := filepath.Base(old.Data)
 	now.runAs(c.T, "admin", "cluster", "status").assertAdvice(c.T, name)
 	now.runAs(c.T, "admin", "cluster", "finalise", "--json").assertProblem(c.T, 3, "", name, fmt.Sprint("version, ", earlier.PreviousCommands))
-	if o := old.runAs(c.T, "admin", "cluster", "finalise"); o.code != 3 {
-		c.Errorf("finalise at a node of the earlier release: %+v", o)
-	}
+	old.runAs(c.T, "admin", "cluster", "finalise").requireSuccess(c.T) // its own version is active already
 	c.assertActiveVersion(earlier.PreviousCommands)
 }
 
