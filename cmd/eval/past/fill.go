@@ -307,8 +307,8 @@ func filler(t *Generator, n int) string { return base64.StdEncoding.EncodeToStri
 // decision builds a decision with its result and its template.
 func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.Complete, error) {
 	const around = 100 // bytes beside the filler, with its code table
-	var summary any = records.Decision{Outcome: d.outcome, Reasons: []records.Reason{{Rule: "specimen",
-		Signal: "face.match", Outcome: d.outcome, Text: filler(t, SummaryBytes-around)}}, Rules: t.Policy}
+	reason := records.Reason{Rule: "specimen", Signal: "face.match", Outcome: d.outcome, Text: filler(t, SummaryBytes-around)}
+	var summary any = records.Decision{Outcome: d.outcome, Reasons: []records.Reason{reason}, Rules: t.Policy}
 	var detail any = map[string]string{"filler": filler(t, DetailBytes-around/2)}
 	if d.sample != nil {
 		summary = d.sample.summary
