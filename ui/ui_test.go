@@ -19,7 +19,7 @@ func every() []Page {
 		&Session{}, &Customer{}, &Cluster{}, &GoLive{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&NewVerification{}, &Progress{}, &Export{}, &Blocklist{}, &Blocking{}, &Unblocking{},
 		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
-		&Columns{}, &FileSummary{}, &Entries{}, &EntryPage{},
+		&Columns{}, &Encodings{}, &FileSummary{}, &Entries{}, &EntryPage{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{},
 		&Customers{}}
 }

@@ -91,11 +91,23 @@ func TestClusterStatusExit(t *testing.T) {
 		says   []string
 	}{
 		{true, nil, 0, []string{"a majority answers", "voter, AWAY", "last seen", "server-1 is nod_1"}},
-		{true, []string{"free some\nroom"}, 1, []string{"* free some room"}},
+		{true, []string{"free some\nroom"}, 1, []string{"free some room"}},
 		{false, []string{"start it"}, 5, []string{"NO MAJORITY ANSWERS"}},
 	} {
-		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, map[string]any{"cluster": "clu_1", "leader": "",
-			"quorum": c.quorum, "active_version": 2, "newest_version": 2, "members": []any{one}, "advice": append([]string{}, c.advice...)}}})
+		var problems []api.ClusterProblem
+		for _, cause := range c.advice {
+			problems = append(problems, api.ClusterProblem{Kind: "disk_full", Cause: cause})
+		}
+		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, map[string]any{
+			"cluster":        "clu_1",
+			"leader":         "",
+			"quorum":         c.quorum,
+			"active_version": 2,
+			"newest_version": 2,
+			"members":        []any{one},
+			"advice":         append([]string{}, c.advice...),
+			"problems":       problems,
+		}}})
 		o := n.run(t, "cluster", "status")
 		assert.Equal(t, c.code, o.code, "exit code: %+v", o)
 		assert.Empty(t, o.stderr, "stderr")

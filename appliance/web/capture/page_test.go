@@ -1,7 +1,8 @@
 package capture_test
 
 import (
-	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
 	"net/http"
 	"strconv"
 	"strings"
@@ -134,7 +135,7 @@ func TestHeadersAndAssets(t *testing.T) {
 	browser.HTTP.Jar.SetCookies(browser.Request(t, "GET", "/", nil).URL, []*http.Cookie{{Name: "__Secure-capture-token", Value: app.Token}})
 	page = wantPage(t, browser.Do(t, "GET", l.path(), nil), 200, "challenge")
 	total := len(page.Body)
-	for _, pattern := range []string{`stylesheet" href="([^"]+)"`, `module" src="([^"]+)"`, `data-worker="([^"]+)"`, `data-model="([^"]+)"`} {
+	for _, pattern := range []string{`stylesheet" href="([^"]+)"`, `module" src="([^"]+)"`, `data-worker="([^"]+)"`} {
 		url := find(t, page, pattern)
 		plain := app.Do(t, "GET", url, nil, "Accept-Encoding: gzip;q=0").Want(t, 200)
 		packed := app.Do(t, "GET", url, nil, "Accept-Encoding: br, gzip").Want(t, 200)
@@ -143,17 +144,18 @@ func TestHeadersAndAssets(t *testing.T) {
 		assert.Contains(t, plain.Header.Get("Cache-Control"), "immutable", url)
 		total += len(packed.Body)
 	}
-	if total > 1_500_000 {
-		t.Errorf("the page loads %d bytes", total)
-	}
 	model := find(t, page, `data-model="([^"]+)"`)
 	count, err := strconv.Atoi(app.Do(t, "GET", model+"?part=0", nil).Header.Get("Gatehouse-Parts"))
 	require.NoError(t, err, "the number of the model's parts")
 	var joined []byte
 	for part := range count {
-		joined = append(joined, app.Do(t, "GET", model+"?part="+strconv.Itoa(part), nil).Want(t, 200).Body...)
+		url := model + "?part=" + strconv.Itoa(part)
+		joined = append(joined, app.Do(t, "GET", url, nil, "Accept-Encoding: gzip;q=0").Want(t, 200).Body...)
+		total += len(app.Do(t, "GET", url, nil, "Accept-Encoding: gzip").Want(t, 200).Body)
 	}
-	assert.True(t, bytes.Equal(app.Do(t, "GET", model, nil).Body, joined), "the parts must make up the model")
+	sum := sha256.Sum256(joined)
+	assert.Contains(t, model, hex.EncodeToString(sum[:6]), "the parts must make up the model that is named")
+	assert.Less(t, total, 1_500_000, "bytes that the page loads")
 	for _, part := range []string{"", "-1", strconv.Itoa(count)} {
 		wantCode(t, app.Do(t, "GET", model+"?part="+part, nil), 404, "not_found")
 	}
