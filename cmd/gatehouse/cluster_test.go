@@ -94,9 +94,9 @@ func TestClusterStatusExit(t *testing.T) {
 		{true, []string{"free some\nroom"}, 1, []string{"free some room"}},
 		{false, []string{"start it"}, 5, []string{"NO MAJORITY ANSWERS"}},
 	} {
-		var problems []api.ClusterProblem
+		var problems []api.HealthProblem
 		for _, cause := range c.advice {
-			problems = append(problems, api.ClusterProblem{Kind: "disk_full", Cause: cause})
+			problems = append(problems, api.HealthProblem{Kind: "disk_full", Cause: cause})
 		}
 		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, map[string]any{
 			"cluster":        "clu_1",
