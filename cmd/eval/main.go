@@ -64,6 +64,7 @@ func commands() []command {
 		{"soak", "keep a node at its rated load, and write its memory to build/soak.csv; two hours", service.Soak},
 		{"scale", "start a node with a million sessions, join another to it, restore it; 90 minutes and 35 GB", service.Scale},
 		{"aged", "age a bank of 10,000 and of 100,000 customers, and measure its jobs and live verifications beside them", service.Aged},
+		{"upgrade", "migrate 100,000 customers of an old release, and kill the node meanwhile; 4 GB", service.Upgrade},
 		{"peps", "compare 2,000 customers with a million PEPs, and with new sanctions meanwhile", service.PEPs},
 		{"console", "decide cases in a browser, by keys alone; a queue of 100,000", service.Console},
 		{"clients", "verify with generated clients of other languages; try the API's schema", service.Clients},
@@ -109,7 +110,7 @@ func targets() []target {
 		{name: "bench-gallery", commands: []string{"gallery --long", "index"}},
 		{name: "bench-audit", commands: []string{"audit --long"}},
 		{name: "bench-cluster", commands: []string{"cluster"}, prepare: "-C cmd/eval/peers build -o ../../../" + subsystem.EtcdProgram},
-		{name: "bench-scale", commands: []string{"scale", "aged", "peps"}},
+		{name: "bench-scale", commands: []string{"scale", "aged", "upgrade", "peps"}},
 		{name: "bench-spike", commands: []string{"spike"}},
 		{name: "bench-soak", commands: []string{"soak"}},
 		{name: "gpu-check", commands: []string{"gpu"}, prepare: "run ./cmd/assets --provider build/gpu-check", unpublished: true},
@@ -273,7 +274,7 @@ func (o *options) flags() *flag.FlagSet {
 		"print every misread line (accuracy, zones), every wrong verdict (selfies) or every step (challenge, journeys)")
 	fs.BoolVar(&o.Quick, "quick", false, "a shorter run, whose figures vary more (speed, service, gallery, cluster, audit, zones, console, screening)")
 	fs.IntVar(&o.Rows, "rows", 0, "the size of the run: `N` faces (gallery, index), events (audit), MRZs (zones), open cases (console), people (keys, "+
-		"challenge, journeys), customers (aged, peps), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) "+
+		"challenge, journeys), customers (aged, upgrade, peps), sessions (tiers), verifications (gpu), cases of each kind (camera, decisions, chips) "+
 		"or of each operation and role (clients)")
 	fs.IntVar(&o.Sessions, "sessions", 1_000_000, "decide `N` sessions, each with a template (scale)")
 	fs.Uint64Var(&o.Seed, "seed", 0,
@@ -284,6 +285,6 @@ func (o *options) flags() *flag.FlagSet {
 	fs.BoolVar(&o.Long, "long", false, "10,000,000 faces too (gallery); 10,000,000 events (audit)")
 	fs.DurationVar(&o.Duration, "duration", 0, "send the load for this `TIME` instead of five minutes (spike) or two hours (soak)")
 	fs.Float64Var(&o.Rate, "rate", 0, "a normal load of `N` verifications a minute instead of one derived from the node's capacity (spike, soak)")
-	fs.BoolVar(&o.Keep, "keep", false, "leave the data directories for the next run, which adds what they lack (scale)")
+	fs.BoolVar(&o.Keep, "keep", false, "leave the data directories for the next run, which adds what they lack (scale, upgrade)")
 	return fs
 }
