@@ -198,7 +198,6 @@ func (*Erasure) template() string { return "erasure" }
 // FaceChanges is the report of the approvals that contradict what is on file, and of the customers whose face has changed.
 type FaceChanges struct {
 	Contradictions        []api.Contradiction
-	Pending               bool // the upgrade has yet to turn the earlier decisions into findings
 	Changes               []FaceChange
 	Threshold             string
 	Compared, NotCompared int

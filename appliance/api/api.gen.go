@@ -2776,7 +2776,7 @@ type FaceChanges struct {
 	// Compared Customers with several approved verifications
 	Compared int `json:"compared"`
 
-	// Contradictions The most serious first. Absent until the upgrade has turned the earlier decisions into findings
+	// Contradictions The most serious first
 	Contradictions *[]Contradiction `json:"contradictions,omitempty"`
 
 	// Customers The least similar first
@@ -3136,7 +3136,7 @@ type ImportedCustomer struct {
 	// Problem Why the row or a picture was left out, or that its face replaces another person's
 	Problem *string `json:"problem,omitempty"`
 
-	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `skipped` if only a finalised upgrade can store the row's status; `pictures_needed` if a new row came without them
+	// Result `created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `pictures_needed` if a new row came without them
 	Result string `json:"result"`
 
 	// Screening `clear`, `alert` or `not screened`
@@ -3672,7 +3672,7 @@ type ModelMeasurement struct {
 
 // ModelNode defines model for ModelNode.
 type ModelNode struct {
-	// EarlierRelease The node runs a release that does not report its pack, so `packs` is empty
+	// EarlierRelease Always absent
 	EarlierRelease *bool       `json:"earlier_release,omitempty"`
 	Name           string      `json:"name"`
 	Node           string      `json:"node"`

@@ -6317,7 +6317,7 @@ components:
         node: {type: string}
         name: {type: string}
         reachable: {type: boolean}
-        earlier_release: {type: boolean, description: "The node runs a release that does not report its pack, so `packs` is empty"}
+        earlier_release: {type: boolean, description: Always absent}
         packs: {type: array, items: {$ref: "#/components/schemas/ModelLoad"}}
         warning: {type: string}
     ModelLoad:
@@ -8696,7 +8696,7 @@ components:
       type: object
       required: [result, notes, similar, false_pairs]
       properties:
-        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `skipped` if only a finalised upgrade can store the row's status; `pictures_needed` if a new row came without them"}
+        result: {type: string, description: "`created`, `updated`, `repeated`, `erased` or `refused`; `expired` if the person is past their retention, and is not stored; `pictures_needed` if a new row came without them"}
         subject: {type: string}
         face: {type: string, description: "Where the imported face is from: `photograph` or `document`"}
         problem: {type: string, description: "Why the row or a picture was left out, or that its face replaces another person's"}
@@ -9116,7 +9116,7 @@ components:
       type: object
       required: [customers, threshold, compared, not_compared]
       properties:
-        contradictions: {type: array, items: {$ref: "#/components/schemas/Contradiction"}, description: "The most serious first. Absent until the upgrade has turned the earlier decisions into findings"}
+        contradictions: {type: array, items: {$ref: "#/components/schemas/Contradiction"}, description: The most serious first}
         customers: {type: array, items: {$ref: "#/components/schemas/FaceChange"}, description: The least similar first}
         threshold: {type: number, format: double, description: The similarity below which a customer is listed}
         compared: {type: integer, description: Customers with several approved verifications}

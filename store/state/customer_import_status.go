@@ -22,9 +22,6 @@ const (
 	ImportedFraud     = "fraud"
 )
 
-// SupportsImportedStatuses reports whether every node knows imported people who are no customers.
-func (v *View) SupportsImportedStatuses() bool { return v.Version() >= sinceImportedStatuses }
-
 // IsApplicationStatus reports whether a row with a status goes into an application, and not into the customer's record.
 func IsApplicationStatus(status string) bool {
 	return slices.Contains([]string{ImportedApplicant, ImportedRejected, ImportedFraud}, status)

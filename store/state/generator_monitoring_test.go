@@ -57,7 +57,7 @@ func (g *generator) customerImportMove() {
 	id := g.name("imp")
 	of := &command.CustomerImport{Id: id, Digest: hash(id), FileSha256: hash(id), Rows: 9, Pictures: oneOf[uint64](g, 0, 9, 9, 9), LegalBasis: "contract"}
 	g.view(func(v *state.View) {
-		if v.SupportsImportedStatuses() {
+		if v.Version() >= 8 {
 			of.Fraud = oneOf[uint64](g, 0, 9, 9, 9)
 		}
 	})
@@ -112,7 +112,7 @@ func (g *generator) giveStatus(p *command.ImportCustomer) {
 	isSupported := false
 	var application *command.Session
 	g.view(func(v *state.View) {
-		isSupported = v.SupportsImportedStatuses()
+		isSupported = v.Version() >= 8
 		application, _ = v.Application("ten_a", m.Subject.GetId())
 	})
 	if !isSupported {

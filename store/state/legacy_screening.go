@@ -85,32 +85,6 @@ func (a *applier) addSameFace(c, match *command.Case, triage *command.Triage) er
 	return a.addReason(c.Session, ReasonSameFace, triage)
 }
 
-// FirstTrueMatch returns the first of the sessions that belongs to a person other than subject with a true match that
-// stands, or "".
-func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, error) {
-	if rule.IsLegacy(v, sinceSameFace) {
-		return "", nil
-	}
-	known := LinkedSubjects(v, tenant, subject)
-	for _, id := range found {
-		s, err := db.LoadOptional[command.Session](v, table.Sessions, table.Key(tenant, id))
-		if err != nil {
-			return "", err
-		}
-		if s == nil || slices.Contains(known, s.Subject) {
-			continue
-		}
-		c, err := loadClearance(v, tenant, s.Subject, "", nil)
-		if err != nil {
-			return "", err
-		}
-		if len(c.Sanctioned)+len(c.Unaccepted) > 0 {
-			return id, nil
-		}
-	}
-	return "", nil
-}
-
 // holdApprovedSessions takes the other approved sessions of c's person into c, because the person has become a
 // true match that is not accepted. Their own names need not match the entry. The caller saves c.
 func (a *applier) holdApprovedSessions(c *command.Case, category string) error {

@@ -14,9 +14,6 @@ const (
 // sinceKinds is the version from which there are re-authentications, document checks and cancelled sessions.
 const sinceKinds = 5
 
-// SupportsKinds reports whether every node knows all kinds of sessions, and can cancel one.
-func (v *View) SupportsKinds() bool { return v.Version() >= sinceKinds }
-
 // NeedsDocument reports whether sessions of a kind check a document.
 func NeedsDocument(kind string) bool { return kind != KindReauthentication }
 

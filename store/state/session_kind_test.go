@@ -72,7 +72,7 @@ func (g *generator) kindMove() {
 }
 
 func (w *world) supportsKinds() (does bool) {
-	w.view(func(v *state.View) { does = v.SupportsKinds() })
+	w.view(func(v *state.View) { does = v.Version() >= uint64(command.MinVersion(command.Type_CANCEL_SESSION)) })
 	return does
 }
 

@@ -6,10 +6,15 @@
 package barrier
 
 import (
+	"errors"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
+
+// ErrClosed is the cause of the problems that this package returns. The cluster's status reports it, so it needs no line in the log.
+var ErrClosed = errors.New("the data is not migrated yet")
 
 // CheckCluster returns a problem while the cluster's data waits to be finalised.
 func CheckCluster(v *state.View) error {
@@ -17,7 +22,8 @@ func CheckCluster(v *state.View) error {
 		return nil
 	}
 	return problem.New(problem.Unavailable, "the cluster's data is of a release before 0.7.0, and is not served until it is migrated").
-		WithAdvice("a platform administrator must start this release on every node, and run 'gatehouse cluster finalise'")
+		WithAdvice("a platform administrator must start this release on every node, and run 'gatehouse cluster finalise'").
+		WithCause(ErrClosed)
 }
 
 // CheckTenant returns a problem while a tenant's data is not migrated. The version does not tell that: the migration starts after
@@ -30,7 +36,8 @@ func CheckTenant(v *state.View, tenant string) error {
 		return nil
 	}
 	return problem.New(problem.Unavailable, "the tenant's data of an earlier release is being migrated").
-		WithAdvice("try again later; 'gatehouse cluster status' shows how far that is")
+		WithAdvice("try again later; 'gatehouse cluster status' shows how far that is").
+		WithCause(ErrClosed)
 }
 
 // IsMigrated reports whether a tenant has its findings and its records.

@@ -31,7 +31,7 @@ const (
 	Erased         = "erased"
 	Refused        = "refused"
 	Expired        = "expired" // the person is past their retention, and is not stored
-	Skipped        = "skipped" // the cluster cannot store the row's status yet
+	Skipped        = "skipped" // only in a report: the row was not sent
 	PicturesNeeded = "pictures_needed"
 )
 
@@ -106,7 +106,7 @@ func (a *attempt) run(ctx context.Context, customer *customerfile.Customer) (err
 		return err
 	}
 	switch {
-	case a.out.Result == Erased || a.out.Result == Expired || a.out.Result == Skipped:
+	case a.out.Result == Erased || a.out.Result == Expired:
 		return nil
 	case a.out.Result == Repeated:
 		err = a.recall()

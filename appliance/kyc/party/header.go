@@ -118,7 +118,6 @@ func (r *Reader) assignColumns(inFile, headers []string, fieldOf table.FieldRead
 	for i, header := range headers {
 		field := header
 		if !slices.Contains(OwnColumns(), header) {
-			r.Extended = true
 			field = fieldOf(header)
 			if WordKey(header) == "groupid" && slices.ContainsFunc(headers, func(h string) bool { return h != header && FieldOfHeader(h) == "id" }) {
 				field = "" // beside another ID, it may name a group of rows

@@ -42,9 +42,8 @@ type Reader struct {
 	Record table.Record // the columns that are used, under their fields' names
 	Dates  DateReader
 	Line   int
-	// Extended, Tidied and Mapped report that the rows needed more than release 0.3.0 could read, than Verbatim
-	// allows, and than can be read without a Mapping.
-	Extended, Tidied, Mapped bool
+	// Tidied and Mapped report that the rows needed more than Verbatim allows, and than can be read without a Mapping.
+	Tidied, Mapped bool
 
 	from  []int         // for each column of Record, its index in the file
 	words country.Names // for nationalities; loaded on first use
@@ -100,7 +99,7 @@ func (r *Reader) raw(field string) string {
 // Rewrite replaces a field by its standard spelling, so that an entry's hash does not depend on how the file
 // was saved.
 func (r *Reader) Rewrite(field, text string) {
-	r.Record.Row[r.Record.Columns[field]], r.Extended = text, true
+	r.Record.Row[r.Record.Columns[field]] = text
 }
 
 // legalForm matches the end of a name that no person has.

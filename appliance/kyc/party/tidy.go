@@ -71,7 +71,6 @@ func (r *Reader) tidyRow() {
 			kind.add(tally{1, r.Line, fmt.Sprintf("%.40q in the column %.40q", text, r.Columns[r.from[i]].Header)})
 			t.Row[i] = strings.Join(values, ";")
 			r.Tidied = true
-			r.Extended = true
 		}
 		if takesSeveral(field) && !strings.HasSuffix(cell, ";") && strings.ContainsAny(strings.Join(values, ""), "\r\n") {
 			values = SplitField(strings.NewReplacer("\r", ";", "\n", ";").Replace(cell))

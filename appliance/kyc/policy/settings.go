@@ -325,10 +325,6 @@ func documentFilter(all []AcceptedDocument) func(kind, issuer string) bool {
 	}
 }
 
-func (s *Settings) subscribesTo(event string) bool {
-	return s.Webhooks != nil && slices.ContainsFunc(*s.Webhooks, func(w Webhook) bool { return slices.Contains(w.Events, event) })
-}
-
 func (s *Settings) checkWebhooks(d *strictyaml.Document, address func(string) error) {
 	if s.Webhooks == nil {
 		return

@@ -19,10 +19,9 @@ import (
 
 // These are what OpenSanctions says about a party: its topics, and the status of its sanction.
 var (
-	sanctionedPEP    = [2]string{`"role.pep","sanction"`, "active"}
-	counterSanctions = [2]string{`"role.pep","sanction.counter"`, "active"}
-	sanctionInForce  = [2]string{`"role.pep"`, "active"}
-	sanctionEnded    = [2]string{`"role.pep"`, "inactive"}
+	sanctionedPEP   = [2]string{`"role.pep","sanction"`, "active"}
+	sanctionInForce = [2]string{`"role.pep"`, "active"}
+	sanctionEnded   = [2]string{`"role.pep"`, "inactive"}
 )
 
 // publish activates a list that says the same about each of these people. Their entries' IDs are their surnames.

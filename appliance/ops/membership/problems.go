@@ -164,7 +164,7 @@ func (o *Overview) setupProblems() (all []Problem) {
 	add("earlier_release", "docs/operations/upgrade.md",
 		"An earlier release runs on NODE, so the upgrade cannot be finalised.", "Run 'gatehouse upgrade apply' there.",
 		func(m *MemberStatus) bool { return m.Commands < command.Version })
-	if uint64(o.Newest) > o.Active && o.Active >= command.OldestServed {
+	if uint64(o.Newest) > o.Active && len(o.migrationProblems()) == 0 {
 		all = append(all, NewProblem(NotFinalised, "docs/operations/upgrade.md",
 			fmt.Sprintf("The upgrade is not finalised: all members support version %d, but %d is active.", o.Newest, o.Active),
 			"Once you are sure that you will not go back to the earlier release, run 'gatehouse cluster finalise'."))

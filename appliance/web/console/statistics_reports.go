@@ -212,7 +212,7 @@ func (v *requestContext) showFaceChanges() error {
 		return err
 	}
 	p := &ui.FaceChanges{Threshold: fmt.Sprintf("%.2f", found.Threshold), Compared: found.Compared, NotCompared: found.NotCompared}
-	p.Contradictions, p.Pending = contradictions, contradictions == nil
+	p.Contradictions = contradictions
 	for _, c := range found.All {
 		p.Changes = append(p.Changes, ui.FaceChange{Subject: c.Subject, Earlier: c.Earlier, Later: c.Later, At: c.At, Reviewed: c.Reviewed,
 			Similarity: fmt.Sprintf("%.2f", c.Similarity)})

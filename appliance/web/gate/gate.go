@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/barrier"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/web/console"
 	"gatehouse/appliance/web/rest"
@@ -386,7 +387,8 @@ func (g *gate) writeError(w http.ResponseWriter, r *http.Request, c access.Calle
 // logServerError logs err unless it is the client's fault.
 func (g *gate) logServerError(c access.Caller, route string, err error) {
 	var p *problem.Problem
-	if errors.As(err, &p) && p.Kind.Status() < 500 || errors.Is(err, keys.ErrLocked) { // a lock has an alarm
+	isCallersFault := errors.As(err, &p) && p.Kind.Status() < 500
+	if isCallersFault || errors.Is(err, keys.ErrLocked) || errors.Is(err, barrier.ErrClosed) { // the status reports the last two
 		return
 	}
 	g.Log.Error("a request failed", "request", c.Request, "route", route, "error", err)

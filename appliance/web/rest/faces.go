@@ -137,7 +137,7 @@ func (s *Server) getFaceChanges(r *request) (*api.FaceChanges, error) {
 		return nil, err
 	}
 	out := api.FaceChanges{Customers: []api.FaceChange{}, Threshold: found.Threshold, Compared: found.Compared, NotCompared: found.NotCompared}
-	out.Contradictions = opt.If(contradictions, contradictions != nil)
+	out.Contradictions = &contradictions
 	for _, one := range found.All {
 		out.Customers = append(out.Customers, api.FaceChange{Subject: one.Subject, EarlierSession: one.Earlier, Session: one.Later,
 			Similarity: one.Similarity, ApprovedAt: one.At, Reviewed: one.Reviewed})

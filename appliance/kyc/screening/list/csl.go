@@ -56,7 +56,7 @@ func (b *builder) addCSLParty(at position, p *cslParty) error {
 
 // readCSLTable reads the list's consolidated.csv.
 func readCSLTable(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = CSL, true
+	g.list.Format = CSL
 	err := g.readRows(ctx, f, func(t *table.Reader) error {
 		values := func(column string) []string { return splitValues(t.Get(column)) }
 		p := cslParty{
@@ -103,7 +103,7 @@ func parseCSLDocument(text string) (d cslDocument) {
 
 // readCSLJSON reads the list's consolidated.json.
 func readCSLJSON(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = CSL, true
+	g.list.Format = CSL
 	s, err := table.Open(ctx, f.file)
 	if err != nil {
 		return err

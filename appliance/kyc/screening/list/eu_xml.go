@@ -45,7 +45,7 @@ type euEntity struct {
 
 // readEUXML reads the XML of the EU's consolidated financial sanctions list.
 func readEUXML(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = EU, true
+	g.list.Format = EU
 	return readElements(ctx, f.file, map[string]elementReader{
 		"export": container(func(attributes map[string]string) error {
 			g.list.Published = parseDay(attributes["generationDate"])

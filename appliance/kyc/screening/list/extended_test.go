@@ -38,8 +38,8 @@ func edited(t *testing.T, name string, oldNew ...string) list.File {
 func TestExtendedGolden(t *testing.T) {
 	for _, name := range extendedSamples() {
 		l, err := list.Read(t.Context(), edited(t, name))
-		if err != nil || !l.Extended {
-			t.Errorf("%s: %+v, %v; want an extended list", name, l, err)
+		if err != nil {
+			t.Errorf("%s: %+v, %v", name, l, err)
 			continue
 		}
 		got := fmt.Appendf(nil, "%s %s %q\n", l.Format, l.Published.Format(time.DateOnly), l.UnreadAt)
@@ -55,14 +55,6 @@ func TestExtendedGolden(t *testing.T) {
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: %v: it is read as\n%s", name, err, got)
 		}
-	}
-}
-
-func TestEarlierFormatsAreNotExtended(t *testing.T) {
-	for format, names := range formats() {
-		l, err := list.Read(t.Context(), files(names...)...)
-		require.NoError(t, err, "%s", format)
-		assert.False(t, l.Extended, "%s: Extended", format)
 	}
 }
 

@@ -65,7 +65,7 @@ func (p *ftmParser) WithLine(err error) error {
 
 // readFTM reads OpenSanctions' entities.ftm.json, which has one entity on each line.
 func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = OpenSanctions, true
+	g.list.Format = OpenSanctions
 	if err := g.reserve(ctx, f.file, `"name"`); err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ type sourceClass struct {
 
 // readSimpleTargets reads OpenSanctions' targets.simple.csv.
 func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = OpenSanctions, true
+	g.list.Format = OpenSanctions
 	if err := g.reserve(ctx, f.file, string(f.layout.Comma)); err != nil {
 		return err
 	}

@@ -45,9 +45,6 @@ type List struct {
 	UnreadAt  []string // positions of the first few of them
 	// Ignored describes the data of a published list that may identify a party, and is in no entry.
 	Ignored []string
-	// Extended reports that the files need a reader that 0.3.0 lacks. Every node parses the stored files, so
-	// such a list cannot be imported until the upgrade is finalised.
-	Extended bool
 	// Tidied reports that ReadVerbatim would not return these entries.
 	Tidied bool
 	// Mapped reports that only ReadMapped returns these entries.
@@ -94,14 +91,12 @@ func ReadMapped(ctx context.Context, earlier []Entry, m *Mapping, files ...File)
 
 func readList(ctx context.Context, g *builder, files []File) (_ *List, err error) {
 	all := map[fileKind]*detectedFile{}
-	skipped := false
 	for _, f := range files {
 		one, err := detectFile(ctx, f)
 		if g.mapping != nil && len(files) == 1 {
 			one, err = detectMapped(ctx, f, g.mapping, one, err)
 		}
 		if errors.Is(err, table.ErrEmpty) && MayBeEmpty(f.Name) && len(files) > 1 {
-			skipped = true
 			continue
 		}
 		if err != nil {
@@ -113,7 +108,6 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 		all[one.kind] = one
 	}
 	g.countries, g.at = country.NewNames(), map[string]int{}
-	g.list.Extended = skipped
 	g.ignored = ignoredData{counts: map[string]int{}, relevant: map[string]bool{}}
 	read, err := selectReader(all)
 	if err != nil {

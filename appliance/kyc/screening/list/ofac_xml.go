@@ -51,7 +51,7 @@ type sdnPublication struct {
 
 // readShortOFAC reads sdn.xml or consolidated.xml.
 func readShortOFAC(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = OFACShort, true
+	g.list.Format = OFACShort
 	announced := 0
 	err := readElements(ctx, f.file, map[string]elementReader{
 		"sdnList": container(nil),
@@ -115,7 +115,7 @@ type enhancedPublication struct {
 
 // readEnhancedOFAC reads SDN_ENHANCED.XML or CONS_ENHANCED.XML.
 func readEnhancedOFAC(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = OFACEnhanced, true
+	g.list.Format = OFACEnhanced
 	return readElements(ctx, f.file, map[string]elementReader{
 		"sanctionsData": container(nil), "referenceValues": container(nil), "entities": container(nil),
 		"publicationInfo": whole(func(_ *xmlReader, p *enhancedPublication) error {

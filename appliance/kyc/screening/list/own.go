@@ -51,9 +51,9 @@ const firstRows = 5
 // readOwn parses a bank's own list. It is strict, because the bank can correct the file. It starts again if
 // a later row shows that the encoding or the order of day and month is not the assumed one.
 func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
-	encoding, order, extended := f.own.encoding, "", f.own.extended || g.list.Extended
+	encoding, order := f.own.encoding, ""
 	for {
-		g.list, g.at = List{Format: Own, Extended: extended || encoding == textfile.Windows1252, Mapped: f.own.mapped}, map[string]int{}
+		g.list, g.at = List{Format: Own, Mapped: f.own.mapped}, map[string]int{}
 		r := &ownReader{builder: g}
 		r.Reader = party.Reader{
 			Reading:   party.Reading{Encoding: encoding, File: f.file.Name},
@@ -80,7 +80,6 @@ func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 			if err := r.CheckDateOrder(); err != nil {
 				return &table.Error{File: f.file.Name, Line: r.Line, Err: err}
 			}
-			g.list.Extended = g.list.Extended || r.Extended
 			g.list.Mapped = g.list.Mapped || r.Mapped
 			g.list.Tidied = r.Tidied
 

@@ -16,8 +16,7 @@ import (
 type ownForm struct {
 	workbook bool
 	encoding string
-	extended bool // release 0.3.0 does not find the header
-	mapped   bool // nor does 0.4.0
+	mapped   bool // the header is found only with a Mapping
 }
 
 // IsOwnText reports whether a file is neither a workbook nor a published list, whose formats say how they are encoded. An
@@ -41,7 +40,7 @@ func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	form := ownForm{encoding: textfile.EarlierEncoding(head), extended: f.kind != own}
+	form := ownForm{encoding: textfile.EarlierEncoding(head)}
 	switch {
 	case f.kind == own:
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
@@ -74,7 +73,7 @@ func detectMapped(ctx context.Context, f File, m *Mapping, found *detectedFile, 
 	if err != nil {
 		return nil, err
 	}
-	form := ownForm{encoding: textfile.EarlierEncoding(head), extended: true, mapped: true}
+	form := ownForm{encoding: textfile.EarlierEncoding(head), mapped: true}
 	text, err := decodeHead(head, storedHeadEncoding(head))
 	if err != nil || bytes.IndexByte(text, 0) >= 0 || bytes.IndexAny(bytes.TrimSpace(text), "<{[") == 0 || numbered && bytes.Contains(text, []byte("-0-")) {
 		return found, refusal

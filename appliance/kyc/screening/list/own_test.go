@@ -98,7 +98,6 @@ func TestOwnAsPeopleSaveIt(t *testing.T) {
 			continue
 		}
 		require.NoError(t, got.Check(importDay()), name)
-		assert.True(t, got.Extended, "%s: Extended", name)
 		assert.True(t, equal(got.Entries, entries(t, text("a", []byte(c.standard)))), "%s: equal: %+v", name, got)
 	}
 }
@@ -135,8 +134,8 @@ func TestOwnFindings(t *testing.T) {
 		`Tomáš,"Garcia Lopez, Maria Elena;",2026,`: "",
 	} {
 		l, err := list.Read(t.Context(), text("a.csv", []byte("id,type,name,aliases,birth_date,documents\n1,Person,"+row+"\n")))
-		if err != nil || l.Extended {
-			t.Errorf("%s: %v, %+v; want a list that is not extended", row, err, l)
+		if err != nil {
+			t.Errorf("%s: %v, %+v", row, err, l)
 			continue
 		}
 		err = l.Check(importDay())
@@ -208,7 +207,6 @@ func TestOwnWithUKHeaders(t *testing.T) {
 		l, err := list.Read(t.Context(), text("a.csv", []byte(content)))
 		require.NoError(t, err, "%q", content)
 		assert.Equal(t, list.Own, l.Format, "%q: Format", content)
-		assert.True(t, l.Extended, "%q: Extended", content)
 		assert.Equal(t, "p-1", l.Entries[0].ID, "%q: Entries[0].ID", content)
 	}
 }

@@ -94,7 +94,7 @@ type secoParser struct {
 
 // readSECO reads the Swiss list, without the de-listed targets that it keeps as history.
 func readSECO(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = SECO, true
+	g.list.Format = SECO
 	p := &secoParser{builder: g, programs: map[string]string{}}
 	err := readElements(ctx, f.file, map[string]elementReader{
 		"swiss-sanctions-list": container(func(attributes map[string]string) error {

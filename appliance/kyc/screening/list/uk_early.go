@@ -17,7 +17,6 @@ var (
 // readEarlyOFSI reads ConList.csv in the layout of 29 columns that OFSI used until 2022. It is in Windows-1252.
 func readEarlyOFSI(ctx context.Context, g *builder, f *detectedFile) (err error) {
 	g.list.Format = UKOld
-	g.list.Extended = true
 	f.layout.Windows1252 = true
 	if g.list.Published, err = readReportDate(ctx, f.file); err != nil {
 		return err

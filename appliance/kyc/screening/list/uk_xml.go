@@ -34,7 +34,7 @@ type ukDesignation struct {
 
 // readUKXML reads the XML of the UK Sanctions List.
 func readUKXML(ctx context.Context, g *builder, f *detectedFile) error {
-	g.list.Format, g.list.Extended = UK, true
+	g.list.Format = UK
 	return readElements(ctx, f.file, map[string]elementReader{
 		"Designations": container(nil),
 		"DateGenerated": whole(func(_ *xmlReader, text *string) error {

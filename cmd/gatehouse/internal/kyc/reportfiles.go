@@ -138,14 +138,11 @@ func (o *reportOutput) save(c *cli.Call, download func(*client.Client, api.Repor
 
 func describeFaceChanges(r *api.FaceChanges) string {
 	var w cli.Text
-	if r.Contradictions == nil {
-		w.WriteString("Contradictions: not checked yet. Run this again once the upgrade is finalised, and has turned the earlier decisions into findings.\n\n")
-	} else {
-		for _, c := range *r.Contradictions {
-			w.Printf("%s  %s  %s\n", cli.OneLine(c.Subject), cli.OneLine(c.Session), cli.OneLine(describeObjection(c.Objection)))
-		}
-		w.Printf("Contradictions: %d.\n\n", len(*r.Contradictions))
+	all := cli.ValueOr(r.Contradictions, nil)
+	for _, c := range all {
+		w.Printf("%s  %s  %s\n", cli.OneLine(c.Subject), cli.OneLine(c.Session), cli.OneLine(describeObjection(c.Objection)))
 	}
+	w.Printf("Contradictions: %d.\n\n", len(all))
 	for _, c := range r.Customers {
 		by := "the rules"
 		if c.Reviewed {
