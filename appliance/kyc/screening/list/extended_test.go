@@ -39,7 +39,7 @@ func TestExtendedGolden(t *testing.T) {
 	for _, name := range extendedSamples() {
 		l, err := list.Read(t.Context(), edited(t, name))
 		if err != nil {
-			t.Errorf("%s: %+v, %v", name, l, err)
+			t.Errorf("%s cannot be read: %v", name, err)
 			continue
 		}
 		got := fmt.Appendf(nil, "%s %s %q\n", l.Format, l.Published.Format(time.DateOnly), l.UnreadAt)

@@ -135,7 +135,7 @@ func TestOwnFindings(t *testing.T) {
 	} {
 		l, err := list.Read(t.Context(), text("a.csv", []byte("id,type,name,aliases,birth_date,documents\n1,Person,"+row+"\n")))
 		if err != nil {
-			t.Errorf("%s: %v, %+v", row, err, l)
+			t.Errorf("the row %s cannot be read: %v", row, err)
 			continue
 		}
 		err = l.Check(importDay())
