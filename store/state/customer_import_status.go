@@ -11,9 +11,6 @@ import (
 
 // This file has what an import's status means for the relationship and the retention.
 
-// sinceImportedStatuses is the version from which an import can bring others than customers.
-const sinceImportedStatuses = 8
-
 // Statuses of an imported row. A customer's is empty.
 const (
 	ImportedFormer    = "former"
