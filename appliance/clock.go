@@ -32,6 +32,7 @@ func (n *Node) awaitTime(ctx context.Context) error {
 			return err
 		}
 		n.members.CompareClocks(ctx)
+		n.members.YieldToOldNodes(ctx)
 	}
 	n.started = n.Now().Add(-n.Now().Sub(n.started))
 	return nil

@@ -51,7 +51,7 @@ func (s *Service) StartProblem() *problem.Problem {
 			return problem.New(problem.Unavailable, "%s", strings.TrimSuffix(p.Cause, ".")).WithAdvice(p.Fix)
 		}
 	}
-	return nil
+	return s.oldNodesProblem()
 }
 
 // isRejected reports whether the member runs, but either side does not accept the other's certificate.

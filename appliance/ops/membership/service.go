@@ -301,7 +301,7 @@ func (s *Service) Finalise(ctx context.Context, c access.Caller) (uint32, error)
 	}
 	if last != "" && uint64(version) <= active {
 		return 0, problem.New(problem.ClusterState, "%s runs an earlier release that only supports the active command version, %d: upgrade it first",
-			s.Directory.Name(last), version)
+			s.Directory.Name(last), version).WithAdvice("if it is down for good, remove it with 'gatehouse cluster remove'")
 	}
 	e := proposal.Event(c, audit.ClusterFinalise, "cluster", s.Cluster)
 	e.Facts = map[string]string{"version": fmt.Sprint(version)}
