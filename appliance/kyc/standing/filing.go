@@ -11,7 +11,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/walk"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/person"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
@@ -165,6 +167,11 @@ func (s *Service) replayResult(r *state.Ruling, f *command.Filing, x *command.Se
 			return nil, records.DamagedError(err, "the result of session "+x.Id)
 		}
 		read := checks{Decision: d, session: x}
+		if read.failed(ruleset.Unique) {
+			if read.sameHolder, err = s.wasKnownHolder(x.Tenant, &detail); err != nil {
+				return nil, err
+			}
+		}
 		documents, err1 := s.DocumentIndex(x.Tenant, detail.Document)
 		suspicion, err2 := read.suspicion(u)
 		if err := errors.Join(err1, err2); err != nil {
@@ -178,6 +185,34 @@ func (s *Service) replayResult(r *state.Ruling, f *command.Filing, x *command.Se
 		}
 	}
 	return s.shownIn(c, f.Marks, &detail, p)
+}
+
+// wasKnownHolder is isKnownHolder for a stored result. It compares the documents, because no customer has a record yet.
+func (s *Service) wasKnownHolder(tenant string, detail *storedDetail) (bool, error) {
+	claim := measurement.IdentityOf(detail.Document)
+	if detail.Likeness == nil || len(claim) == 0 {
+		return false, nil
+	}
+	for _, candidate := range detail.Likeness.Subjects.Candidates {
+		other, err := state.Read(s.Store.State, func(v *state.View) (*command.Session, error) { return v.Session(tenant, candidate.ID) })
+		if err != nil && !errors.Is(err, state.ErrNotFound) {
+			return false, err
+		}
+		if other.GetState() != state.Approved || state.IsMonitoring(other) {
+			continue
+		}
+		h, err := s.history(other)
+		if records.IsUnreadable(err) {
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		if known := measurement.IdentityOf(h.Document); len(known) > 0 && person.Differ(claim, known) != person.OtherIdentity {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // shownIn returns the keys of what the case of an earlier version has shown, so that nobody is reviewed twice for it.

@@ -114,7 +114,7 @@ func TestVerificationWaitsForTheMigration(t *testing.T) {
 	assert.Contains(t, b.Get(b.Officer, s).Reasons, state.ReasonSameFace, "reasons after the migration")
 }
 
-// These histories have kept all invariants of package histories when 0.7.0 migrated them, so the result must stay the same.
+// These histories have kept all invariants of package histories when 0.7.0 migrated them, so the result must not change unnoticed.
 func TestHistoriesMigrateAsRecorded(t *testing.T) {
 	testtier.Sequential(t)
 	testtier.Full(t)
