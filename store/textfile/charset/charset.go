@@ -21,17 +21,23 @@ import (
 	"gatehouse/store/textfile"
 )
 
+const escape = 0x1b
+
 // Error reports bytes that are no text in a file's encoding.
 type Error struct {
 	Line     int // from 1
 	Encoding string
 	IsMarked bool // the file declares its encoding, so naming another has no effect
 	IsZero   bool // the byte is zero, which is text only if the encoding is known
+	IsEscape bool // the byte is the escape character, for which the same holds
 }
 
 func (e *Error) Error() string {
 	if e.IsZero {
 		return "the text has a zero byte, as UTF-16 without a byte order mark does"
+	}
+	if e.IsEscape {
+		return "the text has an escape character, as ISO-2022-JP does"
 	}
 	return "the text is not " + e.Encoding
 }
@@ -43,6 +49,9 @@ func (e *Error) Advice() string {
 	}
 	if e.IsZero {
 		return "remove it, or give the file's encoding with --encoding or the field encoding: UTF-16LE, UTF-16BE or UTF-8"
+	}
+	if e.IsEscape {
+		return "remove it, or give the file's encoding with --encoding or the field encoding: ISO-2022-JP or UTF-8"
 	}
 	return "save the file as UTF-8, or give its encoding with --encoding or the field encoding, " +
 		"such as windows-1252 for Western Europe or windows-874 for Thai"
@@ -83,11 +92,16 @@ func NewReader(r io.Reader, name string) (io.Reader, error) {
 
 	if from == unicode.UTF8 {
 		from = encoding.Nop // its decoder would hide invalid bytes among the U+FFFD that the file may have
-	} else {
-		check.refused = string(utf8.RuneError) // what a decoder makes of invalid bytes
 	}
-	if name == "" && !check.isMarked {
-		check.refused = "\x00" // UTF-16 without a mark would pass for UTF-8 with these between the letters
+	switch {
+	case from != encoding.Nop:
+		// Decoders make these of invalid bytes, and ISO 8859 makes control characters of the letters of a Windows code page.
+		check.isRefused = func(r rune) bool { return r == utf8.RuneError || (0x80 <= r && r < 0xa0) }
+	case name == "" && !check.isMarked:
+		// With these, UTF-16 without a mark and ISO-2022-JP would pass for UTF-8.
+		check.isRefused = func(r rune) bool { return r == 0 || r == escape }
+	default:
+		check.isRefused = func(rune) bool { return false }
 	}
 	return transform.NewReader(file, transform.Chain(unicode.BOMOverride(from.NewDecoder()), check)), nil
 }
@@ -109,16 +123,16 @@ func Decode(file []byte, name string) ([]byte, error) {
 // checker passes valid UTF-8 on, and counts its lines for the error.
 type checker struct {
 	transform.NopResetter
-	encoding string
-	isMarked bool
-	refused  string // characters that show a wrong encoding
+	encoding  string
+	isMarked  bool
+	isRefused func(rune) bool // whether a character shows a wrong encoding
 
 	lineFeeds, returns int
 }
 
 func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
 	n, _, err := encoding.UTF8Validator.Transform(dst, src, atEOF)
-	if i := bytes.IndexAny(dst[:n], c.refused); i >= 0 {
+	if i := bytes.IndexFunc(dst[:n], c.isRefused); i >= 0 {
 		n = i
 		err = encoding.ErrInvalidUTF8
 	}
@@ -126,7 +140,8 @@ func (c *checker) Transform(dst, src []byte, atEOF bool) (written, read int, err
 	c.lineFeeds += bytes.Count(dst[:n], []byte{'\n'})
 	c.returns += bytes.Count(dst[:n], []byte{'\r'})
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
-		err = &Error{Line: 1 + cmp.Or(c.lineFeeds, c.returns), Encoding: c.encoding, IsMarked: c.isMarked, IsZero: src[n] == 0}
+		line := 1 + cmp.Or(c.lineFeeds, c.returns)
+		err = &Error{Line: line, Encoding: c.encoding, IsMarked: c.isMarked, IsZero: src[n] == 0, IsEscape: src[n] == escape}
 	}
 	return n, n, err
 }

@@ -23,6 +23,7 @@ func TestDecode(t *testing.T) {
 		"the mark of UTF-16 prevails": {"\xff\xfeJ\x00\xfc\x00", "windows-1252", "Jü"},
 		"UTF-16 without a mark":       {"J\x00\xfc\x00", "UTF-16LE", "Jü"},
 		"Thai":                        {"\xca\xd2\xc1", "windows-874", "สาม"},
+		"Japanese mail":               {"\x1b$B:4F#\x1b(B", "ISO-2022-JP", "佐藤"},
 		"Korean":                      {"\xb5\xd1", "EUC-KR", "둘"},
 		"Japanese":                    {"\x8e\x52\x93\x63", "shift_jis", "山田"},
 	} {
@@ -45,6 +46,8 @@ func TestUndecodableBytesNameTheirLine(t *testing.T) {
 		"half a character at the end":     {"name\nJ\xc3", "", charset.Error{Line: 2, Encoding: "UTF-8"}},
 		"UTF-16 without a mark":           {"n\x00a\x00", "", charset.Error{Line: 1, Encoding: "UTF-8", IsZero: true}},
 		"a byte that the code page lacks": {"name\n\x81\n", "windows-1252", charset.Error{Line: 2, Encoding: "windows-1252"}},
+		"ISO-2022-JP":                     {"name\n\x1b$B:4F#\x1b(B\n", "", charset.Error{Line: 2, Encoding: "UTF-8", IsEscape: true}},
+		"Windows-1252 as Latin-1":         {"name\n\x8aimek\n", "latin1", charset.Error{Line: 2, Encoding: "latin1"}},
 		"half a Korean character":         {"name\n\xb5\n", "EUC-KR", charset.Error{Line: 2, Encoding: "EUC-KR"}},
 		"a mark before a code page":       {"\ufeffname\n\xfc\n", "windows-1252", charset.Error{Line: 2, Encoding: "UTF-8", IsMarked: true}},
 		"a lone surrogate":                {"\xff\xfe\n\x00\x00\xd8a\x00", "", charset.Error{Line: 2, Encoding: "UTF-16LE", IsMarked: true}},
