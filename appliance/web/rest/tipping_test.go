@@ -74,7 +74,7 @@ func TestNobodyIsTippedOff(t *testing.T) {
 		"approved, listed later":  {"", "obama", "obama2", true, false},
 		"rejected":                {"", "biden", "obama2", false, false},
 		"in review":               {"minimum_age: 100", "obama", "obama2", false, true},
-		"suspected":               {"", "biden", "biden", false, true},
+		"suspected":               {"", "obama", "obama3", false, true},
 		"suspected, listed later": {"", "biden", "biden", true, true},
 	} {
 		var views [2][]string
@@ -83,6 +83,9 @@ func TestNobodyIsTippedOff(t *testing.T) {
 			c := newBranchOffice(t, n.Tenant(t))
 			if c.setSettings(of.settings); !of.later {
 				c.activateList(listed)
+			}
+			if what == "suspected" { // as a duplicate, because a retake is another outcome than a review
+				c.verify("K-0", 8, "obama", "obama2")
 			}
 			s := c.verify("K-1", 7, of.portrait, of.selfie)
 			if of.later {
