@@ -372,7 +372,7 @@ func writeListReading(w *cli.Text, r *api.ListReading) {
 	for _, sheet := range cli.ValueOr(r.IgnoredSheets, nil) {
 		ignored = append(ignored, fmt.Sprintf("sheet %q", sheet))
 	}
-	w.NonEmpty("encoding", cli.ValueOr(r.Encoding, ""))
+	w.NonEmpty("stored as", cli.ValueOr(r.Encoding, ""))
 	w.NonEmpty("sheet", cli.ValueOr(r.Sheet, ""))
 	w.NonEmpty("columns", strings.Join(used, ", "))
 	w.NonEmpty("ignored", strings.Join(ignored, ", "))
