@@ -2,11 +2,14 @@ package service
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/access"
 )
@@ -14,6 +17,7 @@ import (
 func TestMissingToolFailsTheRun(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	m := &clientsRun{dir: t.TempDir()}
+	require.NoError(t, os.WriteFile(filepath.Join(m.dir, "branch.yaml"), nil, 0o600))
 	assert.ErrorContains(t, m.verify(t.Context(), language{"java", 3, javaClient}), `"mvn": executable file not found`)
 }
 
