@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,13 +18,14 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// Ctrl-C stops a long batch. Finished results are printed, and the last line reports that the rest was
+// Ctrl-C or a closed terminal stops a long batch. Finished results are printed, and the last line reports that the rest was
 // skipped.
 func TestInterruptedBatch(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	const files = 500
-	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP) // or under nohup, the command would inherit that it is ignored
+	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP} {
 		t.Run(signal.String(), func(t *testing.T) {
 			c := command(t, append([]string{"document", "read", "--jsonl"}, slices.Repeat([]string{passport}, files)...)...)
 			stdout, err := c.StdoutPipe()

@@ -24,7 +24,11 @@ var (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
+	context.AfterFunc(ctx, stop)         // a second Ctrl-C kills the process
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		// A closed terminal may send the signal twice, so the second must not end the cleaning up.
+		ctx, _ = signal.NotifyContext(ctx, syscall.SIGHUP)
+	}
 	build := cli.Build{Version: version, Commit: commit, ReleaseKeys: releaseKeys, Manual: archive.Open(), Inferences: inferenceCache()}
 	os.Exit(app.Run(ctx, build, os.Args[1:], os.Stdout, os.Stderr))
 }

@@ -287,6 +287,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 		r.config.Engine.Runtime.Lost = restartUnlessHung(log, lose)
 	}
 	hangup := make(chan os.Signal, 1)
+	signal.Ignore(syscall.SIGHUP) // it cancels other commands, but a node reloads
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
 	r.config.Version, r.config.Manual, r.config.Log, r.config.Reserve = c.Build.Version, c.Build.Manual, log, r.reserve<<20
