@@ -168,11 +168,6 @@ func (s *Service) acceptCallback(ctx context.Context, from Visitor, one *provide
 	if err != nil {
 		return nil, err
 	}
-	if of.all[one.row.Claim] == nil {
-		return nil, problem.New(problem.Forbidden, "you have signed in at %s, but it sent no claim %q with your groups", one.row.Name, one.row.Claim).
-			WithHeading(noAccess).
-			WithAdvice(missingClaimAdvice)
-	}
 	var roles []string
 	groups := of.groups(one.row.Claim)
 	for _, g := range one.row.Groups {
@@ -180,12 +175,57 @@ func (s *Service) acceptCallback(ctx context.Context, from Visitor, one *provide
 			roles = append(roles, g.Role)
 		}
 	}
-	if len(roles) == 0 {
-		return nil, problem.New(problem.Forbidden, "you have signed in at %s, but none of your groups there has access here", one.row.Name).
-			WithHeading(noAccess).
-			WithAdvice("ask your administrator for access")
+	if len(roles) > 0 {
+		return s.signInSubject(ctx, from, one, subject, of, roles, !b.Again.IsZero())
 	}
-	return s.signInSubject(ctx, from, one, subject, of, roles, !b.Again.IsZero())
+	if err := s.endAccess(ctx, from, one, subject); err != nil {
+		return nil, err
+	}
+	if of.all[one.row.Claim] == nil {
+		return nil, problem.New(problem.Forbidden, "you have signed in at %s, but it sent no claim %q with your groups", one.row.Name, one.row.Claim).
+			WithHeading(noAccess).
+			WithAdvice(missingClaimAdvice)
+	}
+	return nil, problem.New(problem.Forbidden, "you have signed in at %s, but none of your groups there has access here", one.row.Name).
+		WithHeading(noAccess).
+		WithAdvice("ask your administrator for access")
+}
+
+// endAccess ends the logins and removes the roles of somebody to whom the provider no longer gives a role. Their next sign-in
+// with one restores the account.
+func (s *Service) endAccess(ctx context.Context, from Visitor, one *provider, subject string) error {
+	key, err := s.Keys.Tenant(one.tenant.Id, one.tenant.Key)
+	if err != nil {
+		return err
+	}
+	index, _, err := one.blindIndexes(key, subject, "")
+	if err != nil {
+		return err
+	}
+	isLastAdministrator := false // who must keep the role, but loses the logins all the same
+	for range maxUpdateAttempts {
+		p, err := s.loadUser(one.tenant.Id, func(v *state.View) (*command.User, error) { return v.UserByName(one.tenant.Id, index) })
+		if errors.Is(err, state.ErrNotFound) {
+			return nil
+		}
+		if err != nil || len(p.Roles) == 0 {
+			return err
+		}
+		as := from.callerFor(p, access.ByProvider)
+		if !isLastAdministrator {
+			p.Roles = nil
+		}
+		how, e := newUserUpdate(&command.SaveUser{EndLogins: true}), userChangeEvent(as, p.Id, "roles")
+		e.Facts["roles"] = strings.Join(p.Roles, " ")
+		how.events = append(how.events, e)
+		_, err = s.saveUser(ctx, as, p, how)
+		if errors.Is(err, problem.New(problem.LastOne, "")) {
+			isLastAdministrator = true
+		} else if !errors.Is(err, problem.New(problem.Busy, "")) {
+			return err
+		}
+	}
+	return problem.New(problem.Busy, "the account is being changed").WithAdvice("sign in again")
 }
 
 // signInSubject signs in the user with the given provider subject, creating the account if needed. prompted means

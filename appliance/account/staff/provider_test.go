@@ -55,6 +55,14 @@ func provide(t testing.TB, origin string) *idp {
 	return p
 }
 
+// leaveGroups takes all groups with a role from the next user who signs in, for that sign-in.
+func (p *idp) leaveGroups(t testing.TB) {
+	t.Helper()
+	answer, err := p.browser(t).Get(p.Issuer + "/leave")
+	must(t, err)
+	must(t, answer.Body.Close())
+}
+
 // browser returns an HTTP client for a user of the provider.
 func (p *idp) browser(t testing.TB) *http.Client {
 	t.Helper()
@@ -170,6 +178,13 @@ func TestSignInByProvider(t *testing.T) {
 	who, _, err = w.Authenticate(in.Cookie)
 	require.NoError(t, err)
 	assert.Equal(t, []access.Role{access.Compliance}, who.Roles, "who.Roles")
+	// Whoever is left without a role loses the logins too. A role comes back with the next sign-in.
+	p.leaveGroups(t)
+	d, query = there("test-user@127.0.0.1")
+	_, err = w.FinishProviderSignIn(t.Context(), v, d.Cookie, query)
+	refused(t, err, problem.Forbidden)
+	_, _, err = w.Authenticate(in.Cookie)
+	refused(t, err, problem.SignedOut)
 	// Clock skew of minutes is tolerated unless the authentication time matters. A resulting refusal is
 	// explained.
 	for _, c := range []struct {

@@ -22,6 +22,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/zitadel/oidc/v3/example/server/exampleop"
@@ -30,12 +31,15 @@ import (
 )
 
 // store adds group membership to the example users.
-type store struct{ *storage.Storage }
+type store struct {
+	*storage.Storage
+	hasLeft *atomic.Bool // the next answer lacks the groups with a role
+}
 
 func (s store) SetUserinfoFromToken(ctx context.Context, info *oidc.UserInfo, token, subject, origin string) error {
 	err := s.Storage.SetUserinfoFromToken(ctx, info, token, subject, origin)
 	groups := []string{"everybody"}
-	if subject == "id1" {
+	if subject == "id1" && !s.hasLeft.Swap(false) {
 		groups = append(groups, "kyc-review", "kyc-compliance")
 	}
 	info.AppendClaims("groups", groups)
@@ -53,7 +57,10 @@ func main() {
 	}
 	issuer := "https://" + l.Addr().String()
 	storage.RegisterClients(storage.WebClient("gatehouse", "a shared secret", os.Args[1]))
-	handler := exampleop.SetupServer(issuer, store{storage.NewStorage(storage.NewUserStore(issuer))}, slog.New(slog.DiscardHandler), false)
+	users := store{storage.NewStorage(storage.NewUserStore(issuer)), &atomic.Bool{}}
+	handler := http.NewServeMux()
+	handler.Handle("/", exampleop.SetupServer(issuer, users, slog.New(slog.DiscardHandler), false))
+	handler.HandleFunc("/leave", func(http.ResponseWriter, *http.Request) { users.hasLeft.Store(true) })
 	if err := json.NewEncoder(os.Stdout).Encode(map[string]string{"issuer": issuer, "authority": authority}); err != nil {
 		log.Fatal(err)
 	}
