@@ -60,6 +60,7 @@ func TestPolicyCommands(t *testing.T) {
 			}
 		}
 	}
+	assert.Equal(t, 1, n.run(t, words("settings diff --exit-code"+file)...).code, "exit code of a difference")
 }
 
 // Every mistake in a file has a line of its own.

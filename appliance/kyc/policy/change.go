@@ -123,8 +123,15 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 		return nil, err
 	}
 	out.sum = sha256.Sum256(read.JSON)
-	out.Changes, err = m.diffWithActive(c.Tenant, kind, now.baseRules, out.baseRules, read.JSON)
-	return out, err
+	if out.Changes, err = m.diffWithActive(c.Tenant, kind, now.baseRules, out.baseRules, read.JSON); err != nil || kind != state.Settings {
+		return out, err
+	}
+	effect, err := m.WebhookEffectOfDraft(c, out.Settings) // they may have been changed apart from the settings
+	if err != nil {
+		return nil, err
+	}
+	out.Changes = append(out.Changes, effect.Changes()...)
+	return out, nil
 }
 
 // convertWebhooks converts a document's webhooks for the state. It returns nil if the document has no
@@ -192,11 +199,20 @@ func (m *Manager) activeJSON(tenant, kind string) ([]byte, error) {
 }
 
 // Change activates a document, or submits it for four-eyes approval. seen is the revision that the caller
-// last read; nil means the current one.
+// last read; nil means the current one. The document that is in force changes nothing, so that a pipeline can apply its file again.
 func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text []byte, seen *uint64, idem *proposal.Idempotency) (*Document, error) {
 	d, err := m.Check(ctx, c, kind, text)
 	if err != nil {
 		return nil, err
+	}
+	active, err := m.Get(ctx, c, kind, nil)
+	if err != nil {
+		return nil, err
+	}
+	s := active.Standing
+	isInForce := s.Number != 0 && active.Text == string(text) && len(d.Changes) == 0 // the built-in version changes with a release
+	if isInForce && (seen == nil || *seen == s.Revision) {
+		return active, nil
 	}
 	t, err := m.tenantKey(c.Tenant)
 	if err != nil {
@@ -229,10 +245,6 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 		IdentifyRules(e, d.Rules)
 	} else {
 		identifySettings(e, hashText(text))
-	}
-	s, err := m.activeVersion(ctx, c.Tenant, kind)
-	if err != nil {
-		return nil, err
 	}
 	change := &command.ChangePolicy{Kind: kind, Policy: p, Revision: s.Revision}
 	if kind == state.Settings {

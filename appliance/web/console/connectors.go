@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -35,7 +36,7 @@ func (v *requestContext) connectorsPage() (*ui.Connectors, error) {
 		one := ui.Connector{Name: c.Name, Active: c.Active != nil, Secrets: c.Secrets, Failures: c.Streak.Failures,
 			FailedAt: c.Streak.At, Error: c.Streak.Error}
 		if one.Active {
-			one.Address, one.Send = withoutQuery(c.Active.URL), strings.ReplaceAll(strings.Join(c.Active.Send, ", "), "_", " ")
+			one.Address, one.Send = policy.WithoutQuery(c.Active.URL), strings.ReplaceAll(strings.Join(c.Active.Send, ", "), "_", " ")
 		}
 		p.Connectors = append(p.Connectors, one)
 	}

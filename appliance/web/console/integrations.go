@@ -1,8 +1,6 @@
 package console
 
 import (
-	"cmp"
-	"net/url"
 	"strings"
 
 	"gatehouse/appliance/base/problem"
@@ -58,15 +56,6 @@ func (v *requestContext) checkConfirmed() error {
 		return nil
 	}
 	return problem.New(problem.BadValue, "tick the box to confirm; nothing was changed").WithField("confirm")
-}
-
-// withoutQuery returns an address without the parts that may hold a token, for lists and headings.
-func withoutQuery(address string) string {
-	u, err := url.Parse(address)
-	if err != nil {
-		return ""
-	}
-	return cmp.Or((&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String(), "–")
 }
 
 // integrationRoutes returns the routes under Integrations.

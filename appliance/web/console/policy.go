@@ -159,7 +159,7 @@ func (v *requestContext) versionChanges(kind string, n uint64) []ui.ValueChange 
 	if err != nil {
 		return []ui.ValueChange{{Path: "The versions cannot be compared", Was: "unknown", Is: "unknown"}}
 	}
-	return append(changeViews(changes), webhookChanges(effect)...)
+	return append(changeViews(changes), changeViews(effect.Changes())...)
 }
 
 func (v *requestContext) conditionTerms() (terms, signals []ui.Term) {

@@ -74,11 +74,11 @@ func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen
 		p.Warnings = append(p.Warnings, "This replaces the change that awaits approval.")
 	}
 	if d.kind == state.Settings {
-		e, err := v.Policies.WebhookEffectOfDraft(v.who.Tenant, t.Settings)
+		e, err := v.Policies.WebhookEffectOfDraft(v.who, t.Settings)
 		if err != nil {
 			return nil, err
 		}
-		if p.Changes = append(changeViews(d.form.Changes([]byte(d.active.Text), d.text)), webhookChanges(e)...); e.Listed != nil {
+		if p.Changes = append(changeViews(d.form.Changes([]byte(d.active.Text), d.text)), changeViews(e.Changes())...); e.Listed != nil {
 			p.Warnings = append(p.Warnings, "These settings fix the webhooks: those that they list are switched on, and all others off.")
 		}
 	}

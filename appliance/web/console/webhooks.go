@@ -41,18 +41,7 @@ func fixedWebhooks(active *policy.WebhookEffect) *ui.FixedWebhooks {
 	if active.Listed == nil {
 		return nil
 	}
-	return &ui.FixedWebhooks{Undone: webhookChanges(active)}
-}
-
-// webhookChanges names each address that settings switch on or off.
-func webhookChanges(e *policy.WebhookEffect) (all []ui.ValueChange) {
-	for _, address := range e.On {
-		all = append(all, ui.ValueChange{Path: "Webhook " + withoutQuery(address), Was: "gets no events", Is: "switched on"})
-	}
-	for _, address := range e.Off {
-		all = append(all, ui.ValueChange{Path: "Webhook " + withoutQuery(address), Was: "gets events", Is: "switched off"})
-	}
-	return all
+	return &ui.FixedWebhooks{Undone: changeViews(active.Changes())}
 }
 
 // checkDuplicate asks before a second webhook gets an address. The API allows that, and so does the form once the user
@@ -73,7 +62,7 @@ func (v *requestContext) checkDuplicate(f *ui.WebhookForm, own string) error {
 
 // webhookView returns a webhook with its creator's name, and without the query of its address, which may hold a token.
 func (v *requestContext) webhookView(w api.Webhook) api.Webhook {
-	w.Url, w.CreatedBy = withoutQuery(w.Url), v.actorLabel(w.CreatedBy)
+	w.Url, w.CreatedBy = policy.WithoutQuery(w.Url), v.actorLabel(w.CreatedBy)
 	return w
 }
 

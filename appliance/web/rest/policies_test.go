@@ -226,3 +226,24 @@ func TestSettingsOfWebhooks(t *testing.T) {
 		t.Errorf("%d changes of webhooks are in the log", n)
 	}
 }
+
+func TestSettingsDifferFromWebhooksThatWereChangedApart(t *testing.T) {
+	t.Parallel()
+	r := newSpecimenTenant(t)
+	const settled = "format: 1\nwebhooks: [{url: 'https://localhost/b', events: [session.decided]}]\n"
+	differences := func() string {
+		return string(r.admin.Do(t, "POST", "/v1/settings/trial", document(settled)).Want(t, 200).Body)
+	}
+	r.admin.Do(t, "POST", "/v1/settings", document(settled)).Want(t, 200)
+	assert.NotContains(t, differences(), "Webhook", "differences after the activation")
+
+	var have struct{ Webhooks []struct{ ID string } }
+	r.admin.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200).JSON(t, &have)
+	r.admin.Do(t, "PUT", "/v1/webhooks/"+have.Webhooks[0].ID, appliancetest.JSON(`{"url":"https://localhost/b","events":["session.erased"]}`)).Want(t, 200)
+	assert.Contains(t, differences(), "gets other events", "differences after a change of the events")
+	r.admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/a?token=4711"}`)).Want(t, 201)
+	assert.Contains(t, differences(), `"Webhook https://localhost/a"`, "differences after another webhook")
+
+	r.admin.Do(t, "POST", "/v1/settings", document(settled)).Want(t, 200)
+	assert.NotContains(t, differences(), "Webhook", "differences after the same file again")
+}

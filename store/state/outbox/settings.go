@@ -61,21 +61,28 @@ func settleWebhook(w *command.Webhook, said *command.Webhooks, missing []*comman
 	return missing
 }
 
-// WebhookSwitches returns the addresses that would begin and cease to get events if settings with the given webhooks
-// were activated now. said is nil for settings that do not list webhooks.
-func (v WebhookView) WebhookSwitches(tenant string, said *command.Webhooks) (on, off []string, err error) {
+// Switches holds the addresses that would begin to get events, cease to, or get other events.
+type Switches struct{ On, Off, Changed []string }
+
+// WebhookSwitches returns what would happen if settings with the given webhooks were activated now. said is nil for
+// settings that do not list webhooks.
+func (v WebhookView) WebhookSwitches(tenant string, said *command.Webhooks) (Switches, error) {
 	all, err := v.Webhooks(tenant)
 	if err != nil {
-		return nil, nil, err
+		return Switches{}, err
 	}
-	var before, after []string
+	var before, after, changed []string
 	missing := slices.Clone(said.GetAll())
 	for _, w := range all {
-		if !w.Off {
+		off, types, kinds := w.Off, w.Types, w.Kinds
+		if !off {
 			before = append(before, w.Url)
 		}
 		if missing = settleWebhook(w, said, missing); !w.Off {
 			after = append(after, w.Url)
+		}
+		if !off && !w.Off && (!slices.Equal(w.Types, types) || !slices.Equal(w.Kinds, kinds)) {
+			changed = append(changed, w.Url)
 		}
 	}
 	for _, w := range missing {
@@ -84,7 +91,7 @@ func (v WebhookView) WebhookSwitches(tenant string, said *command.Webhooks) (on,
 	without := func(a, b []string) []string {
 		return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(a))), func(url string) bool { return slices.Contains(b, url) })
 	}
-	return without(after, before), without(before, after), nil
+	return Switches{On: without(after, before), Off: without(before, after), Changed: changed}, nil
 }
 
 // logWebhookChange adds an audit event for a webhook that the settings have changed.

@@ -69,12 +69,13 @@ func (b *Bank) SetSettings(yaml string) *policy.Document {
 // AgreeSettings replaces the settings, and lets the second officer approve them if they need four eyes.
 func (b *Bank) AgreeSettings(yaml string) {
 	b.t.Helper()
-	waiting := b.SetSettings(yaml).Standing.Waiting
-	if waiting == nil {
+	d := b.SetSettings(yaml)
+	if d.Standing.Waiting == nil {
 		return
 	}
-	_, err := b.Policies.ResolveChange(b.t.Context(), b.SecondOfficer, state.Settings, waiting.Change, true, nil)
-	require.NoError(b.t, err, "approving the settings")
+	isInForce := d.Text == "format: 1\n"+yaml // so the proposal is an earlier one
+	_, err := b.Policies.ResolveChange(b.t.Context(), b.SecondOfficer, state.Settings, d.Standing.Waiting.Change, !isInForce, nil)
+	require.NoError(b.t, err, "settling the proposal")
 }
 
 // SetRules is like SetSettings, for a rule set that extends the default.

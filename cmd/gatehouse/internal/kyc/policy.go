@@ -42,11 +42,7 @@ current settings. Nothing is changed.
 
 Example:
   gatehouse settings check settings.yaml`),
-		checkPolicyCommand("settings diff", "show what a settings file would change", `
-Prints each value that differs from the current settings.
-
-Example:
-  gatehouse settings diff settings.yaml`),
+		diffSettingsCommand(),
 		dryRunCommand(client.Settings),
 		activatePolicyCommand(client.Settings),
 		undoPolicyCommand(client.Settings),
@@ -61,6 +57,7 @@ type policyOptions struct {
 	version       *int64
 	after, before *time.Time
 	approve       bool
+	exitCode      bool // a difference is a failure
 }
 
 func checkPolicyCommand(name, summary, manual string) cli.Command {
@@ -69,9 +66,28 @@ func checkPolicyCommand(name, summary, manual string) cli.Command {
 	return cli.Command{Name: name, Args: "FILE", Online: true, Summary: summary, Manual: manual, Run: o.runCheck}
 }
 
+func diffSettingsCommand() cli.Command {
+	o := policyOptions{kind: client.Settings}
+	return cli.Command{
+		Name: "settings diff", Args: "FILE", Online: true, Summary: "show what a settings file would change",
+		Manual: `
+Prints each value that differs from the current settings, and each webhook that the
+file would switch on, switch off or change.
+
+Example:
+  gatehouse settings diff settings.yaml --exit-code`,
+		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs") },
+		Run:   o.runCheck,
+	}
+}
+
 func (o *policyOptions) runCheck(ctx context.Context, c *cli.Call, args []string) error {
 	return sendDocument(c, args[0], func(n *client.Client, text string) (*api.PolicyTrial, error) {
-		return n.TryPolicy(ctx, o.kind, api.PolicyTrialRequest{Document: text, CheckOnly: new(true)})
+		t, err := n.TryPolicy(ctx, o.kind, api.PolicyTrialRequest{Document: text, CheckOnly: new(true)})
+		if err == nil && o.exitCode && len(t.Changes) > 0 {
+			c.Exit = cli.ExitFailure
+		}
+		return t, err
 	}, func(t *api.PolicyTrial) string { return describeCheck(o.kind, t) })
 }
 
@@ -161,6 +177,7 @@ Checks the file and makes it the ` + kind +
 			kind + ` approve').
 A change of settings always needs a second approver if it loosens four_eyes, excludes
 an active screening list, or changes where a connector's data goes or what it gets.
+The file that is in force already changes nothing, and needs no approval.
 With --version, an earlier version is reactivated instead.
 
 Example:
