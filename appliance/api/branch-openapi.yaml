@@ -677,8 +677,8 @@ paths:
       description: |
         The retention periods begin when the relationship with the person ends. Say `active`
         when it begins, and `ended` when it ends: an active customer's data is not deleted. If
-        you say nothing, the periods begin at the end of the person's last session. They never
-        begin earlier than that.
+        you say nothing, an approval that was not revoked counts as `active`. The periods never
+        begin before the end of the person's last session.
       requestBody:
         required: true
         content:

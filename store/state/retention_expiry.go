@@ -66,16 +66,37 @@ type DeletionDates struct {
 	RecordingsNs                       int64
 }
 
+// sinceApprovalsStartRelationships is the version from which a customer's data is kept although the bank has reported nothing.
+const sinceApprovalsStartRelationships = 9
+
+// hasRelationship reports whether a person is a customer: by the bank's word, or without that by an approval that was not revoked.
+// u is the person's first subject.
+func hasRelationship(r db.Scanner, u *command.Subject) (bool, error) {
+	if u.Relationship != "" || db.MetaUint64(r, table.MetaVersion) < sinceApprovalsStartRelationships {
+		return u.Relationship == RelationshipActive, nil
+	}
+	for _, id := range SessionsOfPerson(r, u.Tenant, u.Id) {
+		s, err := db.Load[command.Session](r, table.Sessions, table.Key(u.Tenant, id))
+		if err != nil {
+			return false, db.CorruptRowError(table.Sessions, table.Key(u.Tenant, id), err)
+		}
+		if IsOnFile(s) && !IsMonitoring(s) { // an import says itself whether it is of a customer
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
 // deletionDates computes a person's deletion dates. The periods start at the end of the relationship, or at
-// the last session if that is later or the bank has reported no relationship.
+// the last session if that is later or there has been no relationship.
 func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now int64) (g DeletionDates, err error) {
 	if u.Person != "" {
 		if u, err = db.Load[command.Subject](r, table.Subjects, table.Key(u.Tenant, u.Person)); err != nil {
 			return g, err
 		}
 	}
-	if u.Relationship == RelationshipActive {
-		return g, nil
+	if is, err := hasRelationship(r, u); err != nil || is {
+		return g, err
 	}
 	createdNs := u.CreatedNs
 	if u.Relationship == RelationshipEnded {

@@ -77,8 +77,10 @@ func (w *world) supportsKinds() (does bool) {
 }
 
 // withCustomer returns a world in which the reference "anna" has the approved verification ses_1.
-func withCustomer(t *testing.T) *world {
-	w := foundedAt(t, command.Version)
+func withCustomer(t *testing.T) *world { return withCustomerAt(t, command.Version) }
+
+func withCustomerAt(t *testing.T, version uint32) *world {
+	w := foundedAt(t, version)
 	w.filled(state.KindIdentity, "ses_1", "anna")
 	w.ok(w.submit("ses_1"))
 	w.ok(w.complete("ses_1", 1, state.Approved))
@@ -176,7 +178,7 @@ func TestReauthenticationAttempts(t *testing.T) {
 
 // Failed attempts neither move the start of the retention periods nor, by their number, hide the session that does.
 func TestReauthenticationAndRetention(t *testing.T) {
-	w := withCustomer(t)
+	w := withCustomerAt(t, 8) // the last version in which a customer's periods run without a reported end
 	w.now += day
 	w.filled(state.KindReauthentication, "ses_2", "anna")
 	w.ok(w.submit("ses_2"))

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -11,6 +13,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -87,4 +90,22 @@ func TestPreviewCountsFromTheEndOfTheRelationship(t *testing.T) {
 			t.Errorf("%s in %d years: got %+v, %v; want %d subjects", step.relationship, step.years, p, err, step.want)
 		}
 	}
+}
+
+func TestApprovalStartsTheRelationship(t *testing.T) {
+	b := banktest.New(t)
+	b.Onboard("K-1", banktest.Emeka)
+	rejected := b.OpenCase("K-2", banktest.Ingrid)
+	b.Reject(b.Officer, rejected, "withdrawn")
+	revoked := b.Onboard("K-3", banktest.Rafael)
+	b.Reopen(revoked)
+	b.Reject(b.Officer, revoked, state.ReasonNotEstablished)
+
+	p, err := customers.NewRetention(b.Cluster.Store).Preview(t.Context(), b.Officer, customers.RetentionQuery{Until: b.Cluster.Now().AddDate(6, 0, 0)})
+	require.NoError(t, err)
+	var due []string
+	for _, u := range p.Subjects {
+		due = append(due, u.Subject)
+	}
+	assert.ElementsMatch(t, []string{rejected.Subject, revoked.Subject}, due, "who is due in six years")
 }

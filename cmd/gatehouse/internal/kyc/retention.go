@@ -24,9 +24,9 @@ pictures, face templates and results are kept after the relationship with a pers
 ended. Until retention periods are set, data is kept indefinitely. Only the pictures of
 abandoned sessions are always deleted, after a day.
 
-The relationship ends when you report it ('gatehouse subject relationship'). If you have
-never reported a person's relationship, the retention periods begin at the end of that
-person's last session.
+An approval starts the relationship, and it ends when you report that ('gatehouse subject
+relationship'). For somebody who has had none, the retention periods begin at the end of
+their last session.
 
 Example:
   gatehouse retention show`,

@@ -82,7 +82,7 @@ Example:
 The retention periods ('gatehouse help retention show') begin when the relationship with
 the person ends. Set 'active' when the person becomes a customer, and 'ended' when the
 relationship ends. An active customer's data is not deleted. If you never set the
-relationship, the periods begin at the end of the person's last session.
+relationship, an approval that was not revoked counts as 'active'.
 
 Example:
   gatehouse subject relationship sub_06c2t0e6o1qk5f3b2a1s9d8f7g ended`,
