@@ -29,6 +29,9 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	if err != nil {
 		return db.CorruptRowError(table.Sessions, k, err)
 	}
+	if err := a.requireConsent(s); err != nil {
+		return err
+	}
 	found := 0
 	for _, e := range s.Evidence {
 		e.Tries, e.OnArrival, e.Refused = 0, false, "" // tries restart after a decision

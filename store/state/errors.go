@@ -81,7 +81,9 @@ const (
 	NotLinked           Refusal = "not_linked"
 	AlreadyProposed     Refusal = "already_proposed" // the detachment or deletion awaits a second person
 	TooManyProposals    Refusal = "too_many_proposals"
-	ConsentWithdrawn    Refusal = "consent_withdrawn" // the face on file may not be used to re-authenticate
+	CaseWithoutConsent  Refusal = "case_without_consent" // the case can only be rejected
+	ReplayedFace        Refusal = "replayed_face"        // it may be the victim's
+	ConsentWithdrawn    Refusal = "consent_withdrawn"    // the face on file may not be used to re-authenticate
 	NoUser              Refusal = "no_user"
 	NoLogin             Refusal = "no_login"
 	ProviderChanged     Refusal = "provider_changed"

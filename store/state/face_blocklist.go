@@ -78,7 +78,10 @@ func (a *applier) keepBlockedPicture(t *command.Tenant, b *command.Blocked) erro
 	return a.addUsage(b.Tenant, b.Picture.Stored)
 }
 
-// checkSourceSession checks that the session a blocked face comes from exists and is not erased.
+// sinceUnblockedVictims is the version from which the face in a replay cannot be put on the blocklist.
+const sinceUnblockedVictims = 9
+
+// checkSourceSession checks that the session a blocked face comes from exists, is not erased, and does not show a victim.
 func (a *applier) checkSourceSession(session string) error {
 	s, err := db.Load[command.Session](a, table.Sessions, table.Key(a.Tenant, session))
 	switch {
@@ -88,8 +91,23 @@ func (a *applier) checkSourceSession(session string) error {
 		return err
 	case s.State == Erased:
 		return rule.Refuse(SubjectErased)
+	case !a.IsVersionActive(sinceUnblockedVictims):
+		return nil
 	}
-	return nil
+	f, err := db.LoadOptional[command.Finding](a, table.Findings, FindingKey(s))
+	if err == nil && showsReplay(s, f) {
+		return rule.Refuse(ReplayedFace)
+	}
+	return err
+}
+
+// showsReplay reports whether a session's selfie counts as a replay. The word of staff overrules the checks. f is the session's
+// finding, or nil.
+func showsReplay(s *command.Session, f *command.Finding) bool {
+	if f.GetState() == FindingConfirmed {
+		return f.Replayed
+	}
+	return Stands(f) && s.Marks.GetReplayed() && !ProvesPresenter(s)
 }
 
 // UnblockFace removes a blocklist entry and erases its subject in the same way as a person's subject.

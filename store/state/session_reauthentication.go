@@ -183,9 +183,12 @@ func (a *applier) checkCompletionOfKind(s *command.Session, p *command.Complete)
 	return a.requireApprovedFace(s)
 }
 
-// checkApprovingVote refuses a reviewer's approval that a session's kind or its screening does not allow.
+// checkApprovingVote refuses a reviewer's approval that a session's consent, kind or screening does not allow.
 func (a *applier) checkApprovingVote(c *command.Case, p *command.DecideCase) error {
 	s, err := db.LoadOptional[command.Session](a, table.Sessions, table.Key(c.Tenant, c.Session))
+	if s != nil {
+		err = a.requireConsentToApprove(s)
+	}
 	switch {
 	case err != nil:
 		return err

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"gatehouse/store/audit"
@@ -9,6 +10,9 @@ import (
 	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
+
+// sinceConsentEndsCases is the version from which a case gets no new pictures, and no first approval, after a withdrawal.
+const sinceConsentEndsCases = 9
 
 // withdrawConsent ends what rests on a person's consent alone: collecting pictures, and re-authentication with the face
 // on file. Screening, holds, the blocklist and the duplicate search rest on the law, and go on.
@@ -36,6 +40,11 @@ func (a *applier) withdrawConsent(subject string) error {
 		if err != nil {
 			return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, id), err)
 		}
+		if isCollecting(s) && AwaitsRetake(s) && a.IsVersionActive(sinceConsentEndsCases) {
+			if err := a.abandonRetake(s); err != nil {
+				return err
+			}
+		}
 		if !IsCancellable(s) {
 			continue
 		}
@@ -53,6 +62,38 @@ func (a *applier) withdrawConsent(subject string) error {
 		}
 	}
 	return a.notifyOfSubject(subject, EventConsentWithdrawn, nil)
+}
+
+// abandonRetake returns a case to its queue without the pictures that it waits for, as the end of the time for them would.
+func (a *applier) abandonRetake(s *command.Session) error {
+	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))
+	opened, err := a.requeueCase(s, a.DeriveEventID(0), "no_new_pictures")
+	if err != nil {
+		return err
+	}
+	a.Events = append(a.Events, opened)
+	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
+	return a.saveAndNotify(s)
+}
+
+// requireConsent refuses to go on with a session whose consent was withdrawn.
+func (a *applier) requireConsent(s *command.Session) error {
+	if !a.IsVersionActive(sinceConsentEndsCases) {
+		return nil
+	}
+	if stands, err := hasConsent(a, s); err != nil || !stands {
+		return cmp.Or(err, rule.Refuse(CaseWithoutConsent))
+	}
+	return nil
+}
+
+// requireConsentToApprove is requireConsent for an approval. A case about somebody who is on file already, such as for a
+// screening alert, rests on the law and not on consent.
+func (a *applier) requireConsentToApprove(s *command.Session) error {
+	if IsOnFile(s) || IsMonitoring(s) {
+		return nil
+	}
+	return a.requireConsent(s)
 }
 
 // recentSessionsOfPerson returns as many of a person's sessions as one entry may change, the newest first.

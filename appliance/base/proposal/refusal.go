@@ -55,6 +55,13 @@ func Refusal(r state.Refusal) error {
 	case state.ConsentWithdrawn:
 		return problem.New(problem.NoFaceOnFile, "the customer has withdrawn their consent, so the face on file cannot be used").
 			WithAdvice("verify the customer again, with a new consent")
+	case state.CaseWithoutConsent:
+		return problem.New(problem.EvidenceMissing, "the customer has withdrawn their consent to this session").WithField("consent").
+			WithAdvice("reject it as withdrawn; a new verification needs a new consent")
+	case state.ReplayedFace:
+		return problem.New(problem.BadValue, "the session's selfie counts as a replay, so blocking its face would stop the victim").
+			WithField("session").
+			WithAdvice("if it shows the fraudster's own face, first reject the case for the fraud itself, reopening it if needed")
 	case state.TooManyNotes:
 		return problem.New(problem.TooLarge, "the customer already has %d ratings and reviews", state.MaxSubjectNotes).
 			WithAdvice("attach a file with your findings instead")

@@ -196,6 +196,7 @@ func (m *model) isValidVote(v *visit, by access.Caller, d review.Decision) bool 
 		return m.visit(j.source).person == v.person && j.least < v.evidence(j.party)
 	})
 	hasFace := v.kind != state.KindReauthentication || (v.decidedIn != "" && m.isComparedFaceOnFile(v))
+	isBarred = isBarred || some(m.visitsOf(v), func(o *visit) bool { return o.withdrawn })
 	return isPlain && !isBarred && hasFace && v.hasName() && !v.wasRetaken && !v.isUnfinished
 }
 

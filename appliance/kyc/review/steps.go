@@ -286,7 +286,7 @@ func (s *Service) RequestRetake(ctx context.Context, c access.Caller, of string,
 		return nil, err
 	}
 	out, err := s.proposeStep(ctx, c, of, command.Type_RETAKE_CASE, p, idem, events...)
-	if errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
+	if refusal, ok := errors.AsType[*problem.Problem](err); ok && refusal.Kind == problem.EvidenceMissing && refusal.Field == "" {
 		return nil, problem.New(problem.EvidenceMissing,
 			"cannot request a retake for an empty slot, an imported picture, or a frame of the challenge").WithField("pictures")
 	}
