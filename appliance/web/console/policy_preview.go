@@ -78,7 +78,8 @@ func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen
 		if err != nil {
 			return nil, err
 		}
-		if p.Changes = append(changeViews(d.form.Changes([]byte(d.active.Text), d.text)), changeViews(e.Changes())...); e.Listed != nil {
+		p.Changes = changeViews(append(d.form.Changes([]byte(d.active.Text), d.text), e.Changes()...))
+		if e.Listed != nil {
 			p.Warnings = append(p.Warnings, "These settings fix the webhooks: those that they list are switched on, and all others off.")
 		}
 	}

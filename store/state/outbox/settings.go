@@ -74,7 +74,8 @@ func (v WebhookView) WebhookSwitches(tenant string, said *command.Webhooks) (Swi
 	var before, after, changed []string
 	missing := slices.Clone(said.GetAll())
 	for _, w := range all {
-		off, types, kinds := w.Off, w.Types, w.Kinds
+		off := w.Off
+		types, kinds := w.Types, w.Kinds
 		if !off {
 			before = append(before, w.Url)
 		}

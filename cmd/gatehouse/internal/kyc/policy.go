@@ -69,7 +69,10 @@ func checkPolicyCommand(name, summary, manual string) cli.Command {
 func diffSettingsCommand() cli.Command {
 	o := policyOptions{kind: client.Settings}
 	return cli.Command{
-		Name: "settings diff", Args: "FILE", Online: true, Summary: "show what a settings file would change",
+		Name:    "settings diff",
+		Args:    "FILE",
+		Online:  true,
+		Summary: "show what a settings file would change",
 		Manual: `
 Prints each value that differs from the current settings, and each webhook that the
 file would switch on, switch off or change.
