@@ -46,6 +46,8 @@ func TestDataGoesFromEveryNode(t *testing.T) {
 	}
 	all(2, "1")
 
+	subject := one.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Text(t, "subject")
+	one.Do(t, "PUT", "/v1/subjects/"+subject+"/relationship", appliancetest.JSON(`{"state":"ended"}`)).Want(t, 200)
 	month := appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)
 	one.Do(t, "PUT", "/v1/retention", month).Want(t, 200)
 	other.Do(t, "POST", "/v1/retention/approve", month).Want(t, 200)

@@ -19,7 +19,7 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// Five years after a customer's last activity, no response, gallery or file has their data. Subjects on hold
+// Five years after a customer has left, no response, gallery or file has their data. Subjects on hold
 // are kept.
 func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 	testtier.Sequential(t)
@@ -28,6 +28,7 @@ func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 	home := n.Tenant(t)
 	one, other, p := home.Key(t, access.Operator, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor, access.Monitor), appliancetest.Evidence(t)
 	a := one.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 7", p.Document, p.Selfie)).Want(t, 200)
+	one.Do(t, "PUT", "/v1/subjects/"+a.Text(t, "subject")+"/relationship", appliancetest.JSON(`{"state":"ended"}`)).Want(t, 200)
 	kept := one.Filled(t)
 	witness := one.Do(t, "GET", "/v1/sessions/"+kept, nil).Want(t, 200).Text(t, "subject")
 	one.Do(t, "PUT", "/v1/holds/"+witness, appliancetest.JSON(`{"reason":"4 Js 17/26"}`)).Want(t, 200)

@@ -114,10 +114,8 @@ func TestRecordingsCanHaveTheirOwnRetention(t *testing.T) {
 			free, held := b.Onboard("K-1", emeka), b.Onboard("K-2", banktest.Ingrid)
 			b.Record(free, banktest.Recording(state.PartBytes+1))
 			b.Record(held, banktest.Recording(state.PartBytes+1))
-			for _, subject := range []string{free.Subject, held.Subject} {
-				_, err := customers.NewRetention(b.Cluster.Store).SetRelationship(t.Context(), b.Officer, subject, state.RelationshipEnded, time.Time{})
-				require.NoError(t, err, "ending the relationship")
-			}
+			b.EndRelationship(free)
+			b.EndRelationship(held)
 			hold := &command.Hold{Object: held.Id, Subject: held.Subject, Reason: []byte("sealed")}
 			b.Cluster.Do(command.Type_SET_HOLD, kyctest.Bank, &command.SetHold{Hold: hold})
 			c.periods.Templates, c.periods.Results = 60, 60

@@ -101,7 +101,7 @@ func TestApprovalStartsTheRelationship(t *testing.T) {
 	b.Reopen(revoked)
 	b.Reject(b.Officer, revoked, state.ReasonNotEstablished)
 
-	p, err := customers.NewRetention(b.Cluster.Store).Preview(t.Context(), b.Officer, customers.RetentionQuery{Until: b.Cluster.Now().AddDate(6, 0, 0)})
+	p, err := b.Retention.Preview(t.Context(), b.Officer, customers.RetentionQuery{Until: b.Cluster.Now().AddDate(6, 0, 0)})
 	require.NoError(t, err)
 	var due []string
 	for _, u := range p.Subjects {

@@ -176,6 +176,7 @@ func TestSampleShowsWhatIsGoneWithItsProof(t *testing.T) {
 	assert.True(t, bytes.Equal(recording, e.files["0003.mp4"].Bytes()), "the recording")
 	assert.Len(t, e.files, 3, "files")
 
+	e.EndRelationship(kept)
 	e.KeepFor(&command.Periods{Pictures: 1, Recordings: 12, Templates: 60, Results: 60})
 	e.Pass(62 * 24 * time.Hour)
 	want = map[sample.Status]int{sample.Verified: 2, sample.Erased: 3, sample.Deleted: 4}

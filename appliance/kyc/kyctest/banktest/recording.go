@@ -29,6 +29,13 @@ func (b *Bank) Record(s *session.Session, file []byte) *customers.Attachment {
 	return a
 }
 
+// EndRelationship reports that the subject of a session is no longer a customer, which starts its retention periods.
+func (b *Bank) EndRelationship(s *session.Session) {
+	b.t.Helper()
+	_, err := b.Retention.SetRelationship(b.t.Context(), b.Officer, s.Subject, state.RelationshipEnded, time.Time{})
+	require.NoError(b.t, err, "ending the relationship")
+}
+
 // KeepFor has two people put retention periods into force.
 func (b *Bank) KeepFor(p *command.Periods) {
 	b.t.Helper()
