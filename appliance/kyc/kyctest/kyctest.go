@@ -76,7 +76,7 @@ func NewAt(t testing.TB, version uint32) *Cluster {
 }
 
 func newCluster(t testing.TB, dir string, seal *keys.Store, rows *state.State, now time.Time) *Cluster {
-	t.Cleanup(func() { rows.Close() })
+	t.Cleanup(func() { _ = rows.Close() }) // the folder is deleted next
 	c := &Cluster{t: t, Dir: dir, now: now}
 	c.index, _ = rows.Applied()
 	blobs, err := blob.Open(dir, blob.Config{})
