@@ -90,7 +90,8 @@ func (w *world) wait(s step) error {
 	w.settle()
 	for _, v := range w.visits {
 		isKept := func(o *visit) bool {
-			return o.before.inCase || o.before.state == state.Collecting || o.kind == imported || len(w.held) > 0
+			isCustomer := v.relationship == "" && o.before.state != state.Erased && state.IsOnFile(w.bank.Cluster.Session(o.id))
+			return isCustomer || o.before.inCase || o.before.state == state.Collecting || o.kind == imported || len(w.held) > 0
 		}
 		if days > retentionDays && v.before.state != state.Erased && v.relationship != state.RelationshipActive && !some(w.visitsOf(v), isKept) {
 			w.expect("G: retention ends", v.state == state.Erased, "%s is %s", v, v.state)
