@@ -91,7 +91,7 @@ func TestVendorsConventions(t *testing.T) {
 			wantGone("key", ciphertext, place)
 		})
 	}
-	wantLogins(t, token, 2, 0)
+	wantLogins(t, token, 1, 0)
 }
 
 func TestGoldenForms(t *testing.T) {
