@@ -167,7 +167,8 @@ func TestAppThatIgnoresARefusalIsAskedAgain(t *testing.T) {
 		a := newApplicant(t, banktest.New(t), state.KindIdentity)
 		advice := a.send(emeka.Passport().With(fault)).Retake
 		require.NotEmpty(t, advice, "%s: advice on arrival", fault)
-		assert.False(t, a.send(emeka.Selfie()).CanChallenge, "%s: the challenge while a picture is asked for", fault)
+		assert.False(t, a.view().CanChallenge, "%s: the challenge before the selfie", fault)
+		assert.True(t, a.send(emeka.Selfie()).CanChallenge, "%s: the challenge after the selfie", fault)
 		a.submit()
 		assert.Equal(t, advice, a.view().Retake, "%s: advice after submitting", fault)
 		s := a.submit(emeka.Passport())

@@ -97,7 +97,8 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 	v.HasWallet = state.HasWallet(row)
 	v.HasLeftWallet = !v.HasWallet && row.Wallet.GetOutcome() != ""
 	v.WalletFailed = v.HasLeftWallet && row.Wallet.Outcome != walletDeclined
-	v.CanChallenge = v.Challenge && StepOf(row) == StepSubmit
+	lacksSelfie := slices.ContainsFunc(Pictures(row), func(p Picture) bool { return p.Slot == state.SlotSelfie && !p.Done })
+	v.CanChallenge = v.Challenge && !lacksSelfie
 	isFirstSelfie := v.Step == StepSelfie && state.EvidenceIn(row, state.SlotSelfie) == nil
 	v.SelfieStartsChallenge = isFirstSelfie && !state.IsChallengeOver(row) && !v.Test // a specimen comes as a file
 	v.CanMove, v.CanResume = state.MayMove(row.Ticket), state.MayResume(row.Ticket)

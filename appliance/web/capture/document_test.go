@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
@@ -22,6 +23,32 @@ func asJPEG(t *testing.T, p *picture.Picture) []byte {
 	var b bytes.Buffer
 	require.NoError(t, specimen.WriteJPEG(&b, p, 92))
 	return b.Bytes()
+}
+
+// The capture protocol lets an app go on after a poor document, whatever the steps say.
+func TestFixedSequenceAfterAPoorDocument(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.Start(t) // whose workers are free
+	l := newLinkFrom(t, n, n.Home.Key(t, access.Operator))
+	app, at, good := l.consentInApp(t), l.path(), appliancetest.Evidence(t)
+	blank := asJPEG(t, specimen.AddNoise(picture.New(640, 480), 10))
+	wantStep(t, app.Do(t, "PUT", at+"/evidence/document_front", jpegBody(blank)), "document_front")
+	app.Do(t, "POST", at+"/skip/document_back", nil).Want(t, 200)
+	app.Do(t, "PUT", at+"/evidence/selfie", jpegBody(good.Selfie)).Want(t, 200)
+	a := app.Do(t, "POST", at+"/challenge", appliancetest.JSON(`{"no_flash": false}`)).Want(t, 200)
+	for a.Text(t, "state") == liveness.Running {
+		a = app.Do(t, "POST", at+"/challenge/steps", appliancetest.ChallengeStep(t, a, blank, liveness.MinFrames)).Want(t, 200)
+	}
+	app.Do(t, "POST", at+"/submit", nil).Want(t, 200)
+	require.Equal(t, "collecting", l.waitForState(t), "state after the verification")
+	a = app.Do(t, "GET", at, nil)
+	wantStep(t, a, "document_front")
+	assert.NotEmpty(t, a.Text(t, "retake"), "advice")
+
+	app.Do(t, "PUT", at+"/evidence/document_front", jpegBody(good.Document)).Want(t, 200)
+	app.Do(t, "POST", at+"/submit", nil).Want(t, 200)
+	assert.Equal(t, "review", l.waitForState(t), "state without a passed challenge")
 }
 
 func TestForgeryOutlastsAnExpiredDocument(t *testing.T) {
