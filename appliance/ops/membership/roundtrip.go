@@ -3,6 +3,7 @@ package membership
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -91,6 +92,9 @@ func (s *Service) ping(ctx context.Context, node string) (time.Duration, error) 
 	defer cancel()
 	began := time.Now()
 	_, _, err := peer.Call(ctx, s.Port.On(peer.RPC), node, peer.Request{Method: http.MethodGet, Path: pingPath, Limit: maxReport})
+	if status, ok := errors.AsType[*peer.StatusError](err); ok && status.Code == http.StatusNoContent { // the normal answer
+		err = nil
+	}
 	return time.Since(began), err
 }
 
