@@ -137,7 +137,7 @@ func (c *testCluster) assertFinaliseBlocked(now, old *testNode) {
 	name := filepath.Base(old.Data)
 	now.runAs(c.T, "admin", "cluster", "status").assertAdvice(c.T, name)
 	now.runAs(c.T, "admin", "cluster", "finalise", "--json").assertProblem(c.T, 3, "", name, fmt.Sprint("version, ", earlier.PreviousCommands))
-	old.runAs(c.T, "admin", "cluster", "finalise").requireSuccess(c.T) // its own version is active already
+	assert.Contains(c.T, old.runAs(c.T, "admin", "cluster", "finalise").stdout, "Nothing was finalised", "the earlier program's answer")
 	c.assertActiveVersion(earlier.PreviousCommands)
 }
 
