@@ -74,8 +74,10 @@ type Config struct {
 	// Attempts limits how often one face may be tried with different documents, and sets how long the faces
 	// of unapproved applicants are kept for that check.
 	Attempts verification.AttemptLimits
-	// AcceptSpecimens waives the specimen check for all tenants, for demonstrations and tests.
+	// AcceptSpecimens waives the specimen check for all tenants. At the first start it makes a trial, and a live cluster refuses it.
 	AcceptSpecimens bool
+	// Waivers let tests exercise a live cluster. Nothing in a released program sets them.
+	Waivers Waivers
 	// Demo creates or opens a demo directory, whose console has a sign-in without credentials (checkDemo).
 	Demo bool
 	// Font returns a built-in font of PDF reports by its file name.
@@ -115,6 +117,17 @@ type Config struct {
 	Now           func() time.Time
 	Rand          io.Reader
 }
+
+// Waivers name the rules of a live cluster from which a test's node is exempt.
+type Waivers struct {
+	// Specimens waives the specimen check without making a trial, because tests have no other documents.
+	Specimens bool
+	// Conditions lets a tenant take people although it has not gone live.
+	Conditions bool
+}
+
+// acceptsSpecimens reports whether the node waives the specimen check for all tenants.
+func (c *Config) acceptsSpecimens() bool { return c.AcceptSpecimens || c.Waivers.Specimens }
 
 // supportSettings returns the node's startup settings for the vendor's support: paths and addresses, but no
 // file contents. Forwarding addresses cannot contain a password.

@@ -15,7 +15,7 @@ func TestChangedSettingsShowInTheLog(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t)
 	n.Restart(t, nil)
-	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.AcceptSpecimens = !c.AcceptSpecimens }) })
+	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.Queue++ }) })
 	var digests []string
 	for _, l := range n.Home.Admin.Leaves(t, "system") {
 		if digest, _ := l.Data["settings_sha256"].(string); l.Action == "node.start" {

@@ -18,7 +18,7 @@ func TestSpecimensNeedTheWaiver(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.AcceptSpecimens = false }))
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Waivers.Specimens = false }))
 	passport := appliancetest.Evidence(t).Document
 	key := func(home *appliancetest.Tenant) *appliancetest.Client {
 		return home.Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
@@ -41,7 +41,7 @@ func TestSpecimensNeedTheWaiver(t *testing.T) {
 
 	verifyExpectingRules(t, key(n.TestTenant(t, "load")), appliancetest.Request("1"), passport)
 
-	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.AcceptSpecimens = true }) })
+	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.Waivers.Specimens = true }) })
 	status(true)
 	home := n.Tenant(t)
 	if a := verifyExpectingRules(t, key(home), appliancetest.Request("1"), passport); a.Text(t, "decision.assurance.waived") != "[specimen]" {

@@ -329,7 +329,7 @@ func (n *Node) openKYC() error {
 	n.webhooks = webhook.New(webhook.Config{Backend: n.backend,
 		IsLeader:       func() bool { return n.isEventSender() && n.isServing() },
 		LeaderAttempts: n.fetchLeaderAttempts, Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer})
-	n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks, OffersTestWallet: n.Demo && n.AcceptSpecimens})
+	n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks, OffersTestWallet: n.Demo && n.acceptsSpecimens()})
 	if err != nil {
 		return err
 	}
@@ -367,8 +367,8 @@ func (n *Node) openKYC() error {
 		Sender: egress.Sender{Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer},
 		IsCopy: func() bool { return n.state.IsCopy() }})
 	n.verifier = measurement.New(n.engine, rules, n.Now)
-	if n.AcceptSpecimens {
-		n.Log.Warn("specimens are accepted as identities; never run with --accept-specimens in production")
+	if n.acceptsSpecimens() {
+		n.Log.Warn("specimens are accepted as identities")
 		n.verifier = n.verifier.WithSpecimenWaiver()
 	}
 	n.rollout = n.newRollout()
@@ -498,7 +498,7 @@ func (n *Node) openAPI() error {
 			NodeSettings: n.auditedSettings, SBOM: n.SBOM}})
 
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
-		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
+		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.acceptsSpecimens(), AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
 		TenantKeys: n.tenantKeys, Tier: n.tier, Admin: n.admin, HSM: n.hsmSlots, Tokens: tokens, Reporting: reports,
 		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive, Manual: n.Manual,

@@ -36,6 +36,17 @@ type Option func(*Node)
 // Config changes the configuration.
 func Config(change func(*appliance.Config)) Option { return func(n *Node) { change(&n.config) } }
 
+// Trial makes the node a trial, as --accept-specimens does. By default it is live, with waivers for specimens and the conditions.
+func Trial() Option {
+	return Config(func(c *appliance.Config) {
+		c.AcceptSpecimens = true
+		c.Waivers = appliance.Waivers{}
+	})
+}
+
+// Conditions makes the node take nobody until the conditions for going live are met, as a bank's does.
+func Conditions() Option { return Config(func(c *appliance.Config) { c.Waivers.Conditions = false }) }
+
 // Opened returns an option that calls do after the node is opened and before it runs.
 func Opened(do func(*appliance.Node)) Option { return func(n *Node) { n.opened = do } }
 
@@ -77,7 +88,7 @@ func Open(t testing.TB, options ...Option) *Node {
 	n.config = appliance.Config{
 		Data: n.Data, Listen: "127.0.0.1:0", Version: "test", Engine: models.Engine, Builtin: models.Builtin,
 		Font:            func(name string) ([]byte, error) { return enginetest.ReadAsset("fonts/" + name) },
-		AcceptSpecimens: true, // tests have no other documents
+		Waivers:         appliance.Waivers{Specimens: true, Conditions: true},
 		PrecheckTimeout: time.Hour,
 		Manual:          fstest.MapFS{manual.APIFile: {Data: []byte(api.Page)}},
 		Reserve:         1 << 20, Now: n.Clock.now, Log: slog.New(slog.NewJSONHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug})),

@@ -29,6 +29,6 @@ func main() {
 		// A closed terminal may send the signal twice, so the second must not end the cleaning up.
 		ctx, _ = signal.NotifyContext(ctx, syscall.SIGHUP)
 	}
-	build := cli.Build{Version: version, Commit: commit, ReleaseKeys: releaseKeys, Manual: archive.Open(), Inferences: inferenceCache()}
+	build := cli.Build{Version: version, Commit: commit, ReleaseKeys: releaseKeys, Manual: archive.Open(), Inferences: inferenceCache(), Waivers: testWaivers()}
 	os.Exit(app.Run(ctx, build, os.Args[1:], os.Stdout, os.Stderr))
 }

@@ -1,4 +1,4 @@
-// Black box: the binary is built as the release is, but with a cache of inferences, and run as a user runs it.
+// Black box: the binary is built as the release is, but with a cache of inferences and waivers, and run as a user runs it.
 // Commands that only call a node or read files run in the process of the test.
 package main_test
 
@@ -45,7 +45,8 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	os.Setenv("GATEHOUSE_ACCEPT_SPECIMENS", "1") // tests have no other documents; earlier releases refuse the flag
+	os.Setenv("GATEHOUSE_ACCEPT_SPECIMENS", "1")                // tests have no other documents; earlier releases refuse the flag
+	os.Setenv("GATEHOUSE_TEST_WAIVERS", "specimens conditions") // the nodes of this release stay live; see process.Waivers
 	if root := os.Getenv(rootVariable); root != "" {
 		execInRoot(root)
 	}
@@ -122,7 +123,7 @@ func build(to, release string, tags ...string) error {
 		link += " -X main.version=" + release
 	}
 	kept := filepath.Join("../../build/test-programs", filepath.Base(to)) // go build does not link a program that is up to date
-	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache"), ","), "-ldflags="+link, "-o", kept, ".")
+	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache", "waivers"), ","), "-ldflags="+link, "-o", kept, ".")
 	c.Env = append(os.Environ(), "GOGC=300") // as in cmd/tests/run.sh
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)

@@ -73,7 +73,7 @@ func startBalancedCluster(t *testing.T) *appliancetest.Cluster {
 		all[int(turn.Add(1))%len(all)].ServeHTTP(w, r)
 	}))
 	c := appliancetest.StartCluster(t, appliancetest.Config(func(c *appliance.Config) {
-		c.Capture.URL, c.AcceptSpecimens = base, false
+		c.Capture.URL, c.Waivers.Specimens = base, false
 	}))
 	var all []*httputil.ReverseProxy
 	for _, n := range c.Nodes {

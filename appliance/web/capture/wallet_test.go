@@ -103,7 +103,7 @@ func TestWalletCountsOnceAndInOneBrowser(t *testing.T) {
 	assert.Equal(t, "declined", outcome(l), "a customer without a wallet")
 
 	// Without the node's flag, nothing is left of the specimen: no issuer, and no access certificate.
-	n.Change(func(c *appliance.Config) { c.AcceptSpecimens = false })
+	n.Change(func(c *appliance.Config) { c.Waivers.Specimens = false })
 	n.Restart(t, func() {})
 	browser.Origin = "https://" + n.Appliance().CaptureAddress()
 	wantPage(t, browser.Do(t, "GET", l.path()+"?step=wallet", nil), 200, "document_front")

@@ -20,9 +20,18 @@ import (
 	"gatehouse/appliance/ops/exitcode"
 )
 
-// AcceptSpecimens is the environment entry with which the program approves drawn documents. Earlier releases
-// refuse the flag.
-const AcceptSpecimens = "GATEHOUSE_ACCEPT_SPECIMENS=1"
+const (
+	// AcceptSpecimens is the environment entry with which a released program approves drawn documents, and so founds a trial.
+	// Earlier releases refuse the flag.
+	AcceptSpecimens = "GATEHOUSE_ACCEPT_SPECIMENS=1"
+	// Waivers is the entry with which a program that was built with the tag waivers stays live instead, and is exempt from
+	// the specimen check and from the conditions for going live. Other programs ignore it.
+	Waivers = "GATEHOUSE_TEST_WAIVERS=specimens conditions"
+	// SpecimenWaiver is like Waivers, but leaves the conditions in force.
+	SpecimenWaiver = "GATEHOUSE_TEST_WAIVERS=specimens"
+	// NoWaivers makes every program behave as a released one.
+	NoWaivers = "GATEHOUSE_TEST_WAIVERS="
+)
 
 // Dialer connects to nodes. The nil Dialer uses this machine's network.
 type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -33,6 +42,7 @@ type Program struct {
 	Data   string
 	Listen string   // the API's address; by default, any free loopback port
 	Flags  []string // extra flags for 'gatehouse run'
+	Env    []string // environment entries, which override AcceptSpecimens and Waivers
 
 	// Log receives the node's standard error. If it is nil, that is appended to LogFile, by default Data + ".log".
 	Log     io.Writer
@@ -63,7 +73,7 @@ type Node struct {
 func (p Program) Begin(more ...string) (*Node, error) {
 	args := []string{"run", "--data", p.Data, "--listen", cmp.Or(p.Listen, "127.0.0.1:0"), "--json"}
 	cmd := exec.Command(p.Binary, slices.Concat(args, p.Flags, more)...)
-	cmd.Env = append(os.Environ(), AcceptSpecimens)
+	cmd.Env = slices.Concat(os.Environ(), []string{AcceptSpecimens, Waivers}, p.Env)
 	if p.User != nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.User}
 	}

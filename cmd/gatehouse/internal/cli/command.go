@@ -94,6 +94,8 @@ type Build struct {
 	Manual fs.FS
 	// Inferences is nil except in the build that tests run.
 	Inferences onnx.Cache
+	// Waivers is nil except in that build too. It may name "specimens" and "conditions"; see appliance.Waivers.
+	Waivers []string
 }
 
 // CommonFlags holds the flags shared by all commands, by online commands and by model commands.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -236,7 +237,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 		// An error, so that no log level hides it.
 		log.Error("ambiguous setting; the node interprets it as earlier releases did", "mistake", mistake)
 	}
-	if r.config.AcceptSpecimens, err = c.AcceptsSpecimens(); err != nil {
+	if err := r.chooseWaivers(c); err != nil {
 		return err
 	}
 	// Set the number of engine workers before GOMAXPROCS is changed.
@@ -412,6 +413,18 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 		fmt.Fprintf(c.Out, "\nThis node is not set up yet. Use this one-time code:\n\n  gatehouse setup --server %s --ca %s --code %s\n\n",
 			s.Address, s.Certificate, s.SetupCode)
 	}
+}
+
+// chooseWaivers sets what the node waives. A test's waiver for specimens replaces the environment variable, which tests set
+// for earlier releases, and which would make a trial.
+func (r *runFlags) chooseWaivers(c *cli.Call) (err error) {
+	r.config.Waivers.Conditions = slices.Contains(c.Build.Waivers, "conditions")
+	if slices.Contains(c.Build.Waivers, "specimens") && !c.IsSet(cli.AcceptSpecimensFlag) {
+		r.config.Waivers.Specimens = true
+		return nil
+	}
+	r.config.AcceptSpecimens, err = c.AcceptsSpecimens()
+	return err
 }
 
 func (r *runFlags) newLogger(w io.Writer) (*slog.Logger, error) {
