@@ -3949,6 +3949,7 @@ type PendingApproval struct {
 
 	// ExpiresAt Absent if it does not expire, like a vote on a case
 	ExpiresAt *time.Time `json:"expires_at,omitempty"`
+	Id        string     `json:"id"`
 
 	// Kind Such as `rules`, `list_undo`, `second_review` or `time_reset`. Later releases add kinds
 	Kind string `json:"kind"`
@@ -4127,11 +4128,17 @@ type Problem struct {
 	Mistakes *[]Mistake `json:"mistakes,omitempty"`
 
 	// Next What to do
-	Next      *string `json:"next,omitempty"`
+	Next *string `json:"next,omitempty"`
+
+	// Proposal With `awaits-approval`: the id of the proposal that a second person must approve
+	Proposal  *string `json:"proposal,omitempty"`
 	RequestId *string `json:"request_id,omitempty"`
-	Status    int     `json:"status"`
-	Title     string  `json:"title"`
-	Type      string  `json:"type"`
+
+	// Secret With `awaits-approval`: the new API key, invitation link or webhook secret. It is shown only once, and works after the approval
+	Secret *string `json:"secret,omitempty"`
+	Status int     `json:"status"`
+	Title  string  `json:"title"`
+	Type   string  `json:"type"`
 }
 
 // ProofStatement What the proof says. Present with `proof`, from 0.7.0 on

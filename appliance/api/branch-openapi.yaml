@@ -797,6 +797,8 @@ components:
         field: {type: string, description: Which part of the request}
         limit: {type: string, description: The limit that was exceeded}
         next: {type: string, description: What to do}
+        proposal: {type: string, description: "With `awaits-approval`: the id of the proposal that a second person must approve"}
+        secret: {type: string, description: "With `awaits-approval`: the new API key, invitation link or webhook secret. It is shown only once, and works after the approval"}
         request_id: {type: string}
         mistakes:
           type: array

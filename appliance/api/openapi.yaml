@@ -6142,6 +6142,8 @@ components:
         field: {type: string, description: Which part of the request}
         limit: {type: string, description: The limit that was exceeded}
         next: {type: string, description: What to do}
+        proposal: {type: string, description: "With `awaits-approval`: the id of the proposal that a second person must approve"}
+        secret: {type: string, description: "With `awaits-approval`: the new API key, invitation link or webhook secret. It is shown only once, and works after the approval"}
         request_id: {type: string}
         mistakes:
           type: array
@@ -6750,8 +6752,9 @@ components:
         next: {type: string, description: The cursor of the next page; absent on the last}
     PendingApproval:
       type: object
-      required: [kind, title, proposed_at, own, may_approve, route]
+      required: [id, kind, title, proposed_at, own, may_approve, route]
       properties:
+        id: {type: string}
         kind: {type: string, description: "Such as `rules`, `list_undo`, `second_review` or `time_reset`. Later releases add kinds"}
         title: {type: string}
         object: {type: string, description: "The id or name of the change, list, case or other thing to approve"}

@@ -225,6 +225,7 @@ const (
 	Type_PUSH_STATUS_LISTS       Type = 441 // they count at once, because issuers have signed them
 	Type_WITHDRAW_VOTE           Type = 331 // the actor's own, until the decision
 	Type_DISMISS_FINDING         Type = 332 // as an error; a confirmed one takes two people
+	Type_REJECT_PROPOSAL         Type = 500 // a command that awaits a second person is dropped
 )
 
 // Enum value maps for Type.
@@ -372,6 +373,7 @@ var (
 		441: "PUSH_STATUS_LISTS",
 		331: "WITHDRAW_VOTE",
 		332: "DISMISS_FINDING",
+		500: "REJECT_PROPOSAL",
 	}
 	Type_value = map[string]int32{
 		"NONE":                    0,
@@ -516,6 +518,7 @@ var (
 		"PUSH_STATUS_LISTS":       441,
 		"WITHDRAW_VOTE":           331,
 		"DISMISS_FINDING":         332,
+		"REJECT_PROPOSAL":         500,
 	}
 )
 
@@ -959,6 +962,7 @@ type Found struct {
 	Pack          *ModelPack             `protobuf:"bytes,5,opt,name=pack,proto3" json:"pack,omitempty"`                                       // that the cluster begins with
 	Demo          bool                   `protobuf:"varint,80,opt,name=demo,proto3" json:"demo,omitempty"`                                     // the data directory was created as a demo
 	ApiAuthority  *Authority             `protobuf:"bytes,240,opt,name=api_authority,json=apiAuthority,proto3" json:"api_authority,omitempty"` // stored in a row of its own
+	Trial         bool                   `protobuf:"varint,500,opt,name=trial,proto3" json:"trial,omitempty"`                                  // the cluster never serves real people
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1040,6 +1044,13 @@ func (x *Found) GetApiAuthority() *Authority {
 		return x.ApiAuthority
 	}
 	return nil
+}
+
+func (x *Found) GetTrial() bool {
+	if x != nil {
+		return x.Trial
+	}
+	return false
 }
 
 type Setup struct {
@@ -10636,9 +10647,10 @@ type Answer struct {
 	Replay        *Replay                `protobuf:"bytes,4,opt,name=replay,proto3" json:"replay,omitempty"`   // the request had been carried out before
 	Log           string                 `protobuf:"bytes,5,opt,name=log,proto3" json:"log,omitempty"`         // of the first event
 	Seq           uint64                 `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
-	Blobs         []string               `protobuf:"bytes,7,rep,name=blobs,proto3" json:"blobs,omitempty"`       // that no row names any more
-	Sessions      []string               `protobuf:"bytes,8,rep,name=sessions,proto3" json:"sessions,omitempty"` // that changed, where it is not the command's own
-	Named         []string               `protobuf:"bytes,9,rep,name=named,proto3" json:"named,omitempty"`       // blobs that a row names now
+	Blobs         []string               `protobuf:"bytes,7,rep,name=blobs,proto3" json:"blobs,omitempty"`        // that no row names any more
+	Sessions      []string               `protobuf:"bytes,8,rep,name=sessions,proto3" json:"sessions,omitempty"`  // that changed, where it is not the command's own
+	Named         []string               `protobuf:"bytes,9,rep,name=named,proto3" json:"named,omitempty"`        // blobs that a row names now
+	Proposal      string                 `protobuf:"bytes,10,opt,name=proposal,proto3" json:"proposal,omitempty"` // the command had no effect, and awaits a second person under this id
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10736,6 +10748,13 @@ func (x *Answer) GetNamed() []string {
 	return nil
 }
 
+func (x *Answer) GetProposal() string {
+	if x != nil {
+		return x.Proposal
+	}
+	return ""
+}
+
 type Tenant struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Id               string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -10765,6 +10784,9 @@ type Tenant struct {
 	ImportingUntilNs int64                  `protobuf:"varint,320,opt,name=importing_until_ns,json=importingUntilNs,proto3" json:"importing_until_ns,omitempty"`  // when its newest import of customers closes; set by the state
 	CreatedVersion   uint32                 `protobuf:"varint,330,opt,name=created_version,json=createdVersion,proto3" json:"created_version,omitempty"`          // the command version that was active when it was created, from 8 on; set by the state
 	ArchivedNs       int64                  `protobuf:"varint,400,opt,name=archived_ns,json=archivedNs,proto3" json:"archived_ns,omitempty"`                      // when an import last created a subject whose retention had begun earlier; set by the state
+	LiveSinceNs      int64                  `protobuf:"varint,500,opt,name=live_since_ns,json=liveSinceNs,proto3" json:"live_since_ns,omitempty"`                 // when it met the conditions for its first real person; set by the state
+	ScreensElsewhere bool                   `protobuf:"varint,501,opt,name=screens_elsewhere,json=screensElsewhere,proto3" json:"screens_elsewhere,omitempty"`    // two people have recorded that the bank screens in another system; set by the state
+	HasHadTwoAdmins  bool                   `protobuf:"varint,502,opt,name=has_had_two_admins,json=hasHadTwoAdmins,proto3" json:"has_had_two_admins,omitempty"`   // set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -10988,6 +11010,27 @@ func (x *Tenant) GetArchivedNs() int64 {
 	return 0
 }
 
+func (x *Tenant) GetLiveSinceNs() int64 {
+	if x != nil {
+		return x.LiveSinceNs
+	}
+	return 0
+}
+
+func (x *Tenant) GetScreensElsewhere() bool {
+	if x != nil {
+		return x.ScreensElsewhere
+	}
+	return false
+}
+
+func (x *Tenant) GetHasHadTwoAdmins() bool {
+	if x != nil {
+		return x.HasHadTwoAdmins
+	}
+	return false
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -11008,6 +11051,7 @@ type Client struct {
 	OwnBranch         bool      `protobuf:"varint,240,opt,name=own_branch,json=ownBranch,proto3" json:"own_branch,omitempty"`                           // it reaches only the sessions of its branch
 	MinApiVersion     uint32    `protobuf:"varint,241,opt,name=min_api_version,json=minApiVersion,proto3" json:"min_api_version,omitempty"`             // 0: any
 	EmergencySecretNs int64     `protobuf:"varint,242,opt,name=emergency_secret_ns,json=emergencySecretNs,proto3" json:"emergency_secret_ns,omitempty"` // of an emergency credential: since when the secret that issued it exists
+	MayVouch          bool      `protobuf:"varint,500,opt,name=may_vouch,json=mayVouch,proto3" json:"may_vouch,omitempty"`                              // it carries only pictures that were taken before staff
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -11159,6 +11203,13 @@ func (x *Client) GetEmergencySecretNs() int64 {
 		return x.EmergencySecretNs
 	}
 	return 0
+}
+
+func (x *Client) GetMayVouch() bool {
+	if x != nil {
+		return x.MayVouch
+	}
+	return false
 }
 
 // Issuer records that a client or user created or reset a credential, and so may know its secret.
@@ -19556,6 +19607,135 @@ func (x *Unpublished) GetLapsed() bool {
 }
 
 // Proposal of a change that waits for a second person.
+// OpenProposal is a row of the table of everything that awaits a second person.
+type OpenProposal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`     // ProposalSpec.Name
+	Home          string                 `protobuf:"bytes,2,opt,name=home,proto3" json:"home,omitempty"`     // the proposer's tenant
+	Object        string                 `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"` // what it is about
+	By            *Actor                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	AtNs          int64                  `protobuf:"varint,5,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	Held          *Command               `protobuf:"bytes,6,opt,name=held,proto3" json:"held,omitempty"` // takes effect when a second person sends it; absent if the kind has a command that approves it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenProposal) Reset() {
+	*x = OpenProposal{}
+	mi := &file_command_proto_msgTypes[247]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenProposal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenProposal) ProtoMessage() {}
+
+func (x *OpenProposal) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[247]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
+func (*OpenProposal) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{247}
+}
+
+func (x *OpenProposal) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *OpenProposal) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *OpenProposal) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *OpenProposal) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *OpenProposal) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *OpenProposal) GetHeld() *Command {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+type RejectProposal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RejectProposal) Reset() {
+	*x = RejectProposal{}
+	mi := &file_command_proto_msgTypes[248]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RejectProposal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RejectProposal) ProtoMessage() {}
+
+func (x *RejectProposal) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[248]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
+func (*RejectProposal) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{248}
+}
+
+func (x *RejectProposal) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 type Proposal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Change        uint64                 `protobuf:"varint,1,opt,name=change,proto3" json:"change,omitempty"` // the entry that has proposed it
@@ -19569,7 +19749,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19581,7 +19761,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19594,7 +19774,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -19646,7 +19826,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19658,7 +19838,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19671,7 +19851,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Quota) GetTenant() string {
@@ -19722,7 +19902,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19734,7 +19914,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19747,7 +19927,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -19798,7 +19978,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19810,7 +19990,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19823,7 +20003,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *List) GetTenant() string {
@@ -19914,7 +20094,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19926,7 +20106,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19939,7 +20119,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -19967,7 +20147,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19979,7 +20159,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19992,7 +20172,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -20033,7 +20213,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20045,7 +20225,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20058,7 +20238,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -20185,7 +20365,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20197,7 +20377,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20210,7 +20390,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Raised) GetSession() string {
@@ -20293,7 +20473,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20305,7 +20485,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20318,7 +20498,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -20360,7 +20540,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20372,7 +20552,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20385,7 +20565,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *ListVersion) GetId() string {
@@ -20561,7 +20741,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20573,7 +20753,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20586,7 +20766,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *ListFile) GetName() string {
@@ -20637,7 +20817,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20649,7 +20829,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20662,7 +20842,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -20754,7 +20934,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20766,7 +20946,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20779,7 +20959,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -20866,7 +21046,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20878,7 +21058,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20891,7 +21071,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *Past) GetApproved() bool {
@@ -20950,7 +21130,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20962,7 +21142,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20975,7 +21155,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *Finding) GetSession() string {
@@ -21074,7 +21254,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21086,7 +21266,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21099,7 +21279,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -21139,7 +21319,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21151,7 +21331,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21164,7 +21344,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *Filing) GetSession() string {
@@ -21227,7 +21407,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21239,7 +21419,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21252,7 +21432,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -21296,7 +21476,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21308,7 +21488,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21321,7 +21501,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -21456,7 +21636,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21468,7 +21648,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21481,7 +21661,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -21523,7 +21703,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21535,7 +21715,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21548,7 +21728,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -21586,7 +21766,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21598,7 +21778,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21611,7 +21791,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -21665,7 +21845,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21677,7 +21857,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21690,7 +21870,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -21712,7 +21892,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21724,7 +21904,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21737,7 +21917,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -21780,7 +21960,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21792,7 +21972,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21805,7 +21985,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -21850,7 +22030,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21862,7 +22042,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21875,7 +22055,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -21976,7 +22156,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21988,7 +22168,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22001,7 +22181,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *Impostor) GetSession() string {
@@ -22151,7 +22331,7 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"FactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf8\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8f\x02\n" +
 	"\x05Found\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1d\n" +
@@ -22160,7 +22340,8 @@ const file_command_proto_rawDesc = "" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x120\n" +
 	"\x04pack\x18\x05 \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\x12\x12\n" +
 	"\x04demo\x18P \x01(\bR\x04demo\x12B\n" +
-	"\rapi_authority\x18\xf0\x01 \x01(\v2\x1c.gatehouse.command.AuthorityR\fapiAuthority\"\x8a\x01\n" +
+	"\rapi_authority\x18\xf0\x01 \x01(\v2\x1c.gatehouse.command.AuthorityR\fapiAuthority\x12\x15\n" +
+	"\x05trial\x18\xf4\x03 \x01(\bR\x05trial\"\x8a\x01\n" +
 	"\x05Setup\x12\x1d\n" +
 	"\n" +
 	"setup_code\x18\x01 \x01(\fR\tsetupCode\x121\n" +
@@ -22941,7 +23122,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x16\n" +
 	"\x06before\x18\x03 \x01(\fR\x06before\x12\x10\n" +
-	"\x03row\x18\x04 \x01(\fR\x03row\"\xe7\x01\n" +
+	"\x03row\x18\x04 \x01(\fR\x03row\"\x83\x02\n" +
 	"\x06Answer\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x0e\n" +
@@ -22951,8 +23132,9 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\x80\n" +
-	"\n" +
+	"\x05named\x18\t \x03(\tR\x05named\x12\x1a\n" +
+	"\bproposal\x18\n" +
+	" \x01(\tR\bproposal\"\x81\v\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -22985,7 +23167,10 @@ const file_command_proto_rawDesc = "" +
 	"\x12importing_until_ns\x18\xc0\x02 \x01(\x03R\x10importingUntilNs\x12(\n" +
 	"\x0fcreated_version\x18\xca\x02 \x01(\rR\x0ecreatedVersion\x12 \n" +
 	"\varchived_ns\x18\x90\x03 \x01(\x03R\n" +
-	"archivedNs\"\xc6\x04\n" +
+	"archivedNs\x12#\n" +
+	"\rlive_since_ns\x18\xf4\x03 \x01(\x03R\vliveSinceNs\x12,\n" +
+	"\x11screens_elsewhere\x18\xf5\x03 \x01(\bR\x10screensElsewhere\x12,\n" +
+	"\x12has_had_two_admins\x18\xf6\x03 \x01(\bR\x0fhasHadTwoAdmins\"\xe4\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -23008,7 +23193,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"own_branch\x18\xf0\x01 \x01(\bR\townBranch\x12'\n" +
 	"\x0fmin_api_version\x18\xf1\x01 \x01(\rR\rminApiVersion\x12/\n" +
-	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\"-\n" +
+	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\x12\x1c\n" +
+	"\tmay_vouch\x18\xf4\x03 \x01(\bR\bmayVouch\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xb5\x06\n" +
@@ -23797,7 +23983,16 @@ const file_command_proto_rawDesc = "" +
 	"\breplaced\x18\x05 \x01(\bR\breplaced\x12\x1f\n" +
 	"\vreplaced_by\x18\x06 \x01(\x04R\n" +
 	"replacedBy\x12\x17\n" +
-	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\x8d\x01\n" +
+	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\xbd\x01\n" +
+	"\fOpenProposal\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04home\x18\x02 \x01(\tR\x04home\x12\x16\n" +
+	"\x06object\x18\x03 \x01(\tR\x06object\x12(\n" +
+	"\x02by\x18\x04 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
+	"\x05at_ns\x18\x05 \x01(\x03R\x04atNs\x12.\n" +
+	"\x04held\x18\x06 \x01(\v2\x1a.gatehouse.command.CommandR\x04held\" \n" +
+	"\x0eRejectProposal\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x8d\x01\n" +
 	"\bProposal\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\x04R\x06change\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -24043,7 +24238,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xc6>\n" +
+	"\bREPEATED\x10\x03*\x86?\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -24236,7 +24431,8 @@ const file_command_proto_rawDesc = "" +
 	"\rCHANGE_WALLET\x10\xb8\x03\x1a$\x88\xb5\x18\b\x92\xb5\x18\fChangeWallet\xa2\xb5\x18\fchangeWallet\x12?\n" +
 	"\x11PUSH_STATUS_LISTS\x10\xb9\x03\x1a'\x88\xb5\x18\b\x92\xb5\x18\fProposeTrust\xa2\xb5\x18\x0fpushStatusLists\x128\n" +
 	"\rWITHDRAW_VOTE\x10\xcb\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fWithdrawVote\xa2\xb5\x18\fwithdrawVote\x12>\n" +
-	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding:9\n" +
+	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding\x12>\n" +
+	"\x0fREJECT_PROPOSAL\x10\xf4\x03\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eRejectProposal\xa2\xb5\x18\x0erejectProposal:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
 	"\acluster\x12!.google.protobuf.EnumValueOptions\x18ӆ\x03 \x01(\bR\acluster:7\n" +
@@ -24257,7 +24453,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 279)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 281)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -24508,48 +24704,50 @@ var file_command_proto_goTypes = []any{
 	(*Standing)(nil),                      // 246: gatehouse.command.Standing
 	(*RiskPeriod)(nil),                    // 247: gatehouse.command.RiskPeriod
 	(*Unpublished)(nil),                   // 248: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 249: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 250: gatehouse.command.Quota
-	(*Usage)(nil),                         // 251: gatehouse.command.Usage
-	(*List)(nil),                          // 252: gatehouse.command.List
-	(*ListContent)(nil),                   // 253: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 254: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 255: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 256: gatehouse.command.Raised
-	(*Identity)(nil),                      // 257: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 258: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 259: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 260: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 261: gatehouse.command.Marks
-	(*Past)(nil),                          // 262: gatehouse.command.Past
-	(*Finding)(nil),                       // 263: gatehouse.command.Finding
-	(*Basis)(nil),                         // 264: gatehouse.command.Basis
-	(*Filing)(nil),                        // 265: gatehouse.command.Filing
-	(*Person)(nil),                        // 266: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 267: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 268: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 269: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 270: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 271: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 272: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 273: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 274: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 275: gatehouse.command.Impostor
-	nil,                                   // 276: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 277: gatehouse.command.Event.FactsEntry
-	nil,                                   // 278: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 279: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 280: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 281: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 282: google.protobuf.FieldOptions
+	(*OpenProposal)(nil),                  // 249: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 250: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 251: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 252: gatehouse.command.Quota
+	(*Usage)(nil),                         // 253: gatehouse.command.Usage
+	(*List)(nil),                          // 254: gatehouse.command.List
+	(*ListContent)(nil),                   // 255: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 256: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 257: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 258: gatehouse.command.Raised
+	(*Identity)(nil),                      // 259: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 260: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 261: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 262: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 263: gatehouse.command.Marks
+	(*Past)(nil),                          // 264: gatehouse.command.Past
+	(*Finding)(nil),                       // 265: gatehouse.command.Finding
+	(*Basis)(nil),                         // 266: gatehouse.command.Basis
+	(*Filing)(nil),                        // 267: gatehouse.command.Filing
+	(*Person)(nil),                        // 268: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 269: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 270: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 271: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 272: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 273: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 274: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 275: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 276: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 277: gatehouse.command.Impostor
+	nil,                                   // 278: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 279: gatehouse.command.Event.FactsEntry
+	nil,                                   // 280: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 281: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 282: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 283: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 284: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	276, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	277, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	278, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	279, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	177, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	191, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	151, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
@@ -24570,13 +24768,13 @@ var file_command_proto_depIdxs = []int32{
 	168, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
 	130, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	119, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	264, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	266, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
 	170, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
 	168, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
 	168, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	249, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	251, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	154, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	278, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	280, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	169, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	170, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	201, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -24584,24 +24782,24 @@ var file_command_proto_depIdxs = []int32{
 	39,  // 37: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	119, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	121, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	264, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	261, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	263, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	268, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	279, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	266, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	263, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	265, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	270, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	281, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	41,  // 45: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	195, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	121, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	264, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	268, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	266, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	270, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
 	41,  // 50: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	201, // 51: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	119, // 52: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	280, // 53: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	282, // 53: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	60,  // 54: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	54,  // 55: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	54,  // 56: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	249, // 57: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	251, // 57: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	55,  // 58: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	58,  // 59: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
 	187, // 60: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
@@ -24622,7 +24820,7 @@ var file_command_proto_depIdxs = []int32{
 	92,  // 75: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	207, // 76: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
 	242, // 77: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	250, // 78: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	252, // 78: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	100, // 79: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	154, // 80: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	3,   // 81: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -24637,38 +24835,38 @@ var file_command_proto_depIdxs = []int32{
 	111, // 90: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	3,   // 91: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	3,   // 92: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	258, // 93: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	260, // 93: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	154, // 94: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	254, // 95: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	256, // 95: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 96: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	119, // 97: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	260, // 98: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	256, // 99: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	256, // 100: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	262, // 98: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	258, // 99: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	258, // 100: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	201, // 101: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	125, // 102: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	126, // 103: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	125, // 104: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	256, // 105: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	258, // 105: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	41,  // 106: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	201, // 107: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	130, // 108: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	41,  // 109: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	201, // 110: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	154, // 111: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	256, // 112: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	249, // 113: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	258, // 112: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	251, // 113: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
 	3,   // 114: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	249, // 115: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	251, // 115: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
 	3,   // 116: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
 	131, // 117: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
 	129, // 118: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
 	135, // 119: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
 	168, // 120: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
 	170, // 121: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	264, // 122: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	274, // 123: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	261, // 124: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	266, // 122: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	276, // 123: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	263, // 124: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
 	135, // 125: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
 	156, // 126: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	139, // 127: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
@@ -24702,8 +24900,8 @@ var file_command_proto_depIdxs = []int32{
 	168, // 155: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
 	160, // 156: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
 	25,  // 157: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	261, // 158: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	262, // 159: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	263, // 158: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	264, // 159: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
 	165, // 160: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
 	134, // 161: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
 	3,   // 162: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
@@ -24774,55 +24972,57 @@ var file_command_proto_depIdxs = []int32{
 	198, // 227: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
 	3,   // 228: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
 	3,   // 229: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	249, // 230: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	251, // 230: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
 	248, // 231: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
 	247, // 232: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 233: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	258, // 234: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	258, // 235: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	258, // 236: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	255, // 237: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	254, // 238: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	249, // 239: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	253, // 240: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	255, // 241: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	201, // 242: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	259, // 243: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 244: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 245: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	254, // 246: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 247: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	249, // 248: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	203, // 249: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	261, // 250: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	262, // 251: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	263, // 252: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	119, // 253: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	256, // 254: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	267, // 255: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	267, // 256: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	270, // 257: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	264, // 258: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	267, // 259: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	265, // 260: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	170, // 261: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	201, // 262: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	264, // 263: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	275, // 264: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	130, // 265: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	170, // 266: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	168, // 267: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	281, // 268: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	281, // 269: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	281, // 270: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	281, // 271: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	282, // 272: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 273: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	274, // [274:274] is the sub-list for method output_type
-	274, // [274:274] is the sub-list for method input_type
-	273, // [273:274] is the sub-list for extension type_name
-	268, // [268:273] is the sub-list for extension extendee
-	0,   // [0:268] is the sub-list for field type_name
+	3,   // 233: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 234: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	3,   // 235: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	260, // 236: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	260, // 237: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	260, // 238: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	257, // 239: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	256, // 240: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	251, // 241: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	255, // 242: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	257, // 243: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	201, // 244: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	261, // 245: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 246: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 247: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	256, // 248: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 249: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	251, // 250: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	203, // 251: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	263, // 252: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	264, // 253: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	265, // 254: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	119, // 255: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	258, // 256: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	269, // 257: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	269, // 258: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	272, // 259: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	266, // 260: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	269, // 261: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	267, // 262: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	170, // 263: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	201, // 264: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	266, // 265: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	277, // 266: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	130, // 267: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	170, // 268: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	168, // 269: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	283, // 270: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	283, // 271: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	283, // 272: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	283, // 273: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	284, // 274: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 275: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	276, // [276:276] is the sub-list for method output_type
+	276, // [276:276] is the sub-list for method input_type
+	275, // [275:276] is the sub-list for extension type_name
+	270, // [270:275] is the sub-list for extension extendee
+	0,   // [0:270] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -24839,7 +25039,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   279,
+			NumMessages:   281,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

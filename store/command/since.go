@@ -26,7 +26,13 @@ const (
 //
 // If package state changes how it applies an existing command, it must check the version too: see
 // rule.Context.IsVersionActive.
-var addedInVersion = addActionVersions(map[any]uint32{})
+var addedInVersion = addActionVersions(map[any]uint32{
+	"Client.may_vouch":          9,
+	"Found.trial":               9,
+	"Tenant.has_had_two_admins": 9,
+	"Tenant.live_since_ns":      9,
+	"Tenant.screens_elsewhere":  9,
+})
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.
 func addActionVersions(versions map[any]uint32) map[any]uint32 {

@@ -36,6 +36,7 @@ const (
 
 	Invitation Kind = "inv"
 	Import     Kind = "imp" // of customers
+	Proposal   Kind = "prp"
 )
 
 // Length is the length of every id: three letters, "_", and 16 bytes in base32.

@@ -28,9 +28,10 @@ const VersionID = "version"
 type applier struct {
 	rule.Context
 	entryCounters
-	clockSteady bool         // the clock has not jumped recently
-	fault       error        // first fault in a task of this TICK
-	afterFlush  func() error // changes how rows are stored, which is no part of the state hash
+	clockSteady bool           // the clock has not jumped recently
+	fault       error          // first fault in a task of this TICK
+	approver    *command.Actor // the second person, if the command approves a proposal
+	afterFlush  func() error   // changes how rows are stored, which is no part of the state hash
 }
 
 // entryCounters tracks what an entry has used so far.
@@ -74,7 +75,7 @@ func (a *applier) run(payload proto.Message) error {
 	if err := a.checkTenantStatus(); err != nil {
 		return err
 	}
-	if err := a.dispatch(payload); err != nil {
+	if err := a.dispatchOrHold(func() error { return a.dispatch(payload) }); err != nil {
 		return err
 	}
 	if err := a.recordEvents(a.Events); err != nil {

@@ -300,6 +300,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.changeWallet(payload.(*command.ChangeWallet))
 	case command.Type_PUSH_STATUS_LISTS:
 		return a.pushStatusLists(payload.(*command.ProposeTrust))
+	case command.Type_REJECT_PROPOSAL:
+		return a.rejectProposal(payload.(*command.RejectProposal))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

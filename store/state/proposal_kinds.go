@@ -36,6 +36,9 @@ const (
 	ProposedReversal
 	ProposedStandbyPromotion
 	ProposedDismissal
+	ProposedVouching
+	ProposedScreeningElsewhere
+	ProposedListWaiver
 	endOfProposalKinds
 )
 
@@ -52,6 +55,9 @@ type ProposalSpec struct {
 	Approve string
 	Body    string // of the call to Approve; a kind without a command must give it
 	Role    string // that the approver needs, if not every caller of Approve may approve
+
+	// IsHeld is set if the proposal holds the command of the act itself.
+	IsHeld bool
 
 	command     string        // that approves it, if there is one; the proposal supplies {args}
 	earlyTTL    time.Duration // before sinceProposalLife, when most kinds do not expire
@@ -331,8 +337,28 @@ func (k ProposalKind) Spec() ProposalSpec {
 			find:        pendingDismissals,
 			sweep:       sweptPerTenant,
 		}
+	case ProposedVouching:
+		return heldKind("vouching", "Let a key vouch for selfies", "setClientLimits")
+	case ProposedScreeningElsewhere:
+		return heldKind("screening_elsewhere", "Record that the bank screens elsewhere", "changeSettings")
+	case ProposedListWaiver:
+		return heldKind("list_waiver", "Approve customers for a week without a current sanctions list", "activateList")
 	}
 	panic(fmt.Sprintf("state: register proposal kind %d in ProposalKind.Spec", k))
+}
+
+// heldKind registers an act whose command is held. Whoever may call the operation that proposes it may also approve it.
+func heldKind(name, title string, operations ...string) ProposalSpec {
+	return ProposalSpec{
+		Name:        name,
+		Title:       title,
+		TTL:         ProposalTTL,
+		Propose:     operations,
+		Read:        operations[0],
+		Approve:     operations[0],
+		IsHeld:      true,
+		ownApproval: OwnChange,
+	}
 }
 
 // ProposalKinds returns all kinds.

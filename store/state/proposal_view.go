@@ -11,6 +11,7 @@ import (
 
 // Pending is a stored proposal of any kind.
 type Pending struct {
+	ID       string
 	Kind     ProposalKind
 	Proposal *command.Proposal
 	Home     string        // the proposer's tenant

@@ -1,7 +1,7 @@
 // Package problem defines the errors that the API returns as problem documents (RFC 9457): a closed list of
 // kinds, each with a status and a title.
 //
-// A problem must never contain personal data, a key, or another tenant's data.
+// A problem must never contain personal data or another tenant's data, and a key only in Secret.
 package problem
 
 import (
@@ -78,6 +78,7 @@ const (
 	NotClaimed      Kind = "case-not-claimed"
 	CaseClosed      Kind = "case-closed"
 	SecondPerson    Kind = "second-person"
+	AwaitsApproval  Kind = "awaits-approval"
 	NotScreened     Kind = "not-screened"
 	OnHold          Kind = "on-hold"
 	NoProposal      Kind = "no-proposal"
@@ -153,6 +154,7 @@ var kinds = map[Kind]struct {
 	NotClaimed:      {409, "The case is not claimed by you", "claim the case first, and again every few minutes while you work on it"},
 	CaseClosed:      {409, "The case does not accept this now", "read the case: its state says what it waits for"},
 	SecondPerson:    {409, "A second person must decide", "leave the case to another person"},
+	AwaitsApproval:  {409, "It awaits a second person", "'gatehouse approvals list' shows what waits"},
 	NotScreened:     {409, "The customer was not screened", "enter the name, date of birth and document number in the case, then decide it"},
 	OnHold:          {409, "A legal hold forbids it", "lift the hold first; 'gatehouse hold list' shows all"},
 	NoProposal:      {409, "There is no such proposal", "look at the current proposal with 'gatehouse retention show'"},
@@ -182,7 +184,9 @@ type Problem struct {
 	After   time.Duration // Retry-After
 	// Mistakes lists the errors in a submitted document, with their positions.
 	Mistakes strictyaml.Mistakes
-	Cause    error // logged, but never shown to the caller
+	// Proposal is the id of what awaits approval, and Secret is the key or link that starts to work with that.
+	Proposal, Secret string
+	Cause            error // logged, but never shown to the caller
 }
 
 // New returns a problem of the given kind.
@@ -199,6 +203,30 @@ func InvalidDocument(what string, err error) error {
 	p := New(BadDocument, "the %s cannot be activated: %v", what, all)
 	p.Mistakes = all
 	return p
+}
+
+// Awaiting returns the answer to an act that was only proposed. It is an error, so that no program takes the act for done.
+func Awaiting(proposal string) *Problem {
+	p := New(AwaitsApproval, "nothing has changed yet: a second person must approve the proposal %s", proposal)
+	p.Proposal = proposal
+	return p.WithAdvice("ask a colleague to run 'gatehouse approvals approve " + proposal + "', or to open Approvals in the console")
+}
+
+// AsAwaiting returns the problem in err if it says that an act was only proposed, or else nil.
+func AsAwaiting(err error) *Problem {
+	var p *Problem
+	if errors.As(err, &p) && p.Kind == AwaitsApproval {
+		return p
+	}
+	return nil
+}
+
+// WithSecret adds to a proposal the key or link that it creates, because nobody can show that later. It returns err.
+func WithSecret(err error, secret string) error {
+	if p := AsAwaiting(err); p != nil {
+		p.Secret = secret
+	}
+	return err
 }
 
 // WithField sets the request field that is at fault.

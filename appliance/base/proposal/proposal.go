@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -93,7 +94,7 @@ func Event(c access.Caller, action audit.Action, kind, object string) *command.E
 func (p *Proposer) NewID(k id.Kind) string { return id.New(k, p.Now(), p.Rand) }
 
 // Propose proposes a command for the caller's tenant and waits for the commit. It returns a *Problem if the
-// state refused it, or an error of package command or the cluster. After a cluster error the outcome may be
+// state refused it or holds it for a second person, or an error of package command or the cluster. After a cluster error the outcome may be
 // unknown.
 func (p *Proposer) Propose(ctx context.Context, c access.Caller, t command.Type, payload proto.Message, idem *Idempotency,
 	events ...*command.Event) (*command.Answer, error) {
@@ -122,6 +123,9 @@ func (p *Proposer) Propose(ctx context.Context, c access.Caller, t command.Type,
 	a, err := p.Cluster.Propose(ctx, cmd)
 	if err != nil {
 		return nil, err
+	}
+	if a.Proposal != "" {
+		return a, problem.Awaiting(a.Proposal)
 	}
 	return a, Refusal(state.Refusal(a.Refusal))
 }

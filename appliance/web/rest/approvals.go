@@ -32,6 +32,7 @@ func (s *Server) listApprovals(r *request, params api.ListApprovalsParams) (*api
 	for _, one := range waiting {
 		spec := one.Kind.Spec()
 		shown := api.PendingApproval{
+			Id:             one.ID,
 			Kind:           spec.Name,
 			Title:          spec.Title,
 			Object:         opt.Of(one.Object),

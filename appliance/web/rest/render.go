@@ -32,6 +32,8 @@ func WriteProblem(w http.ResponseWriter, request string, err error) {
 	p := ToProblem(err)
 	doc := api.Problem{Type: "urn:gatehouse:problem:" + string(p.Kind), Title: p.Kind.Title(), Status: p.Kind.Status(), Detail: p.Detail,
 		Field: opt.Of(p.Field), Limit: opt.Of(p.Limit), Next: opt.Of(p.Advice()), RequestId: opt.Of(request)}
+	doc.Proposal = opt.Of(p.Proposal)
+	doc.Secret = opt.Of(p.Secret)
 	if len(p.Mistakes) > 0 {
 		doc.Mistakes = &[]api.Mistake{}
 		for _, m := range p.Mistakes {

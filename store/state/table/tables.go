@@ -78,14 +78,18 @@ const (
 	CustomerImports   // tenant, import
 	ErasedReferences  // tenant, day of the erasure ‖ blind index of the reference → nothing
 	Persons           // tenant, subject
+	Proposals         // proposer's tenant, kind, object
 	Count
 )
 
 // FirstLate is the first table that files with checksums may lack, because it came after them. It has checksums from the start.
 const FirstLate = Persons
 
-// LateTablesVersion is the command version from which a file must have the late tables.
-const LateTablesVersion = 8
+// lateSince has the command version from which a file must have each late table.
+var lateSince = [Count]uint64{Persons: 8, Proposals: 9}
+
+// MayBeMissing reports whether an intact file can lack the table at a command version.
+func (t Table) MayBeMissing(version uint64) bool { return version < lateSince[t] }
 
 // spec is what the features that cross all tables must know about one.
 type spec struct {
@@ -174,6 +178,7 @@ var specs = [Count]spec{
 	CustomerImports:   {"customer_imports", OwnedByPrefix, TakenFromNewest, perTenant(&command.CustomerImport{}, "customer-imports.jsonl")},
 	ErasedReferences:  {"erased_references", OwnedByPrefix, TakenFromNewest, omitted(anIndex)},
 	Persons:           {"persons", OwnedByPrefix, RolledBack, perSubject(&command.Person{}, "record.json", "subject")},
+	Proposals:         {"proposals", OwnedByPrefix, Merged, exportAs(exportNothing)}, // dropProposals
 }
 
 // Name returns the name of the table's bucket.

@@ -24,7 +24,7 @@ func newTables(tx *bolt.Tx) (*Tables, error) {
 	r := &Tables{}
 	for t := range table.Count {
 		b := tx.Bucket([]byte(t.Name()))
-		if b == nil && t >= table.FirstLate && MetaUint64(r, table.MetaVersion) < table.LateTablesVersion {
+		if b == nil && t >= table.FirstLate && t.MayBeMissing(MetaUint64(r, table.MetaVersion)) {
 			continue // the file is only being verified; opening it adds the table
 		}
 		if b == nil {

@@ -1,0 +1,55 @@
+package state
+
+import (
+	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/table"
+)
+
+// sinceSafeDefaults is the version from which a cluster is a trial or live, somebody vouches for every selfie, and it
+// takes two people to remove a protection.
+const sinceSafeDefaults = 9
+
+func hasSafeDefaults(r db.Reader) bool {
+	return db.MetaUint64(r, table.MetaVersion) >= sinceSafeDefaults
+}
+
+// isTrial reports whether the cluster never serves real people. A row that cannot be read counts as live, the stricter mode.
+func isTrial(r db.Reader) bool {
+	found, err := db.LoadShared[command.Found](r, table.Meta, table.MetaFound)
+	return err == nil && (found.Trial || found.Demo)
+}
+
+// isFree reports whether a tenant has no real people, so that every key may vouch and proposals take effect at once.
+// Before sinceSafeDefaults, a tenant is neither free nor live.
+func isFree(r db.Reader, tenant string) bool {
+	if !hasSafeDefaults(r) {
+		return false
+	}
+	if isTrial(r) {
+		return true
+	}
+	t, err := db.LoadShared[command.Tenant](r, table.Tenants, table.Key(tenant))
+	return err == nil && t.Test != ""
+}
+
+// isLive reports whether the rules for real people apply to a tenant.
+func isLive(r db.Reader, tenant string) bool { return hasSafeDefaults(r) && !isFree(r, tenant) }
+
+// HasSafeDefaults reports whether the cluster is finalised to the version that brought the modes.
+func (v *View) HasSafeDefaults() bool { return hasSafeDefaults(v) }
+
+// IsTrial reports whether the cluster never serves real people.
+func (v *View) IsTrial() bool { return isTrial(v) }
+
+// IsFree reports whether a tenant belongs to a trial or is for tests, and so needs no colleague, backup or list.
+func (v *View) IsFree(tenant string) bool { return isFree(v, tenant) }
+
+// IsLive reports whether the rules for real people apply to a tenant.
+func (v *View) IsLive(tenant string) bool { return isLive(v, tenant) }
+
+// HasGoneLive reports whether a tenant has met the conditions for its first real person.
+func (v *View) HasGoneLive(tenant string) bool {
+	t, err := db.LoadShared[command.Tenant](v, table.Tenants, table.Key(tenant))
+	return err == nil && t.LiveSinceNs != 0
+}
