@@ -1824,8 +1824,11 @@ type Case struct {
 	// SubjectRef Your reference for a monitored customer. Like `monitored_customer`, only from `GET /v1/cases/{case}`
 	SubjectRef *string `json:"subject_ref,omitempty"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+
+	// Trial `true` if the cluster is a trial
+	Trial *bool `json:"trial,omitempty"`
 
 	// Voted One of two people has voted. The vote is shown when the other has voted too
 	Voted *bool `json:"voted,omitempty"`
@@ -2163,7 +2166,7 @@ type Comparison struct {
 	Model      string  `json:"model"`
 	Similarity float64 `json:"similarity"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test         *bool    `json:"test,omitempty"`
 	Threshold    float64  `json:"threshold"`
 	ThresholdFmr *float64 `json:"threshold_fmr,omitempty"`
@@ -2551,7 +2554,7 @@ type Document struct {
 	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing. In a session's result, reviewers and compliance also get `uncertain`: by field, what the print probably says where `fields` has no value. Compare it with the picture; nothing automatic may rest on it
 	Document DocumentData `json:"document"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
 }
 
@@ -2835,8 +2838,29 @@ type FaceSearch struct {
 	Model    *string      `json:"model,omitempty"`
 	Subjects *FaceMatches `json:"subjects,omitempty"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+}
+
+// FinaliseChoices defines model for FinaliseChoices.
+type FinaliseChoices struct {
+	Tenants *[]TenantChoices `json:"tenants,omitempty"`
+
+	// Trial The cluster becomes a trial for good. Only one that has been accepting specimens can
+	Trial *bool `json:"trial,omitempty"`
+}
+
+// FinalisePreview defines model for FinalisePreview.
+type FinalisePreview struct {
+	// Conditions Those of the cluster
+	Conditions     []GoLiveItem `json:"conditions"`
+	MayBecomeTrial bool         `json:"may_become_trial"`
+
+	// Since The start of the days that were counted
+	Since time.Time `json:"since"`
+
+	// Tenants Without test tenants
+	Tenants []TenantPreview `json:"tenants"`
 }
 
 // Finding Something that speaks against a person or a document
@@ -3035,20 +3059,31 @@ type GalleryTaskName string
 type GoLive struct {
 	Items []GoLiveItem `json:"items"`
 
+	// LiveSince When the tenant first met the conditions. From then on, an open one stops nobody
+	LiveSince *time.Time `json:"live_since,omitempty"`
+
 	// Problems The problems that the caller may see, the most urgent first. It is empty only if a write can commit
 	Problems *HealthProblems `json:"problems,omitempty"`
 
-	// Ready All items have passed, and a write can commit
+	// Ready Every condition is met, and a write can commit
 	Ready bool `json:"ready"`
+
+	// Trial `true` if the cluster is a trial, which is never ready
+	Trial *bool `json:"trial,omitempty"`
 }
 
 // GoLiveItem defines model for GoLiveItem.
 type GoLiveItem struct {
+	// Condition `true` if the tenant takes nobody until this is met. Other items are advice
+	Condition *bool `json:"condition,omitempty"`
+
 	// Fix The command that fixes the problem
 	Fix *string `json:"fix,omitempty"`
 
 	// Name A code, such as `retention`
-	Name    string  `json:"name"`
+	Name string `json:"name"`
+
+	// Ok `false` only for an open condition. Advice that is not followed has a `problem`
 	Ok      bool    `json:"ok"`
 	Problem *string `json:"problem,omitempty"`
 	Title   string  `json:"title"`
@@ -3205,6 +3240,17 @@ type KeyLevel struct {
 
 // KeyLevelName `ring` encrypts the keys of the tenants, `people` those of the persons; `log` signs the audit logs, `authority` certifies the nodes
 type KeyLevelName string
+
+// KeyPreview defines model for KeyPreview.
+type KeyPreview struct {
+	// Claimed Approved sessions that would have gone to review without the right, because they rest on its claim that the customer was there
+	Claimed int    `json:"claimed"`
+	Client  string `json:"client"`
+	Name    string `json:"name"`
+
+	// Remote Its sessions with a selfie in the channels `web`, `app` and `phone`, without a capture link
+	Remote int `json:"remote"`
+}
 
 // Keys defines model for Keys.
 type Keys struct {
@@ -4412,7 +4458,7 @@ type Result struct {
 	Screening *Screening `json:"screening,omitempty"`
 	Session   string     `json:"session"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
 
 	// Wallet What was found of a wallet's credential. Only for the roles reviewer and compliance
@@ -4566,8 +4612,13 @@ type Screening struct {
 	// Salt Opens the commitment to the name in the audit log
 	Salt *[]byte `json:"salt,omitempty"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+}
+
+// ScreeningElsewhere defines model for ScreeningElsewhere.
+type ScreeningElsewhere struct {
+	Enabled bool `json:"enabled"`
 }
 
 // ScreeningEvent defines model for ScreeningEvent.
@@ -4606,7 +4657,7 @@ type ScreeningHistory struct {
 	KnownPep bool   `json:"known_pep"`
 	Subject  string `json:"subject"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
 }
 
@@ -4694,6 +4745,9 @@ type ScreeningLists struct {
 
 	// Rescreening Comparison of all customers with all lists, once after the name matcher has changed
 	Rescreening *FullRescreening `json:"rescreening,omitempty"`
+
+	// ScreensElsewhere Two people have recorded that the bank screens in another system
+	ScreensElsewhere *bool `json:"screens_elsewhere,omitempty"`
 }
 
 // ScreeningPart defines model for ScreeningPart.
@@ -4939,8 +4993,11 @@ type Session struct {
 	SubjectRef  *string    `json:"subject_ref,omitempty"`
 	SubmittedAt *time.Time `json:"submitted_at,omitempty"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+
+	// Trial `true` if the cluster is a trial
+	Trial *bool `json:"trial,omitempty"`
 }
 
 // SessionEvent defines model for SessionEvent.
@@ -5315,8 +5372,11 @@ type Status struct {
 	// model runs. `load`: pictures are verified as usual, after those of all other tenants,
 	// and everything is deleted after a day. Of a subject's sessions with the same kind and
 	// result, only the latest 100 stay that long.
-	Test    *TenantTest `json:"test,omitempty"`
-	Version string      `json:"version"`
+	Test *TenantTest `json:"test,omitempty"`
+
+	// Trial `true` if the cluster is a trial
+	Trial   *bool  `json:"trial,omitempty"`
+	Version string `json:"version"`
 
 	// Warnings Why the node that answers should not verify real customers as it is
 	Warnings *[]string       `json:"warnings,omitempty"`
@@ -5409,7 +5469,7 @@ type Subject struct {
 	Sessions      []string        `json:"sessions"`
 	SubjectRef    *string         `json:"subject_ref,omitempty"`
 
-	// Test `true` in a test tenant: this is not a real verification
+	// Test `true` in a test tenant or a trial: this is not a real verification
 	Test *bool `json:"test,omitempty"`
 }
 
@@ -5565,6 +5625,16 @@ type TenantActionStatus struct {
 	RequestedBy string    `json:"requested_by"`
 }
 
+// TenantChoices defines model for TenantChoices.
+type TenantChoices struct {
+	// MayVouch The clients that carry only pictures taken before staff
+	MayVouch *[]string `json:"may_vouch,omitempty"`
+
+	// ScreensElsewhere The bank screens in another system, so the tenant needs no sanctions list
+	ScreensElsewhere *bool  `json:"screens_elsewhere,omitempty"`
+	Tenant           string `json:"tenant"`
+}
+
 // TenantErasures defines model for TenantErasures.
 type TenantErasures struct {
 	// ExpiredOmitted People who are left out because they were erased for the reason `retention`
@@ -5701,6 +5771,27 @@ type TenantKeyRequest struct {
 // TenantKeys defines model for TenantKeys.
 type TenantKeys struct {
 	Tenants []TenantKey `json:"tenants"`
+}
+
+// TenantPreview defines model for TenantPreview.
+type TenantPreview struct {
+	// Approved Sessions with a selfie that the rules approved
+	Approved   int          `json:"approved"`
+	Conditions []GoLiveItem `json:"conditions"`
+
+	// Keys The clients that would need the right to vouch
+	Keys         []KeyPreview `json:"keys"`
+	Organisation string       `json:"organisation"`
+
+	// Serves It holds people and is not suspended, so its open conditions prevent finalising
+	Serves bool   `json:"serves"`
+	Tenant string `json:"tenant"`
+
+	// ToReview Those of them that would have gone to review even if all of `keys` could vouch
+	ToReview int `json:"to_review"`
+
+	// Warnings What else would stop or change
+	Warnings []string `json:"warnings"`
 }
 
 // TenantRequest defines model for TenantRequest.
@@ -6212,8 +6303,11 @@ type WebhookMessageData struct {
 	// SubjectRef Your reference, if the webhook asks for it and the person is not erased
 	SubjectRef *string `json:"subject_ref,omitempty"`
 
-	// Test True in a test tenant
+	// Test True in a test tenant or a trial
 	Test *bool `json:"test,omitempty"`
+
+	// Trial `true` if the cluster is a trial
+	Trial *bool `json:"trial,omitempty"`
 
 	// Webhook Only with `webhook.test`
 	Webhook *string `json:"webhook,omitempty"`
@@ -6912,6 +7006,11 @@ type ScreenNameParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// SetScreeningElsewhereParams defines parameters for SetScreeningElsewhere.
+type SetScreeningElsewhereParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // ListSessionsParams defines parameters for ListSessions.
 type ListSessionsParams struct {
 	// Cursor `next` from the previous page
@@ -7316,6 +7415,9 @@ type AcknowledgeAlarmJSONRequestBody = AcknowledgeRequest
 // ChangeClusterCAJSONRequestBody defines body for ChangeClusterCA for application/json ContentType.
 type ChangeClusterCAJSONRequestBody = ClusterCAChange
 
+// FinaliseVersionJSONRequestBody defines body for FinaliseVersion for application/json ContentType.
+type FinaliseVersionJSONRequestBody = FinaliseChoices
+
 // InviteNodeJSONRequestBody defines body for InviteNode for application/json ContentType.
 type InviteNodeJSONRequestBody = InvitationRequest
 
@@ -7423,6 +7525,9 @@ type UndoRulesJSONRequestBody = PolicyUndo
 
 // ScreenNameJSONRequestBody defines body for ScreenName for application/json ContentType.
 type ScreenNameJSONRequestBody = ScreeningRequest
+
+// SetScreeningElsewhereJSONRequestBody defines body for SetScreeningElsewhere for application/json ContentType.
+type SetScreeningElsewhereJSONRequestBody = ScreeningElsewhere
 
 // ScreenFileMultipartRequestBody defines body for ScreenFile for multipart/form-data ContentType.
 type ScreenFileMultipartRequestBody = CustomerFileForm

@@ -1034,7 +1034,8 @@ components:
         review_due: {type: string, description: "With `subject.due`: the date of the review"}
         document_expires: {type: string, description: "With `subject.due`: the date on which the document expires"}
         webhook: {type: string, description: "Only with `webhook.test`"}
-        test: {type: boolean, description: True in a test tenant}
+        test: {type: boolean, description: True in a test tenant or a trial}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
     WebhookMessageAssurance:
       type: object
       description: "As in the session; absent for `visual` with `photo`"
@@ -1125,11 +1126,12 @@ components:
         review: {$ref: "#/components/schemas/Review"}
         metadata: {$ref: "#/components/schemas/Metadata"}
         audit: {$ref: "#/components/schemas/LogHead"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
         subject_ref: {type: string, description: "Your reference. Only when you read or list sessions with a `Purpose` header, which the audit log records"}
         check_reference: {type: boolean, description: "The document names somebody other than the customer with this reference. Have the reference checked"}
         alerts_of: {type: string, description: "Of a monitoring record: the session, detached or an impostor's, whose alerts or finding it keeps"}
         detached_at: {type: string, format: date-time, description: "Of an erased session that was made under the wrong reference. Its subject is not erased"}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
     Evidence:
       type: object
       required: [id, slot, media_type, bytes, tries, added_at]
@@ -1299,7 +1301,7 @@ components:
         screening: {$ref: "#/components/schemas/Screening"}
         not_screened: {type: string, description: As in the session's decision}
         review: {$ref: "#/components/schemas/Review"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     Chip:
       type: object
       description: A stored reading of the document's chip
@@ -1356,13 +1358,13 @@ components:
         threshold_fmr: {type: number, format: double}
         match: {type: boolean}
         model: {type: string}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     Document:
       type: object
       required: [document]
       properties:
         document: {$ref: "#/components/schemas/DocumentData"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     CapturePins:
       type: object
       required: [url, pins]
@@ -1398,7 +1400,7 @@ components:
         subjects: {$ref: "#/components/schemas/FaceMatches"}
         blocklist: {$ref: "#/components/schemas/FaceMatches"}
         applicants: {$ref: "#/components/schemas/FaceMatches"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     FaceMatches:
       type: object
       required: [outcome, compared, other_models, engine, threshold, threshold_fmr, fpir, beyond_calibration, candidates]
@@ -1446,7 +1448,7 @@ components:
         candidates: {type: array, items: {$ref: "#/components/schemas/ScreeningHit"}, description: "Only from `POST /v1/screenings`: the next best entries down to a score of 0.5, the likeliest first, at most 20. None is an alert."}
         missing: {type: string, description: Why the name could not be compared with everything that it has to be}
         salt: {type: string, format: byte, description: Opens the commitment to the name in the audit log}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     ScreeningSource:
       type: object
       required: [list, version]

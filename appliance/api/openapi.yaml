@@ -652,16 +652,29 @@ paths:
       x-roles: [platform_admin]
       x-while: {suspended: false, locked: true, rolled_back: true, old_data: true}
       x-audit: cluster.finalise
-      x-client: Finalise
       x-handler: [own-body]
       tags: [administration]
       summary: Enable the features that all nodes support; after this, no node can go back to an earlier release
+      description: |
+        The upgrade from 0.7.0 makes the cluster live, or a trial. It is refused with `not-live`
+        while a condition is open, and without choices if the preview names a key that needs the
+        right to vouch. It takes two administrators: the first gets `awaits-approval`, and the
+        second sends the same choices within a day.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/FinaliseChoices"}
+            example: {tenants: []}
       responses:
         "200": {description: Raised, content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/keys:
@@ -5177,6 +5190,38 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/screenings/elsewhere:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    put:
+      operationId: setScreeningElsewhere
+      x-roles: [compliance, tenant_admin]
+      x-while: {suspended: false, locked: false}
+      x-audit: screening.elsewhere
+      x-four-eyes: to record it, but not to take it back
+      x-client: SetScreeningElsewhere
+      tags: [screening]
+      summary: Record that the bank screens its customers in another system, or take that back
+      description: |
+        The tenant then needs no sanctions list. Active lists are still compared. The first person
+        who records it gets `awaits-approval`.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ScreeningElsewhere"}
+            example: {enabled: false}
+      responses:
+        "200": {description: In force, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningElsewhere"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/screenings/file:
     parameters: [{$ref: "#/components/parameters/Version"}]
     post:
@@ -6220,6 +6265,7 @@ components:
           type: array
           description: Recommendations that need no urgent action; only for administrators of the platform
           items: {type: string}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
     BackgroundJob:
       type: object
       description: A long walk over customers or pictures
@@ -7264,7 +7310,9 @@ components:
       type: object
       required: [ready, items]
       properties:
-        ready: {type: boolean, description: "All items have passed, and a write can commit"}
+        ready: {type: boolean, description: "Every condition is met, and a write can commit"}
+        trial: {type: boolean, description: "`true` if the cluster is a trial, which is never ready"}
+        live_since: {type: string, format: date-time, description: "When the tenant first met the conditions. From then on, an open one stops nobody"}
         problems: {$ref: "#/components/schemas/HealthProblems"}
         items: {type: array, items: {$ref: "#/components/schemas/GoLiveItem"}}
     GoLiveItem:
@@ -7273,9 +7321,58 @@ components:
       properties:
         name: {type: string, description: "A code, such as `retention`"}
         title: {type: string}
-        ok: {type: boolean}
+        condition: {type: boolean, description: "`true` if the tenant takes nobody until this is met. Other items are advice"}
+        ok: {type: boolean, description: "`false` only for an open condition. Advice that is not followed has a `problem`"}
         problem: {type: string}
         fix: {type: string, description: The command that fixes the problem}
+    ScreeningElsewhere:
+      type: object
+      required: [enabled]
+      additionalProperties: false
+      properties:
+        enabled: {type: boolean}
+    FinaliseChoices:
+      type: object
+      additionalProperties: false
+      properties:
+        trial: {type: boolean, description: "The cluster becomes a trial for good. Only one that has been accepting specimens can"}
+        tenants: {type: array, items: {$ref: "#/components/schemas/TenantChoices"}}
+    TenantChoices:
+      type: object
+      required: [tenant]
+      additionalProperties: false
+      properties:
+        tenant: {type: string}
+        screens_elsewhere: {type: boolean, description: "The bank screens in another system, so the tenant needs no sanctions list"}
+        may_vouch: {type: array, items: {type: string}, description: The clients that carry only pictures taken before staff}
+    FinalisePreview:
+      type: object
+      required: [since, may_become_trial, conditions, tenants]
+      properties:
+        since: {type: string, format: date-time, description: The start of the days that were counted}
+        may_become_trial: {type: boolean}
+        conditions: {type: array, items: {$ref: "#/components/schemas/GoLiveItem"}, description: Those of the cluster}
+        tenants: {type: array, items: {$ref: "#/components/schemas/TenantPreview"}, description: Without test tenants}
+    TenantPreview:
+      type: object
+      required: [tenant, organisation, serves, conditions, approved, to_review, keys, warnings]
+      properties:
+        tenant: {type: string}
+        organisation: {type: string}
+        serves: {type: boolean, description: "It holds people and is not suspended, so its open conditions prevent finalising"}
+        conditions: {type: array, items: {$ref: "#/components/schemas/GoLiveItem"}}
+        approved: {type: integer, description: Sessions with a selfie that the rules approved}
+        to_review: {type: integer, description: Those of them that would have gone to review even if all of `keys` could vouch}
+        keys: {type: array, items: {$ref: "#/components/schemas/KeyPreview"}, description: The clients that would need the right to vouch}
+        warnings: {type: array, items: {type: string}, description: What else would stop or change}
+    KeyPreview:
+      type: object
+      required: [client, name, claimed, remote]
+      properties:
+        client: {type: string}
+        name: {type: string}
+        claimed: {type: integer, description: "Approved sessions that would have gone to review without the right, because they rest on its claim that the customer was there"}
+        remote: {type: integer, description: "Its sessions with a selfie in the channels `web`, `app` and `phone`, without a capture link"}
     SealHSM:
       type: object
       required: [token, failed_logins]
@@ -7482,7 +7579,8 @@ components:
         review_due: {type: string, description: "With `subject.due`: the date of the review"}
         document_expires: {type: string, description: "With `subject.due`: the date on which the document expires"}
         webhook: {type: string, description: "Only with `webhook.test`"}
-        test: {type: boolean, description: True in a test tenant}
+        test: {type: boolean, description: True in a test tenant or a trial}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
     WebhookMessageAssurance:
       type: object
       description: "As in the session; absent for `visual` with `photo`"
@@ -7812,11 +7910,12 @@ components:
         review: {$ref: "#/components/schemas/Review"}
         metadata: {$ref: "#/components/schemas/Metadata"}
         audit: {$ref: "#/components/schemas/LogHead"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
         subject_ref: {type: string, description: "Your reference. Only when you read or list sessions with a `Purpose` header, which the audit log records"}
         check_reference: {type: boolean, description: "The document names somebody other than the customer with this reference. Have the reference checked"}
         alerts_of: {type: string, description: "Of a monitoring record: the session, detached or an impostor's, whose alerts or finding it keeps"}
         detached_at: {type: string, format: date-time, description: "Of an erased session that was made under the wrong reference. Its subject is not erased"}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
     Evidence:
       type: object
       required: [id, slot, media_type, bytes, tries, added_at]
@@ -7996,7 +8095,7 @@ components:
         screening: {$ref: "#/components/schemas/Screening"}
         not_screened: {type: string, description: As in the session's decision}
         review: {$ref: "#/components/schemas/Review"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     Chip:
       type: object
       description: A stored reading of the document's chip
@@ -8058,13 +8157,13 @@ components:
         threshold_fmr: {type: number, format: double}
         match: {type: boolean}
         model: {type: string}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     Document:
       type: object
       required: [document]
       properties:
         document: {$ref: "#/components/schemas/DocumentData"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     Subject:
       type: object
       required: [id, created_at, sessions]
@@ -8081,7 +8180,7 @@ components:
         last_screened_at: {type: string, format: date-time, description: "When the person was last compared with the screening lists, with or without a hit. A list that is `pending` holds it back"}
         screened_lists: {type: array, items: {$ref: "#/components/schemas/ListScreened"}}
         linked: {type: array, items: {type: string}, description: "Other subjects that are the same person: a customer who came back without subject_ref, recognised by document and face"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     Erasure:
       type: object
       required: [subject, erased_at, pending]
@@ -8437,7 +8536,7 @@ components:
         subjects: {$ref: "#/components/schemas/FaceMatches"}
         blocklist: {$ref: "#/components/schemas/FaceMatches"}
         applicants: {$ref: "#/components/schemas/FaceMatches"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     FaceMatches:
       type: object
       required: [outcome, compared, other_models, engine, threshold, threshold_fmr, fpir, beyond_calibration, candidates]
@@ -8517,7 +8616,7 @@ components:
         candidates: {type: array, items: {$ref: "#/components/schemas/ScreeningHit"}, description: "Only from `POST /v1/screenings`: the next best entries down to a score of 0.5, the likeliest first, at most 20. None is an alert."}
         missing: {type: string, description: Why the name could not be compared with everything that it has to be}
         salt: {type: string, format: byte, description: Opens the commitment to the name in the audit log}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     ScreeningSource:
       type: object
       required: [list, version]
@@ -8601,7 +8700,7 @@ components:
         subject: {type: string}
         known_pep: {type: boolean, description: The person is a true match of a PEP entry}
         events: {type: array, items: {$ref: "#/components/schemas/ScreeningEvent"}, description: Oldest first}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
     ScreeningEvent:
       type: object
       required: [kind, at, list, entry]
@@ -8788,6 +8887,7 @@ components:
         lists: {type: array, items: {$ref: "#/components/schemas/ScreeningList"}}
         not_screened: {type: string, description: Why customers count as not screened; absent if they are screened}
         rescreening: {$ref: "#/components/schemas/FullRescreening"}
+        screens_elsewhere: {type: boolean, description: Two people have recorded that the bank screens in another system}
     ScreeningList:
       type: object
       required: [name]
@@ -9114,7 +9214,8 @@ components:
         earlier_matches: {type: array, items: {$ref: "#/components/schemas/EarlierMatch"}, description: "True matches because of which an approval needs two people. Only from `GET /v1/cases/{case}`, until the case is decided"}
         earlier_pictures: {type: array, items: {$ref: "#/components/schemas/Evidence"}, description: "Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id"}
         earlier_decisions: {type: array, items: {$ref: "#/components/schemas/Decision"}, description: "Decisions of the rules on earlier pictures, oldest first. Only from `GET /v1/cases/{case}`"}
-        test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        test: {type: boolean, description: "`true` in a test tenant or a trial: this is not a real verification"}
+        trial: {type: boolean, description: "`true` if the cluster is a trial"}
     FaceChanges:
       type: object
       required: [customers, threshold, compared, not_compared]

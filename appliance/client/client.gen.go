@@ -110,11 +110,6 @@ func (c *Client) ResetTime(ctx context.Context) (*api.TimeReset, error) {
 	return doJSON[api.TimeReset](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "time", "reset"}})
 }
 
-// Finalise calls POST /v1/cluster/finalise: Enable the features that all nodes support; after this, no node can go back to an earlier release.
-func (c *Client) Finalise(ctx context.Context) (*api.Cluster, error) {
-	return doJSON[api.Cluster](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "finalise"}})
-}
-
 // Keys calls GET /v1/keys: Show how old the keys are, and how many are still to be replaced.
 func (c *Client) Keys(ctx context.Context) (*api.Keys, error) {
 	return doJSON[api.Keys](ctx, c, request{method: http.MethodGet, path: []string{"v1", "keys"}})
@@ -780,6 +775,11 @@ func (c *Client) JudgeHit(ctx context.Context, key string, caseID string, body a
 // Screen calls POST /v1/screenings: Compare a name with the screening lists.
 func (c *Client) Screen(ctx context.Context, key string, body api.ScreeningRequest) (*api.Screening, error) {
 	return doJSON[api.Screening](ctx, c, request{method: http.MethodPost, path: []string{"v1", "screenings"}}.withKey(key).withJSON(body))
+}
+
+// SetScreeningElsewhere calls PUT /v1/screenings/elsewhere: Record that the bank screens its customers in another system, or take that back.
+func (c *Client) SetScreeningElsewhere(ctx context.Context, key string, body api.ScreeningElsewhere) (*api.ScreeningElsewhere, error) {
+	return doJSON[api.ScreeningElsewhere](ctx, c, request{method: http.MethodPut, path: []string{"v1", "screenings", "elsewhere"}}.withKey(key).withJSON(body))
 }
 
 // CustomerImports calls GET /v1/customer-imports: List the imports of existing customers.

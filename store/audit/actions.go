@@ -182,10 +182,11 @@ const (
 	RulesRollback Action = "rules.rollback"
 	RulesTest     Action = "rules.test"
 
-	ScreeningFile    Action = "screening.file"
-	ScreeningJudge   Action = "screening.judge"
-	ScreeningPerform Action = "screening.perform"
-	ScreeningRepeat  Action = "screening.repeat"
+	ScreeningElsewhere Action = "screening.elsewhere"
+	ScreeningFile      Action = "screening.file"
+	ScreeningJudge     Action = "screening.judge"
+	ScreeningPerform   Action = "screening.perform"
+	ScreeningRepeat    Action = "screening.repeat"
 
 	SealPolicy       Action = "seal.policy"
 	SealSeal         Action = "seal.seal"
@@ -242,6 +243,7 @@ const (
 	TenantChange  Action = "tenant.change"
 	TenantCreate  Action = "tenant.create"
 	TenantKey     Action = "tenant.key"
+	TenantLive    Action = "tenant.live"
 	TenantLock    Action = "tenant.lock"
 	TenantUnlock  Action = "tenant.unlock"
 	TenantDelete  Action = "tenant.delete"
@@ -433,6 +435,7 @@ var actionDescriptions = []actionDescription{
 	{action: RulesReject, text: "a set of decision rules was rejected"},
 	{action: RulesRollback, text: "an earlier set of decision rules took effect again"},
 	{action: RulesTest, text: "a set of decision rules was tested on past verifications"},
+	{action: ScreeningElsewhere, text: "it was recorded that the bank screens in another system, or no longer does", since: 9},
 	{action: ScreeningFile, text: "a file of customers was compared with screening lists", since: 5},
 	{action: ScreeningJudge, text: "a person decided whether somebody is who a screening list names", since: 4},
 	{action: ScreeningPerform, text: "a person was compared with screening lists"},
@@ -491,6 +494,7 @@ var actionDescriptions = []actionDescription{
 	{action: TenantImportAbandon, text: "an unfinished import of a tenant was abandoned", since: 5},
 	{action: TenantImportBegin, text: "the import of a tenant was started or continued", since: 5},
 	{action: TenantKey, since: 5, text: "the key in the HSM that protects a tenant was set, changed or removed, or now protects all its people"},
+	{action: TenantLive, text: "a tenant met the conditions for its first real person", since: 9},
 	{action: TenantLock, since: 5, text: "a node locked a tenant, because its key in the HSM was withdrawn"},
 	{action: ProviderTest, text: "the settings of an identity provider were tried", since: 5},
 	{action: TenantRequest, text: "the export or deletion of a tenant was requested", since: 5},

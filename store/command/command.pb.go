@@ -226,6 +226,8 @@ const (
 	Type_WITHDRAW_VOTE           Type = 331 // the actor's own, until the decision
 	Type_DISMISS_FINDING         Type = 332 // as an error; a confirmed one takes two people
 	Type_REJECT_PROPOSAL         Type = 500 // a command that awaits a second person is dropped
+	Type_GO_LIVE                 Type = 540 // a tenant has met the conditions for its first real person
+	Type_SCREEN_ELSEWHERE        Type = 541 // whether the bank screens in another system
 )
 
 // Enum value maps for Type.
@@ -374,6 +376,8 @@ var (
 		331: "WITHDRAW_VOTE",
 		332: "DISMISS_FINDING",
 		500: "REJECT_PROPOSAL",
+		540: "GO_LIVE",
+		541: "SCREEN_ELSEWHERE",
 	}
 	Type_value = map[string]int32{
 		"NONE":                    0,
@@ -519,6 +523,8 @@ var (
 		"WITHDRAW_VOTE":           331,
 		"DISMISS_FINDING":         332,
 		"REJECT_PROPOSAL":         500,
+		"GO_LIVE":                 540,
+		"SCREEN_ELSEWHERE":        541,
 	}
 )
 
@@ -4818,9 +4824,12 @@ func (x *EraseSubject) GetReason() string {
 	return ""
 }
 
+// Finalise has choices only if it activates version 9.
 type Finalise struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Trial         bool                   `protobuf:"varint,540,opt,name=trial,proto3" json:"trial,omitempty"`
+	Tenants       []*TenantChoices       `protobuf:"bytes,541,rep,name=tenants,proto3" json:"tenants,omitempty"` // unless it becomes a trial
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4862,6 +4871,168 @@ func (x *Finalise) GetVersion() uint32 {
 	return 0
 }
 
+func (x *Finalise) GetTrial() bool {
+	if x != nil {
+		return x.Trial
+	}
+	return false
+}
+
+func (x *Finalise) GetTenants() []*TenantChoices {
+	if x != nil {
+		return x.Tenants
+	}
+	return nil
+}
+
+type TenantChoices struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Tenant           string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Live             bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"` // it meets the conditions
+	ScreensElsewhere bool                   `protobuf:"varint,3,opt,name=screens_elsewhere,json=screensElsewhere,proto3" json:"screens_elsewhere,omitempty"`
+	MayVouch         []string               `protobuf:"bytes,4,rep,name=may_vouch,json=mayVouch,proto3" json:"may_vouch,omitempty"` // clients
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *TenantChoices) Reset() {
+	*x = TenantChoices{}
+	mi := &file_command_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantChoices) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantChoices) ProtoMessage() {}
+
+func (x *TenantChoices) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantChoices.ProtoReflect.Descriptor instead.
+func (*TenantChoices) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *TenantChoices) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *TenantChoices) GetLive() bool {
+	if x != nil {
+		return x.Live
+	}
+	return false
+}
+
+func (x *TenantChoices) GetScreensElsewhere() bool {
+	if x != nil {
+		return x.ScreensElsewhere
+	}
+	return false
+}
+
+func (x *TenantChoices) GetMayVouch() []string {
+	if x != nil {
+		return x.MayVouch
+	}
+	return nil
+}
+
+type GoLive struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GoLive) Reset() {
+	*x = GoLive{}
+	mi := &file_command_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GoLive) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GoLive) ProtoMessage() {}
+
+func (x *GoLive) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GoLive.ProtoReflect.Descriptor instead.
+func (*GoLive) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{63}
+}
+
+type ScreenElsewhere struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Enabled       bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScreenElsewhere) Reset() {
+	*x = ScreenElsewhere{}
+	mi := &file_command_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScreenElsewhere) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScreenElsewhere) ProtoMessage() {}
+
+func (x *ScreenElsewhere) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScreenElsewhere.ProtoReflect.Descriptor instead.
+func (*ScreenElsewhere) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *ScreenElsewhere) GetEnabled() bool {
+	if x != nil {
+		return x.Enabled
+	}
+	return false
+}
+
 type RenewCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	SetupCode     []byte                 `protobuf:"bytes,1,opt,name=setup_code,json=setupCode,proto3" json:"setup_code,omitempty"` // SHA-256
@@ -4871,7 +5042,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +5054,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +5067,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -4917,7 +5088,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4929,7 +5100,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4942,7 +5113,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -4975,7 +5146,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5158,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5171,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -5020,7 +5191,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5203,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5216,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -5071,7 +5242,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5083,7 +5254,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5096,7 +5267,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -5115,7 +5286,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5127,7 +5298,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5140,7 +5311,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -5161,7 +5332,7 @@ type SetAPIAuthority struct {
 
 func (x *SetAPIAuthority) Reset() {
 	*x = SetAPIAuthority{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5173,7 +5344,7 @@ func (x *SetAPIAuthority) String() string {
 func (*SetAPIAuthority) ProtoMessage() {}
 
 func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5186,7 +5357,7 @@ func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAPIAuthority.ProtoReflect.Descriptor instead.
 func (*SetAPIAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SetAPIAuthority) GetNext() *Authority {
@@ -5213,7 +5384,7 @@ type SealPolicy struct {
 
 func (x *SealPolicy) Reset() {
 	*x = SealPolicy{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5225,7 +5396,7 @@ func (x *SealPolicy) String() string {
 func (*SealPolicy) ProtoMessage() {}
 
 func (x *SealPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5238,7 +5409,7 @@ func (x *SealPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPolicy.ProtoReflect.Descriptor instead.
 func (*SealPolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SealPolicy) GetRequireHsm() bool {
@@ -5259,7 +5430,7 @@ type AcknowledgeAlarm struct {
 
 func (x *AcknowledgeAlarm) Reset() {
 	*x = AcknowledgeAlarm{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5271,7 +5442,7 @@ func (x *AcknowledgeAlarm) String() string {
 func (*AcknowledgeAlarm) ProtoMessage() {}
 
 func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5284,7 +5455,7 @@ func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAlarm.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAlarm) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *AcknowledgeAlarm) GetHome() string {
@@ -5311,7 +5482,7 @@ type Acknowledgements struct {
 
 func (x *Acknowledgements) Reset() {
 	*x = Acknowledgements{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5494,7 @@ func (x *Acknowledgements) String() string {
 func (*Acknowledgements) ProtoMessage() {}
 
 func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5507,7 @@ func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledgements.ProtoReflect.Descriptor instead.
 func (*Acknowledgements) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Acknowledgements) GetOccurrences() []string {
@@ -5360,7 +5531,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5372,7 +5543,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5385,7 +5556,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -5422,7 +5593,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5434,7 +5605,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5447,7 +5618,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Signed) GetLog() string {
@@ -5494,7 +5665,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5506,7 +5677,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5519,7 +5690,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -5567,7 +5738,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5579,7 +5750,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5592,7 +5763,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -5618,7 +5789,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5630,7 +5801,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5643,7 +5814,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -5663,7 +5834,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5675,7 +5846,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5688,7 +5859,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Join) GetInvitation() string {
@@ -5723,7 +5894,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5735,7 +5906,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5748,7 +5919,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -5823,7 +5994,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5835,7 +6006,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5848,7 +6019,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -5869,7 +6040,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5881,7 +6052,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5894,7 +6065,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Reassign) GetSession() string {
@@ -5927,7 +6098,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5939,7 +6110,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5952,7 +6123,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -5979,7 +6150,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5991,7 +6162,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6004,7 +6175,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -6065,7 +6236,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6248,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6261,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -6109,7 +6280,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6292,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6305,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -6158,7 +6329,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6170,7 +6341,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6183,7 +6354,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Settled) GetTenant() string {
@@ -6231,7 +6402,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6243,7 +6414,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6256,7 +6427,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -6289,7 +6460,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6301,7 +6472,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6314,7 +6485,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -6376,7 +6547,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6388,7 +6559,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6401,7 +6572,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -6427,7 +6598,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6439,7 +6610,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6452,7 +6623,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -6475,7 +6646,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6487,7 +6658,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6500,7 +6671,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Seen) GetTenant() string {
@@ -6541,7 +6712,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6553,7 +6724,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6566,7 +6737,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -6592,7 +6763,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6604,7 +6775,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6617,7 +6788,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -6643,7 +6814,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6655,7 +6826,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6668,7 +6839,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -6724,7 +6895,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6736,7 +6907,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6749,7 +6920,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -6782,7 +6953,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6794,7 +6965,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6807,7 +6978,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -6828,7 +6999,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6840,7 +7011,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6853,7 +7024,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -6887,7 +7058,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6899,7 +7070,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6912,7 +7083,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -6947,7 +7118,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6959,7 +7130,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6972,7 +7143,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -7051,7 +7222,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7063,7 +7234,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7076,7 +7247,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -7119,7 +7290,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7131,7 +7302,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7144,7 +7315,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -7184,7 +7355,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7196,7 +7367,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7209,7 +7380,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -7228,7 +7399,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7240,7 +7411,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7253,7 +7424,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -7272,7 +7443,7 @@ type SetFaceIndex struct {
 
 func (x *SetFaceIndex) Reset() {
 	*x = SetFaceIndex{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7284,7 +7455,7 @@ func (x *SetFaceIndex) String() string {
 func (*SetFaceIndex) ProtoMessage() {}
 
 func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7297,7 +7468,7 @@ func (x *SetFaceIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFaceIndex.ProtoReflect.Descriptor instead.
 func (*SetFaceIndex) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *SetFaceIndex) GetEnabled() bool {
@@ -7317,7 +7488,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7329,7 +7500,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7342,7 +7513,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -7369,7 +7540,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7381,7 +7552,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7394,7 +7565,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -7422,7 +7593,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7434,7 +7605,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7447,7 +7618,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -7490,7 +7661,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7502,7 +7673,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7515,7 +7686,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -7602,7 +7773,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7614,7 +7785,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7627,7 +7798,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -7678,7 +7849,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7690,7 +7861,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7703,7 +7874,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -7749,7 +7920,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7761,7 +7932,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7774,7 +7945,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *TenantExport) GetId() string {
@@ -7836,7 +8007,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7848,7 +8019,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7861,7 +8032,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -7935,7 +8106,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7947,7 +8118,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7960,7 +8131,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -8017,7 +8188,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8029,7 +8200,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8042,7 +8213,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ImportList) GetList() string {
@@ -8083,7 +8254,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8095,7 +8266,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8108,7 +8279,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ActivateList) GetList() string {
@@ -8137,7 +8308,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8149,7 +8320,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8162,7 +8333,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *UndoList) GetList() string {
@@ -8202,7 +8373,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8214,7 +8385,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8227,7 +8398,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RemoveList) GetList() string {
@@ -8261,7 +8432,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8273,7 +8444,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8286,7 +8457,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -8407,7 +8578,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8419,7 +8590,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8432,7 +8603,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -8481,7 +8652,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8493,7 +8664,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8506,7 +8677,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *EntryRef) GetList() string {
@@ -8535,7 +8706,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8547,7 +8718,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8560,7 +8731,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -8616,7 +8787,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8628,7 +8799,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8641,7 +8812,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -8777,7 +8948,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8789,7 +8960,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8802,7 +8973,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -8903,7 +9074,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8915,7 +9086,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8928,7 +9099,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -8978,7 +9149,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8990,7 +9161,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9003,7 +9174,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *AlertCount) GetList() string {
@@ -9046,7 +9217,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9058,7 +9229,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9071,7 +9242,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -9121,7 +9292,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9133,7 +9304,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9146,7 +9317,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -9232,7 +9403,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9244,7 +9415,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9257,7 +9428,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -9303,7 +9474,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9315,7 +9486,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9328,7 +9499,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -9397,7 +9568,7 @@ type CustomerImport struct {
 
 func (x *CustomerImport) Reset() {
 	*x = CustomerImport{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9409,7 +9580,7 @@ func (x *CustomerImport) String() string {
 func (*CustomerImport) ProtoMessage() {}
 
 func (x *CustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9422,7 +9593,7 @@ func (x *CustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomerImport.ProtoReflect.Descriptor instead.
 func (*CustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *CustomerImport) GetId() string {
@@ -9540,7 +9711,7 @@ type ChangeCustomerImport struct {
 
 func (x *ChangeCustomerImport) Reset() {
 	*x = ChangeCustomerImport{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9552,7 +9723,7 @@ func (x *ChangeCustomerImport) String() string {
 func (*ChangeCustomerImport) ProtoMessage() {}
 
 func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9565,7 +9736,7 @@ func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomerImport.ProtoReflect.Descriptor instead.
 func (*ChangeCustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ChangeCustomerImport) GetStep() string {
@@ -9601,7 +9772,7 @@ type ImportCustomer struct {
 
 func (x *ImportCustomer) Reset() {
 	*x = ImportCustomer{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9613,7 +9784,7 @@ func (x *ImportCustomer) String() string {
 func (*ImportCustomer) ProtoMessage() {}
 
 func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9626,7 +9797,7 @@ func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCustomer.ProtoReflect.Descriptor instead.
 func (*ImportCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ImportCustomer) GetMonitor() *MonitorCustomers {
@@ -9722,7 +9893,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9734,7 +9905,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9747,7 +9918,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Imported) GetEntries() []*ImportEntry {
@@ -9815,7 +9986,7 @@ type ImportEntry struct {
 
 func (x *ImportEntry) Reset() {
 	*x = ImportEntry{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9827,7 +9998,7 @@ func (x *ImportEntry) String() string {
 func (*ImportEntry) ProtoMessage() {}
 
 func (x *ImportEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9840,7 +10011,7 @@ func (x *ImportEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEntry.ProtoReflect.Descriptor instead.
 func (*ImportEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ImportEntry) GetImport() string {
@@ -9908,7 +10079,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9920,7 +10091,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9933,7 +10104,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -9952,7 +10123,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9964,7 +10135,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9977,7 +10148,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -9998,7 +10169,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10010,7 +10181,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10023,7 +10194,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -10057,7 +10228,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10069,7 +10240,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10082,7 +10253,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -10108,7 +10279,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10120,7 +10291,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10133,7 +10304,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -10155,7 +10326,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10167,7 +10338,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10180,7 +10351,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -10224,7 +10395,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10236,7 +10407,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10249,7 +10420,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -10288,7 +10459,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10300,7 +10471,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10313,7 +10484,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -10326,7 +10497,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10338,7 +10509,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10351,7 +10522,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -10374,7 +10545,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10386,7 +10557,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10399,7 +10570,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -10447,7 +10618,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10459,7 +10630,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10472,7 +10643,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -10497,7 +10668,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10509,7 +10680,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10522,7 +10693,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 type Reseal struct {
@@ -10534,7 +10705,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10546,7 +10717,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10559,7 +10730,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -10582,7 +10753,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10594,7 +10765,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10607,7 +10778,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Resealed) GetTable() string {
@@ -10657,7 +10828,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10669,7 +10840,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10682,7 +10853,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -10793,7 +10964,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10805,7 +10976,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10818,7 +10989,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Tenant) GetId() string {
@@ -11058,7 +11229,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11070,7 +11241,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11083,7 +11254,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Client) GetId() string {
@@ -11223,7 +11394,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11235,7 +11406,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11248,7 +11419,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Issuer) GetId() string {
@@ -11295,7 +11466,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11307,7 +11478,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11320,7 +11491,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Subject) GetId() string {
@@ -11485,7 +11656,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11497,7 +11668,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11510,7 +11681,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -11567,7 +11738,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11579,7 +11750,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11592,7 +11763,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -11663,7 +11834,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11675,7 +11846,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11688,7 +11859,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Shards) GetTenant() string {
@@ -11723,7 +11894,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11735,7 +11906,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11748,7 +11919,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Wiped) GetNode() string {
@@ -11776,7 +11947,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11788,7 +11959,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11801,7 +11972,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -11846,7 +12017,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11858,7 +12029,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11871,7 +12042,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Ticket) GetLink() string {
@@ -11963,7 +12134,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11975,7 +12146,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11988,7 +12159,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -12030,7 +12201,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12042,7 +12213,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12055,7 +12226,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -12092,7 +12263,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12104,7 +12275,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12117,7 +12288,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -12170,7 +12341,7 @@ type ChangeWallet struct {
 
 func (x *ChangeWallet) Reset() {
 	*x = ChangeWallet{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12182,7 +12353,7 @@ func (x *ChangeWallet) String() string {
 func (*ChangeWallet) ProtoMessage() {}
 
 func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12195,7 +12366,7 @@ func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallet.ProtoReflect.Descriptor instead.
 func (*ChangeWallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ChangeWallet) GetSession() string {
@@ -12252,7 +12423,7 @@ type Wallet struct {
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12264,7 +12435,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12277,7 +12448,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Wallet) GetRequests() uint32 {
@@ -12317,7 +12488,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12329,7 +12500,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12342,7 +12513,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -12409,7 +12580,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12421,7 +12592,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12434,7 +12605,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Session) GetId() string {
@@ -12806,7 +12977,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12818,7 +12989,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12831,7 +13002,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Evidence) GetId() string {
@@ -12972,7 +13143,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12984,7 +13155,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12997,7 +13168,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Result) GetSession() string {
@@ -13044,7 +13215,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13056,7 +13227,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13069,7 +13240,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Template) GetSession() string {
@@ -13141,7 +13312,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13153,7 +13324,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13166,7 +13337,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -13207,7 +13378,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13219,7 +13390,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13232,7 +13403,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -13270,7 +13441,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13282,7 +13453,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13295,7 +13466,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -13374,7 +13545,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13386,7 +13557,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13399,7 +13570,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -13443,7 +13614,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13455,7 +13626,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13468,7 +13639,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -13517,7 +13688,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13529,7 +13700,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13542,7 +13713,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Embedding) GetModel() string {
@@ -13575,7 +13746,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13587,7 +13758,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13600,7 +13771,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ModelPack) GetName() string {
@@ -13663,7 +13834,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13675,7 +13846,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13688,7 +13859,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -13724,7 +13895,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13736,7 +13907,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13749,7 +13920,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -13830,7 +14001,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13842,7 +14013,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13855,7 +14026,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -13913,7 +14084,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13925,7 +14096,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13938,7 +14109,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -13989,7 +14160,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14001,7 +14172,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14014,7 +14185,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -14108,7 +14279,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14120,7 +14291,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14133,7 +14304,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -14181,7 +14352,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14193,7 +14364,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14206,7 +14377,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *TrialCount) GetName() string {
@@ -14238,7 +14409,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14250,7 +14421,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14263,7 +14434,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Trial) GetPair() string {
@@ -14323,7 +14494,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14335,7 +14506,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14348,7 +14519,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Enrolment) GetList() string {
@@ -14410,7 +14581,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14422,7 +14593,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14435,7 +14606,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Blocked) GetId() string {
@@ -14508,7 +14679,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14520,7 +14691,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14533,7 +14704,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -14596,7 +14767,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14608,7 +14779,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14621,7 +14792,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -14685,7 +14856,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14697,7 +14868,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14710,7 +14881,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -14749,7 +14920,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14761,7 +14932,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14774,7 +14945,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -14824,7 +14995,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14836,7 +15007,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14849,7 +15020,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -14880,7 +15051,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14892,7 +15063,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14905,7 +15076,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Invitation) GetId() string {
@@ -14965,7 +15136,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14977,7 +15148,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14990,7 +15161,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Member) GetId() string {
@@ -15097,7 +15268,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15109,7 +15280,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15122,7 +15293,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Location) GetNode() string {
@@ -15177,7 +15348,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15189,7 +15360,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15202,7 +15373,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Webhook) GetId() string {
@@ -15312,7 +15483,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15324,7 +15495,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15337,7 +15508,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -15357,7 +15528,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15369,7 +15540,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15382,7 +15553,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -15428,7 +15599,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15440,7 +15611,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15453,7 +15624,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Notice) GetId() string {
@@ -15604,7 +15775,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15616,7 +15787,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15629,7 +15800,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -15688,7 +15859,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15700,7 +15871,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15713,7 +15884,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -15774,7 +15945,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15786,7 +15957,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15799,7 +15970,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Case) GetTenant() string {
@@ -15969,7 +16140,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15981,7 +16152,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15994,7 +16165,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Step) GetAction() string {
@@ -16127,7 +16298,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16139,7 +16310,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16152,7 +16323,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -16197,7 +16368,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16209,7 +16380,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16222,7 +16393,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *User) GetId() string {
@@ -16373,7 +16544,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16385,7 +16556,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16398,7 +16569,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Login) GetAuthn() string {
@@ -16464,7 +16635,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16476,7 +16647,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16489,7 +16660,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Provider) GetTenant() string {
@@ -16585,7 +16756,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16597,7 +16768,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16610,7 +16781,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -16629,7 +16800,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16641,7 +16812,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16654,7 +16825,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -16683,7 +16854,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16695,7 +16866,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16708,7 +16879,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -16792,7 +16963,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16804,7 +16975,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16817,7 +16988,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Group) GetName() string {
@@ -16847,7 +17018,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16859,7 +17030,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16872,7 +17043,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -16918,7 +17089,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16930,7 +17101,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16943,7 +17114,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -16999,7 +17170,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17011,7 +17182,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17024,7 +17195,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -17055,7 +17226,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17067,7 +17238,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17080,7 +17251,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -17129,7 +17300,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17141,7 +17312,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17154,7 +17325,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -17182,7 +17353,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17194,7 +17365,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17207,7 +17378,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -17237,7 +17408,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17249,7 +17420,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17262,7 +17433,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -17307,7 +17478,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17319,7 +17490,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17332,7 +17503,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -17386,7 +17557,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17398,7 +17569,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17411,7 +17582,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Standby) GetId() string {
@@ -17472,7 +17643,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17484,7 +17655,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17497,7 +17668,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -17518,7 +17689,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17530,7 +17701,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17543,7 +17714,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -17578,7 +17749,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17590,7 +17761,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17603,7 +17774,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -17637,7 +17808,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17649,7 +17820,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17662,7 +17833,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -17692,7 +17863,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17704,7 +17875,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17717,7 +17888,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -17774,7 +17945,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17786,7 +17957,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17799,7 +17970,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -17934,7 +18105,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17946,7 +18117,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17959,7 +18130,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -18002,7 +18173,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18014,7 +18185,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18027,7 +18198,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -18068,7 +18239,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18080,7 +18251,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18093,7 +18264,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -18169,7 +18340,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18181,7 +18352,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18194,7 +18365,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Backup) GetTarget() string {
@@ -18265,7 +18436,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18277,7 +18448,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18290,7 +18461,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -18316,7 +18487,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18328,7 +18499,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18341,7 +18512,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -18364,7 +18535,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18376,7 +18547,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18389,7 +18560,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -18433,7 +18604,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18445,7 +18616,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18458,7 +18629,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -18492,7 +18663,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18504,7 +18675,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18517,7 +18688,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -18545,7 +18716,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18557,7 +18728,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18570,7 +18741,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -18652,7 +18823,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18664,7 +18835,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18677,7 +18848,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -18738,7 +18909,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18750,7 +18921,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18763,7 +18934,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -18782,7 +18953,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18794,7 +18965,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18807,7 +18978,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -18833,7 +19004,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18845,7 +19016,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18858,7 +19029,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Hold) GetTenant() string {
@@ -18921,7 +19092,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18933,7 +19104,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18946,7 +19117,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -18998,7 +19169,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19010,7 +19181,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19023,7 +19194,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Policy) GetTenant() string {
@@ -19165,7 +19336,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19177,7 +19348,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19190,7 +19361,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Connector) GetName() string {
@@ -19232,7 +19403,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19244,7 +19415,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19257,7 +19428,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -19286,7 +19457,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19298,7 +19469,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19311,7 +19482,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -19354,7 +19525,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19366,7 +19537,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19379,7 +19550,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -19464,7 +19635,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19476,7 +19647,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19489,7 +19660,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -19529,7 +19700,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19541,7 +19712,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19554,7 +19725,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -19622,7 +19793,7 @@ type OpenProposal struct {
 
 func (x *OpenProposal) Reset() {
 	*x = OpenProposal{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19634,7 +19805,7 @@ func (x *OpenProposal) String() string {
 func (*OpenProposal) ProtoMessage() {}
 
 func (x *OpenProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19647,7 +19818,7 @@ func (x *OpenProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
 func (*OpenProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *OpenProposal) GetKind() string {
@@ -19701,7 +19872,7 @@ type RejectProposal struct {
 
 func (x *RejectProposal) Reset() {
 	*x = RejectProposal{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19713,7 +19884,7 @@ func (x *RejectProposal) String() string {
 func (*RejectProposal) ProtoMessage() {}
 
 func (x *RejectProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19726,7 +19897,7 @@ func (x *RejectProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
 func (*RejectProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *RejectProposal) GetId() string {
@@ -19749,7 +19920,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19761,7 +19932,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19774,7 +19945,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -19826,7 +19997,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19838,7 +20009,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19851,7 +20022,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Quota) GetTenant() string {
@@ -19902,7 +20073,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19914,7 +20085,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19927,7 +20098,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -19978,7 +20149,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19990,7 +20161,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20003,7 +20174,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *List) GetTenant() string {
@@ -20094,7 +20265,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20106,7 +20277,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20119,7 +20290,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -20147,7 +20318,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20159,7 +20330,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20172,7 +20343,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -20213,7 +20384,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20225,7 +20396,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20238,7 +20409,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -20365,7 +20536,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20377,7 +20548,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20390,7 +20561,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Raised) GetSession() string {
@@ -20473,7 +20644,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20485,7 +20656,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20498,7 +20669,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -20540,7 +20711,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20552,7 +20723,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20565,7 +20736,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *ListVersion) GetId() string {
@@ -20741,7 +20912,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20753,7 +20924,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20766,7 +20937,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *ListFile) GetName() string {
@@ -20817,7 +20988,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20829,7 +21000,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20842,7 +21013,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -20934,7 +21105,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20946,7 +21117,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20959,7 +21130,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -21046,7 +21217,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21058,7 +21229,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21071,7 +21242,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *Past) GetApproved() bool {
@@ -21130,7 +21301,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21142,7 +21313,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21155,7 +21326,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *Finding) GetSession() string {
@@ -21254,7 +21425,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21266,7 +21437,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21279,7 +21450,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -21319,7 +21490,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21331,7 +21502,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21344,7 +21515,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *Filing) GetSession() string {
@@ -21407,7 +21578,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21419,7 +21590,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21432,7 +21603,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -21476,7 +21647,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21488,7 +21659,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21501,7 +21672,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -21636,7 +21807,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21648,7 +21819,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21661,7 +21832,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -21703,7 +21874,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21715,7 +21886,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21728,7 +21899,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -21766,7 +21937,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21778,7 +21949,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21791,7 +21962,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -21845,7 +22016,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21857,7 +22028,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21870,7 +22041,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -21892,7 +22063,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21904,7 +22075,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21917,7 +22088,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -21960,7 +22131,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21972,7 +22143,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21985,7 +22156,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -22030,7 +22201,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22042,7 +22213,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22055,7 +22226,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{274}
+	return file_command_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -22156,7 +22327,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22168,7 +22339,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22181,7 +22352,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{275}
+	return file_command_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *Impostor) GetSession() string {
@@ -22649,9 +22820,19 @@ const file_command_proto_rawDesc = "" +
 	"\vup_until_ns\x18\x03 \x01(\x03R\tupUntilNs\"@\n" +
 	"\fEraseSubject\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"$\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"x\n" +
 	"\bFinalise\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"*\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x15\n" +
+	"\x05trial\x18\x9c\x04 \x01(\bR\x05trial\x12;\n" +
+	"\atenants\x18\x9d\x04 \x03(\v2 .gatehouse.command.TenantChoicesR\atenants\"\x85\x01\n" +
+	"\rTenantChoices\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
+	"\x04live\x18\x02 \x01(\bR\x04live\x12+\n" +
+	"\x11screens_elsewhere\x18\x03 \x01(\bR\x10screensElsewhere\x12\x1b\n" +
+	"\tmay_vouch\x18\x04 \x03(\tR\bmayVouch\"\b\n" +
+	"\x06GoLive\"+\n" +
+	"\x0fScreenElsewhere\x12\x18\n" +
+	"\aenabled\x18\x01 \x01(\bR\aenabled\"*\n" +
 	"\tRenewCode\x12\x1d\n" +
 	"\n" +
 	"setup_code\x18\x01 \x01(\fR\tsetupCode\"\xac\x01\n" +
@@ -24238,7 +24419,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\x86?\n" +
+	"\bREPEATED\x10\x03*\xf1?\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -24432,7 +24613,9 @@ const file_command_proto_rawDesc = "" +
 	"\x11PUSH_STATUS_LISTS\x10\xb9\x03\x1a'\x88\xb5\x18\b\x92\xb5\x18\fProposeTrust\xa2\xb5\x18\x0fpushStatusLists\x128\n" +
 	"\rWITHDRAW_VOTE\x10\xcb\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fWithdrawVote\xa2\xb5\x18\fwithdrawVote\x12>\n" +
 	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding\x12>\n" +
-	"\x0fREJECT_PROPOSAL\x10\xf4\x03\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eRejectProposal\xa2\xb5\x18\x0erejectProposal:9\n" +
+	"\x0fREJECT_PROPOSAL\x10\xf4\x03\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eRejectProposal\xa2\xb5\x18\x0erejectProposal\x12&\n" +
+	"\aGO_LIVE\x10\x9c\x04\x1a\x18\x88\xb5\x18\t\x92\xb5\x18\x06GoLive\xa2\xb5\x18\x06goLive\x12A\n" +
+	"\x10SCREEN_ELSEWHERE\x10\x9d\x04\x1a*\x88\xb5\x18\t\x92\xb5\x18\x0fScreenElsewhere\xa2\xb5\x18\x0fscreenElsewhere:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
 	"\acluster\x12!.google.protobuf.EnumValueOptions\x18ӆ\x03 \x01(\bR\acluster:7\n" +
@@ -24453,7 +24636,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 281)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 284)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -24519,510 +24702,514 @@ var file_command_proto_goTypes = []any{
 	(*Probed)(nil),                        // 61: gatehouse.command.Probed
 	(*EraseSubject)(nil),                  // 62: gatehouse.command.EraseSubject
 	(*Finalise)(nil),                      // 63: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 64: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 65: gatehouse.command.Block
-	(*Unblock)(nil),                       // 66: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 67: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 68: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 69: gatehouse.command.SetAuthority
-	(*SetAPIAuthority)(nil),               // 70: gatehouse.command.SetAPIAuthority
-	(*SealPolicy)(nil),                    // 71: gatehouse.command.SealPolicy
-	(*AcknowledgeAlarm)(nil),              // 72: gatehouse.command.AcknowledgeAlarm
-	(*Acknowledgements)(nil),              // 73: gatehouse.command.Acknowledgements
-	(*StartEpoch)(nil),                    // 74: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 75: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 76: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 77: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 78: gatehouse.command.Invite
-	(*Join)(nil),                          // 79: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 80: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 81: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 82: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 83: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 84: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 85: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 86: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 87: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 88: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 89: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 90: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 91: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 92: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 93: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 94: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 95: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 96: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 97: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 98: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 99: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 100: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 101: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 102: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 103: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 104: gatehouse.command.SetTariff
-	(*SetFaceIndex)(nil),                  // 105: gatehouse.command.SetFaceIndex
-	(*SuspendTenant)(nil),                 // 106: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 107: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 108: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 109: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 110: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 111: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 112: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 113: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 114: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 115: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 116: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 117: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 118: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 119: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 120: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 121: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 122: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 123: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 124: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 125: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 126: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 127: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 128: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 129: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 130: gatehouse.command.MonitoredCustomer
-	(*CustomerImport)(nil),                // 131: gatehouse.command.CustomerImport
-	(*ChangeCustomerImport)(nil),          // 132: gatehouse.command.ChangeCustomerImport
-	(*ImportCustomer)(nil),                // 133: gatehouse.command.ImportCustomer
-	(*Imported)(nil),                      // 134: gatehouse.command.Imported
-	(*ImportEntry)(nil),                   // 135: gatehouse.command.ImportEntry
-	(*EndMonitoring)(nil),                 // 136: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 137: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 138: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 139: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 140: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 141: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 142: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 143: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 144: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 145: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 146: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 147: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 148: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 149: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 150: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 151: gatehouse.command.Tenant
-	(*Client)(nil),                        // 152: gatehouse.command.Client
-	(*Issuer)(nil),                        // 153: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 154: gatehouse.command.Subject
-	(*Note)(nil),                          // 155: gatehouse.command.Note
-	(*Renewal)(nil),                       // 156: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 157: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 158: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 159: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 160: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 161: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 162: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 163: gatehouse.command.ChangeTicket
-	(*ChangeWallet)(nil),                  // 164: gatehouse.command.ChangeWallet
-	(*Wallet)(nil),                        // 165: gatehouse.command.Wallet
-	(*ExtendTicket)(nil),                  // 166: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 167: gatehouse.command.Session
-	(*Evidence)(nil),                      // 168: gatehouse.command.Evidence
-	(*Result)(nil),                        // 169: gatehouse.command.Result
-	(*Template)(nil),                      // 170: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 171: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 172: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 173: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 174: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 175: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 176: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 177: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 178: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 179: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 180: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 181: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 182: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 183: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 184: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 185: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 186: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 187: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 188: gatehouse.command.Replay
-	(*Head)(nil),                          // 189: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 190: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 191: gatehouse.command.Authority
-	(*Ring)(nil),                          // 192: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 193: gatehouse.command.Invitation
-	(*Member)(nil),                        // 194: gatehouse.command.Member
-	(*Location)(nil),                      // 195: gatehouse.command.Location
-	(*Webhook)(nil),                       // 196: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 197: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 198: gatehouse.command.Secret
-	(*Notice)(nil),                        // 199: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 200: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 201: gatehouse.command.Triage
-	(*Case)(nil),                          // 202: gatehouse.command.Case
-	(*Step)(nil),                          // 203: gatehouse.command.Step
-	(*Desk)(nil),                          // 204: gatehouse.command.Desk
-	(*User)(nil),                          // 205: gatehouse.command.User
-	(*Login)(nil),                         // 206: gatehouse.command.Login
-	(*Provider)(nil),                      // 207: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 208: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 209: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 210: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 211: gatehouse.command.Group
-	(*SetTier)(nil),                       // 212: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 213: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 214: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 215: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 216: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 217: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 218: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 219: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 220: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 221: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 222: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 223: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 224: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 225: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 226: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 227: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 228: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 229: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 230: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 231: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 232: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 233: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 234: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 235: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 236: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 237: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 238: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 239: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 240: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 241: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 242: gatehouse.command.Policy
-	(*Connector)(nil),                     // 243: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 244: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 245: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 246: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 247: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 248: gatehouse.command.Unpublished
-	(*OpenProposal)(nil),                  // 249: gatehouse.command.OpenProposal
-	(*RejectProposal)(nil),                // 250: gatehouse.command.RejectProposal
-	(*Proposal)(nil),                      // 251: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 252: gatehouse.command.Quota
-	(*Usage)(nil),                         // 253: gatehouse.command.Usage
-	(*List)(nil),                          // 254: gatehouse.command.List
-	(*ListContent)(nil),                   // 255: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 256: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 257: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 258: gatehouse.command.Raised
-	(*Identity)(nil),                      // 259: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 260: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 261: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 262: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 263: gatehouse.command.Marks
-	(*Past)(nil),                          // 264: gatehouse.command.Past
-	(*Finding)(nil),                       // 265: gatehouse.command.Finding
-	(*Basis)(nil),                         // 266: gatehouse.command.Basis
-	(*Filing)(nil),                        // 267: gatehouse.command.Filing
-	(*Person)(nil),                        // 268: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 269: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 270: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 271: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 272: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 273: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 274: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 275: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 276: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 277: gatehouse.command.Impostor
-	nil,                                   // 278: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 279: gatehouse.command.Event.FactsEntry
-	nil,                                   // 280: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 281: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 282: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 283: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 284: google.protobuf.FieldOptions
+	(*TenantChoices)(nil),                 // 64: gatehouse.command.TenantChoices
+	(*GoLive)(nil),                        // 65: gatehouse.command.GoLive
+	(*ScreenElsewhere)(nil),               // 66: gatehouse.command.ScreenElsewhere
+	(*RenewCode)(nil),                     // 67: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 68: gatehouse.command.Block
+	(*Unblock)(nil),                       // 69: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 70: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 71: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 72: gatehouse.command.SetAuthority
+	(*SetAPIAuthority)(nil),               // 73: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 74: gatehouse.command.SealPolicy
+	(*AcknowledgeAlarm)(nil),              // 75: gatehouse.command.AcknowledgeAlarm
+	(*Acknowledgements)(nil),              // 76: gatehouse.command.Acknowledgements
+	(*StartEpoch)(nil),                    // 77: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 78: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 79: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 80: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 81: gatehouse.command.Invite
+	(*Join)(nil),                          // 82: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 83: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 84: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 85: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 86: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 87: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 88: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 89: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 90: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 91: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 92: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 93: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 94: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 95: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 96: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 97: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 98: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 99: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 100: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 101: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 102: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 103: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 104: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 105: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 106: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 107: gatehouse.command.SetTariff
+	(*SetFaceIndex)(nil),                  // 108: gatehouse.command.SetFaceIndex
+	(*SuspendTenant)(nil),                 // 109: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 110: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 111: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 112: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 113: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 114: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 115: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 116: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 117: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 118: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 119: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 120: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 121: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 122: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 123: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 124: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 125: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 126: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 127: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 128: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 129: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 130: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 131: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 132: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 133: gatehouse.command.MonitoredCustomer
+	(*CustomerImport)(nil),                // 134: gatehouse.command.CustomerImport
+	(*ChangeCustomerImport)(nil),          // 135: gatehouse.command.ChangeCustomerImport
+	(*ImportCustomer)(nil),                // 136: gatehouse.command.ImportCustomer
+	(*Imported)(nil),                      // 137: gatehouse.command.Imported
+	(*ImportEntry)(nil),                   // 138: gatehouse.command.ImportEntry
+	(*EndMonitoring)(nil),                 // 139: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 140: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 141: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 142: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 143: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 144: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 145: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 146: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 147: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 148: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 149: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 150: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 151: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 152: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 153: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 154: gatehouse.command.Tenant
+	(*Client)(nil),                        // 155: gatehouse.command.Client
+	(*Issuer)(nil),                        // 156: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 157: gatehouse.command.Subject
+	(*Note)(nil),                          // 158: gatehouse.command.Note
+	(*Renewal)(nil),                       // 159: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 160: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 161: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 162: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 163: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 164: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 165: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 166: gatehouse.command.ChangeTicket
+	(*ChangeWallet)(nil),                  // 167: gatehouse.command.ChangeWallet
+	(*Wallet)(nil),                        // 168: gatehouse.command.Wallet
+	(*ExtendTicket)(nil),                  // 169: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 170: gatehouse.command.Session
+	(*Evidence)(nil),                      // 171: gatehouse.command.Evidence
+	(*Result)(nil),                        // 172: gatehouse.command.Result
+	(*Template)(nil),                      // 173: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 174: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 175: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 176: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 177: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 178: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 179: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 180: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 181: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 182: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 183: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 184: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 185: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 186: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 187: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 188: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 189: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 190: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 191: gatehouse.command.Replay
+	(*Head)(nil),                          // 192: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 193: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 194: gatehouse.command.Authority
+	(*Ring)(nil),                          // 195: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 196: gatehouse.command.Invitation
+	(*Member)(nil),                        // 197: gatehouse.command.Member
+	(*Location)(nil),                      // 198: gatehouse.command.Location
+	(*Webhook)(nil),                       // 199: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 200: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 201: gatehouse.command.Secret
+	(*Notice)(nil),                        // 202: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 203: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 204: gatehouse.command.Triage
+	(*Case)(nil),                          // 205: gatehouse.command.Case
+	(*Step)(nil),                          // 206: gatehouse.command.Step
+	(*Desk)(nil),                          // 207: gatehouse.command.Desk
+	(*User)(nil),                          // 208: gatehouse.command.User
+	(*Login)(nil),                         // 209: gatehouse.command.Login
+	(*Provider)(nil),                      // 210: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 211: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 212: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 213: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 214: gatehouse.command.Group
+	(*SetTier)(nil),                       // 215: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 216: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 217: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 218: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 219: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 220: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 221: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 222: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 223: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 224: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 225: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 226: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 227: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 228: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 229: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 230: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 231: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 232: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 233: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 234: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 235: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 236: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 237: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 238: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 239: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 240: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 241: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 242: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 243: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 244: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 245: gatehouse.command.Policy
+	(*Connector)(nil),                     // 246: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 247: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 248: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 249: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 250: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 251: gatehouse.command.Unpublished
+	(*OpenProposal)(nil),                  // 252: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 253: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 254: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 255: gatehouse.command.Quota
+	(*Usage)(nil),                         // 256: gatehouse.command.Usage
+	(*List)(nil),                          // 257: gatehouse.command.List
+	(*ListContent)(nil),                   // 258: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 259: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 260: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 261: gatehouse.command.Raised
+	(*Identity)(nil),                      // 262: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 263: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 264: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 265: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 266: gatehouse.command.Marks
+	(*Past)(nil),                          // 267: gatehouse.command.Past
+	(*Finding)(nil),                       // 268: gatehouse.command.Finding
+	(*Basis)(nil),                         // 269: gatehouse.command.Basis
+	(*Filing)(nil),                        // 270: gatehouse.command.Filing
+	(*Person)(nil),                        // 271: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 272: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 273: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 274: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 275: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 276: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 277: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 278: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 279: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 280: gatehouse.command.Impostor
+	nil,                                   // 281: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 282: gatehouse.command.Event.FactsEntry
+	nil,                                   // 283: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 284: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 285: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 286: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 287: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	278, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	279, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	177, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	191, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	151, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	152, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	151, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	152, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	177, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	281, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	282, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	180, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	194, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	154, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	155, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	154, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	155, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	180, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	151, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	154, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	177, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	180, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	152, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	167, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	154, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	168, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	155, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	170, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	157, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	171, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	168, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	130, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	119, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	266, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	170, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	168, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	168, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	251, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	154, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	280, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	169, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	170, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	201, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	171, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	133, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	122, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	269, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	173, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	171, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	171, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
+	254, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	157, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	283, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	172, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	173, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	204, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	41,  // 36: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	39,  // 37: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	119, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	121, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	266, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	263, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	265, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	270, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	281, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	122, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	124, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	269, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	266, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	268, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	273, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	284, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	41,  // 45: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	195, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	121, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	266, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	270, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	198, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	124, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	269, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	273, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
 	41,  // 50: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	201, // 51: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	119, // 52: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	282, // 53: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	204, // 51: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	122, // 52: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	285, // 53: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	60,  // 54: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	54,  // 55: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	54,  // 56: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	251, // 57: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	254, // 57: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	55,  // 58: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
 	58,  // 59: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	187, // 60: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	154, // 61: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	170, // 62: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	190, // 63: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	191, // 64: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	191, // 65: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	75,  // 66: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	192, // 67: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	193, // 68: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	194, // 69: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	195, // 70: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	196, // 71: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	87,  // 72: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	205, // 73: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	206, // 74: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	92,  // 75: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	207, // 76: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	242, // 77: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	252, // 78: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	100, // 79: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	154, // 80: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 81: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 82: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	101, // 83: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	114, // 84: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	109, // 85: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 86: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 87: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	111, // 88: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	111, // 89: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	111, // 90: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 91: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 92: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	260, // 93: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	154, // 94: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	256, // 95: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 96: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	119, // 97: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	262, // 98: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	258, // 99: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	258, // 100: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	201, // 101: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	125, // 102: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	126, // 103: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	125, // 104: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	258, // 105: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	41,  // 106: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	201, // 107: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	130, // 108: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	41,  // 109: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	201, // 110: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	154, // 111: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	258, // 112: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	251, // 113: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	3,   // 114: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	251, // 115: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	3,   // 116: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	131, // 117: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	129, // 118: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	135, // 119: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	168, // 120: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	170, // 121: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	266, // 122: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	276, // 123: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	263, // 124: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	135, // 125: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	156, // 126: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	139, // 127: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	145, // 128: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	149, // 129: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	188, // 130: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 131: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	101, // 132: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	244, // 133: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	114, // 134: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	109, // 135: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	112, // 136: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	113, // 137: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	210, // 138: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	153, // 139: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	100, // 140: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	100, // 141: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	100, // 142: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	35,  // 143: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 144: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 145: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	153, // 146: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	153, // 147: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	155, // 148: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 149: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	157, // 150: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	158, // 151: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	159, // 152: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	168, // 153: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	159, // 154: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	168, // 155: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	160, // 156: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 157: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	263, // 158: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	264, // 159: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	165, // 160: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	134, // 161: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 162: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	176, // 163: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	172, // 164: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	176, // 165: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	175, // 166: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	175, // 167: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	177, // 168: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	177, // 169: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 170: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	177, // 171: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	177, // 172: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	180, // 173: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	181, // 174: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	184, // 175: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	184, // 176: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	184, // 177: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	168, // 178: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 179: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	195, // 180: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	198, // 181: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	196, // 182: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	201, // 183: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 184: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	203, // 185: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	168, // 186: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	203, // 187: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 188: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	195, // 189: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	153, // 190: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	211, // 191: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	210, // 192: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	152, // 193: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	211, // 194: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	215, // 195: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	215, // 196: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	214, // 197: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	220, // 198: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	230, // 199: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	151, // 200: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	152, // 201: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	205, // 202: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	94,  // 203: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	233, // 204: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	240, // 205: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	241, // 206: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	230, // 207: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	229, // 208: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 209: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 210: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	231, // 211: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	233, // 212: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	233, // 213: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	233, // 214: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 215: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 216: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	237, // 217: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	235, // 218: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	233, // 219: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 220: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 221: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	240, // 222: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 223: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 224: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	197, // 225: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	243, // 226: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	198, // 227: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 228: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 229: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	251, // 230: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	248, // 231: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	247, // 232: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 233: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 234: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	3,   // 235: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	260, // 236: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	260, // 237: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	260, // 238: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	257, // 239: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	256, // 240: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	251, // 241: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	255, // 242: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	257, // 243: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	201, // 244: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	261, // 245: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 246: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 247: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	256, // 248: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 249: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	251, // 250: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	203, // 251: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	263, // 252: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	264, // 253: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	265, // 254: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	119, // 255: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	258, // 256: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	269, // 257: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	269, // 258: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	272, // 259: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	266, // 260: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	269, // 261: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	267, // 262: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	170, // 263: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	201, // 264: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	266, // 265: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	277, // 266: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	130, // 267: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	170, // 268: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	168, // 269: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	283, // 270: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	283, // 271: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	283, // 272: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	283, // 273: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	284, // 274: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 275: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	276, // [276:276] is the sub-list for method output_type
-	276, // [276:276] is the sub-list for method input_type
-	275, // [275:276] is the sub-list for extension type_name
-	270, // [270:275] is the sub-list for extension extendee
-	0,   // [0:270] is the sub-list for field type_name
+	64,  // 60: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
+	190, // 61: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	157, // 62: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	173, // 63: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	193, // 64: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	194, // 65: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	194, // 66: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	78,  // 67: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	195, // 68: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	196, // 69: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	197, // 70: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	198, // 71: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	199, // 72: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	90,  // 73: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	208, // 74: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	209, // 75: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	95,  // 76: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	210, // 77: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	245, // 78: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	255, // 79: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	103, // 80: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	157, // 81: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 82: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 83: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	104, // 84: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	117, // 85: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	112, // 86: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 87: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 88: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	114, // 89: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	114, // 90: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	114, // 91: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 92: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 93: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	263, // 94: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	157, // 95: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	259, // 96: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 97: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	122, // 98: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	265, // 99: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	261, // 100: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	261, // 101: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	204, // 102: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	128, // 103: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	129, // 104: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	128, // 105: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	261, // 106: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	41,  // 107: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	204, // 108: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	133, // 109: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	41,  // 110: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	204, // 111: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	157, // 112: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	261, // 113: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	254, // 114: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 115: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	254, // 116: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	3,   // 117: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	134, // 118: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	132, // 119: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	138, // 120: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	171, // 121: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	173, // 122: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	269, // 123: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	279, // 124: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	266, // 125: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	138, // 126: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	159, // 127: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	142, // 128: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	148, // 129: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	152, // 130: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	191, // 131: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 132: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	104, // 133: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	247, // 134: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	117, // 135: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	112, // 136: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	115, // 137: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	116, // 138: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	213, // 139: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	156, // 140: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	103, // 141: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	103, // 142: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	103, // 143: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	35,  // 144: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 145: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 146: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	156, // 147: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	156, // 148: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	158, // 149: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 150: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	160, // 151: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	161, // 152: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	162, // 153: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	171, // 154: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	162, // 155: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	171, // 156: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	163, // 157: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 158: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	266, // 159: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	267, // 160: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	168, // 161: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	137, // 162: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 163: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	179, // 164: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	175, // 165: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	179, // 166: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	178, // 167: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	178, // 168: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	180, // 169: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	180, // 170: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 171: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	180, // 172: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	180, // 173: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	183, // 174: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	184, // 175: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	187, // 176: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	187, // 177: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	187, // 178: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	171, // 179: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 180: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	198, // 181: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	201, // 182: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	199, // 183: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	204, // 184: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 185: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	206, // 186: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	171, // 187: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	206, // 188: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 189: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	198, // 190: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	156, // 191: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	214, // 192: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	213, // 193: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	155, // 194: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	214, // 195: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	218, // 196: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	218, // 197: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	217, // 198: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	223, // 199: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	233, // 200: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	154, // 201: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	155, // 202: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	208, // 203: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	97,  // 204: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	236, // 205: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	243, // 206: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	244, // 207: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	233, // 208: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	232, // 209: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 210: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 211: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	234, // 212: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	236, // 213: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	236, // 214: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	236, // 215: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 216: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 217: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	240, // 218: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	238, // 219: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	236, // 220: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 221: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 222: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	243, // 223: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 224: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 225: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	200, // 226: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	246, // 227: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	201, // 228: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 229: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 230: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	254, // 231: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	251, // 232: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	250, // 233: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 234: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 235: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	3,   // 236: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	263, // 237: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	263, // 238: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	263, // 239: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	260, // 240: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	259, // 241: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	254, // 242: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	258, // 243: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	260, // 244: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	204, // 245: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	264, // 246: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 247: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 248: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	259, // 249: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 250: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	254, // 251: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	206, // 252: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	266, // 253: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	267, // 254: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	268, // 255: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	122, // 256: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	261, // 257: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	272, // 258: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	272, // 259: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	275, // 260: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	269, // 261: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	272, // 262: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	270, // 263: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	173, // 264: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	204, // 265: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	269, // 266: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	280, // 267: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	133, // 268: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	173, // 269: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	171, // 270: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	286, // 271: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	286, // 272: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	286, // 273: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	286, // 274: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	287, // 275: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 276: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	277, // [277:277] is the sub-list for method output_type
+	277, // [277:277] is the sub-list for method input_type
+	276, // [276:277] is the sub-list for extension type_name
+	271, // [271:276] is the sub-list for extension extendee
+	0,   // [0:271] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -25031,15 +25218,15 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[73].OneofWrappers = []any{}
-	file_command_proto_msgTypes[78].OneofWrappers = []any{}
+	file_command_proto_msgTypes[76].OneofWrappers = []any{}
+	file_command_proto_msgTypes[81].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   281,
+			NumMessages:   284,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

@@ -28,6 +28,8 @@ const (
 // rule.Context.IsVersionActive.
 var addedInVersion = addActionVersions(map[any]uint32{
 	"Client.may_vouch":          9,
+	"Finalise.tenants":          9,
+	"Finalise.trial":            9,
 	"Found.trial":               9,
 	"Tenant.has_had_two_admins": 9,
 	"Tenant.live_since_ns":      9,
@@ -75,6 +77,9 @@ func Downgrade(c *Command, active uint32) (*Command, error) {
 	}
 	if err := proto.Unmarshal(c.Payload, payload); err != nil {
 		return nil, fmt.Errorf("%w: %v: %v", ErrCorrupt, c.Type, err)
+	}
+	if f, ok := payload.(*Finalise); ok && f.Version >= Version { // its proposer has seen that every member understands it
+		return c, nil
 	}
 	known, err := New(c.Type, clearNewerFields(payload, active))
 	if err != nil {

@@ -82,6 +82,7 @@ const (
 	AlreadyProposed     Refusal = "already_proposed" // the detachment or deletion awaits a second person
 	TooManyProposals    Refusal = "too_many_proposals"
 	CaseWithoutConsent  Refusal = "case_without_consent" // the case can only be rejected
+	NoSecondAdmin       Refusal = "no_second_admin"      // the act takes two people even in a new tenant
 	ReplayedFace        Refusal = "replayed_face"        // it may be the victim's
 	ConsentWithdrawn    Refusal = "consent_withdrawn"    // the face on file may not be used to re-authenticate
 	NoUser              Refusal = "no_user"

@@ -49,6 +49,12 @@ func (g *generator) tariffMove() {
 	if g.knows(7) {
 		g.step(g.command(command.Type_SET_FACE_INDEX, "ten_a", &command.SetFaceIndex{Enabled: g.oneIn(2)}))
 	}
+	if g.knows(9) {
+		g.step(g.command(command.Type_SCREEN_ELSEWHERE, "ten_a", &command.ScreenElsewhere{Enabled: g.oneIn(2)}))
+	}
+	if g.knows(9) && g.oneIn(8) { // seldom, because many acts take two people from then on
+		g.step(g.command(command.Type_GO_LIVE, "ten_a", &command.GoLive{}))
+	}
 }
 
 func (g *generator) trustMove() {

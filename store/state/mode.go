@@ -3,22 +3,20 @@ package state
 import (
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
+	"gatehouse/store/state/internal/rule"
 	"gatehouse/store/state/table"
 )
 
 // sinceSafeDefaults is the version from which a cluster is a trial or live, somebody vouches for every selfie, and it
 // takes two people to remove a protection.
-const sinceSafeDefaults = 9
+const sinceSafeDefaults = rule.SinceSafeDefaults
 
 func hasSafeDefaults(r db.Reader) bool {
 	return db.MetaUint64(r, table.MetaVersion) >= sinceSafeDefaults
 }
 
-// isTrial reports whether the cluster never serves real people. A row that cannot be read counts as live, the stricter mode.
-func isTrial(r db.Reader) bool {
-	found, err := db.LoadShared[command.Found](r, table.Meta, table.MetaFound)
-	return err == nil && (found.Trial || found.Demo)
-}
+// isTrial reports whether the cluster never serves real people.
+func isTrial(r db.Reader) bool { return rule.IsTrial(r) }
 
 // isFree reports whether a tenant has no real people, so that every key may vouch and proposals take effect at once.
 // Before sinceSafeDefaults, a tenant is neither free nor live.

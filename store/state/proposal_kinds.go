@@ -340,7 +340,7 @@ func (k ProposalKind) Spec() ProposalSpec {
 	case ProposedVouching:
 		return heldKind("vouching", "Let a key vouch for selfies", "setClientLimits")
 	case ProposedScreeningElsewhere:
-		return heldKind("screening_elsewhere", "Record that the bank screens elsewhere", "changeSettings")
+		return heldKind("screening_elsewhere", "Record that the bank screens elsewhere", "setScreeningElsewhere")
 	case ProposedListWaiver:
 		return heldKind("list_waiver", "Approve customers for a week without a current sanctions list", "activateList")
 	}

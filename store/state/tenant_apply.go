@@ -222,6 +222,10 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	if p.Version >= sinceShardRotation && rule.IsLegacy(a, sinceShardRotation) {
 		a.requestRotation() // the old keys still decrypt what earlier releases left in copies
 	}
+	hadSafeDefaults := hasSafeDefaults(a)
 	a.activateVersion(uint64(p.Version))
-	return nil
+	if hadSafeDefaults || !hasSafeDefaults(a) { // the mode is chosen once
+		return nil
+	}
+	return a.applyChoices(p)
 }

@@ -201,6 +201,7 @@ func Routes() []Route {
 		{"enterIdentity", "POST", "/v1/cases/{case}/identity", []Role{Reviewer, Compliance}, "review.note", 0},
 		{"judgeHit", "POST", "/v1/cases/{case}/hits", []Role{Compliance}, "screening.judge", 0},
 		{"screenName", "POST", "/v1/screenings", []Role{Operator, Reviewer, Compliance}, "screening.perform", 0},
+		{"setScreeningElsewhere", "PUT", "/v1/screenings/elsewhere", []Role{Compliance, TenantAdmin}, "screening.elsewhere", 0},
 		{"screenFile", "POST", "/v1/screenings/file", []Role{Compliance}, "screening.file", Bulk},
 		{"listCustomerImports", "GET", "/v1/customer-imports", []Role{Compliance, Auditor}, "", WhileSuspended | WhileLocked},
 		{"changeCustomerImport", "POST", "/v1/customer-imports", []Role{Compliance}, "monitoring.import", WhileSuspended},

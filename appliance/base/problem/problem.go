@@ -79,6 +79,7 @@ const (
 	CaseClosed      Kind = "case-closed"
 	SecondPerson    Kind = "second-person"
 	AwaitsApproval  Kind = "awaits-approval"
+	NotLive         Kind = "not-live"
 	NotScreened     Kind = "not-screened"
 	OnHold          Kind = "on-hold"
 	NoProposal      Kind = "no-proposal"
@@ -155,6 +156,7 @@ var kinds = map[Kind]struct {
 	CaseClosed:      {409, "The case does not accept this now", "read the case: its state says what it waits for"},
 	SecondPerson:    {409, "A second person must decide", "leave the case to another person"},
 	AwaitsApproval:  {409, "It awaits a second person", "'gatehouse approvals list' shows what waits"},
+	NotLive:         {409, "A condition for going live is open", "run 'gatehouse ready', and take its steps"},
 	NotScreened:     {409, "The customer was not screened", "enter the name, date of birth and document number in the case, then decide it"},
 	OnHold:          {409, "A legal hold forbids it", "lift the hold first; 'gatehouse hold list' shows all"},
 	NoProposal:      {409, "There is no such proposal", "look at the current proposal with 'gatehouse retention show'"},

@@ -58,6 +58,9 @@ func Refusal(r state.Refusal) error {
 	case state.CaseWithoutConsent:
 		return problem.New(problem.EvidenceMissing, "the customer has withdrawn their consent to this session").WithField("consent").
 			WithAdvice("reject it as withdrawn; a new verification needs a new consent")
+	case state.NoSecondAdmin:
+		return problem.New(problem.SecondPerson, "this takes two people, and the tenant has only one administrator").
+			WithAdvice("create the second administrator first; see 'gatehouse ready'")
 	case state.ReplayedFace:
 		return problem.New(problem.BadValue, "the session's selfie counts as a replay, so blocking its face would stop the victim").
 			WithField("session").

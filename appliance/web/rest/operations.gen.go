@@ -1895,6 +1895,20 @@ func (o operations) ScreenName(w http.ResponseWriter, req *http.Request, params 
 	})
 }
 
+func (o operations) SetScreeningElsewhere(w http.ResponseWriter, req *http.Request, params api.SetScreeningElsewhereParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.ScreeningElsewhere
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.setScreeningElsewhere(r, in)
+		return respond[api.ScreeningElsewhere](r, out, err)
+	})
+}
+
 func (o operations) ScreenFile(w http.ResponseWriter, req *http.Request) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		return o.s.screenFile(r)

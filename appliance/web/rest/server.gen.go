@@ -407,6 +407,9 @@ type ServerInterface interface {
 	// ScreenName Compare a name with the screening lists
 	// (POST /v1/screenings)
 	ScreenName(w http.ResponseWriter, r *http.Request, params ScreenNameParams)
+	// SetScreeningElsewhere Record that the bank screens its customers in another system, or take that back
+	// (PUT /v1/screenings/elsewhere)
+	SetScreeningElsewhere(w http.ResponseWriter, r *http.Request, params SetScreeningElsewhereParams)
 	// ScreenFile Screen a file of customers, and optionally monitor them
 	// (POST /v1/screenings/file)
 	ScreenFile(w http.ResponseWriter, r *http.Request)
@@ -5588,6 +5591,47 @@ func (siw *ServerInterfaceWrapper) ScreenName(w http.ResponseWriter, r *http.Req
 	handler.ServeHTTP(w, r)
 }
 
+// SetScreeningElsewhere operation middleware
+func (siw *ServerInterfaceWrapper) SetScreeningElsewhere(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params SetScreeningElsewhereParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetScreeningElsewhere(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // ScreenFile operation middleware
 func (siw *ServerInterfaceWrapper) ScreenFile(w http.ResponseWriter, r *http.Request) {
 
@@ -9654,6 +9698,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/rules/trial", wrapper.TryRules)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/rules/undo", wrapper.UndoRules)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/screenings", wrapper.ScreenName)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/screenings/elsewhere", wrapper.SetScreeningElsewhere)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/screenings/file", wrapper.ScreenFile)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/seal", wrapper.GetSealStatus)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/close", wrapper.SealNode)

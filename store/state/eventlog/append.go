@@ -131,7 +131,8 @@ func encodeLeaf(a *rule.Context, log string, seq uint64, mono int64, e *command.
 		}
 		l.PII[field] = audit.Commitment(c)
 	}
-	if len(e.Facts) > 0 || test {
+	trial := rule.IsTrial(a)
+	if len(e.Facts) > 0 || test || trial {
 		l.Data = make(map[string]any, len(e.Facts)+1)
 	}
 	for name, v := range e.Facts {
@@ -139,6 +140,9 @@ func encodeLeaf(a *rule.Context, log string, seq uint64, mono int64, e *command.
 	}
 	if test { // so that it cannot be mistaken for a real verification
 		l.Data["test"] = true
+	}
+	if trial {
+		l.Data["trial"] = true
 	}
 	b, err := l.Encode()
 	if err != nil { // the proposer's event is not a valid leaf

@@ -44,7 +44,7 @@ func runClusterFinalise(ctx context.Context, c *cli.Call, n *client.Client, _ []
 	if err != nil {
 		return nil, err
 	}
-	after, err := n.Finalise(ctx)
+	after, err := n.Finalise(ctx, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -64,3 +64,16 @@ func (a *Context) IsTestLog(log string) (bool, error) {
 	}
 	return t.GetTest() != "", err
 }
+
+// SinceSafeDefaults is the version from which a cluster is a trial or live.
+const SinceSafeDefaults = 9
+
+// IsTrial reports whether the cluster never serves real people. Before SinceSafeDefaults it has no mode. A row that
+// cannot be read counts as live, the stricter mode.
+func IsTrial(r db.Reader) bool {
+	if db.MetaUint64(r, table.MetaVersion) < SinceSafeDefaults {
+		return false
+	}
+	found, err := db.LoadShared[command.Found](r, table.Meta, table.MetaFound)
+	return err == nil && (found.Trial || found.Demo)
+}
