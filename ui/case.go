@@ -27,6 +27,7 @@ type Case struct {
 	Holder                string        // the other user who has claimed it
 	MayClaim, MayReopen   bool
 	Second                bool // there is a first vote, hidden from the user
+	IsSender              bool // the user has sent the session, and so has no vote
 	Voted                 bool // the user has a vote on the open case
 	MayWithdraw           bool
 	FirstOfTwo            bool           // the user's vote would be the first of two

@@ -25,7 +25,7 @@ type Clients struct {
 	Next                      string // link to the next page, if any
 	Roles                     []Option
 	Name, Branch, Certificate string // as typed
-	OwnBranch                 bool
+	MayVouch                  bool
 }
 
 func (*Clients) template() string { return "clients" }
@@ -44,7 +44,7 @@ type ClientDetail struct {
 	CreatedBy   string
 	Manageable  bool // the user may rotate its key and revoke it
 	TypedBranch string
-	Versions    []Option // of the API, for its minimum
+	IsOperator  bool
 	Overlaps    []Option
 }
 

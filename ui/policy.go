@@ -9,14 +9,12 @@ type Policy struct {
 	Form
 	Title, Path string
 	Settings    bool
-	// PhotoChannels lists the remote consent channels in which the active settings accept a photo.
-	PhotoChannels string
-	MayChange     bool
-	Version       uint64 // the active version; 0: built-in defaults
-	Since         time.Time
-	By            string
-	Approved      string // the approver, if four-eyes approval was needed
-	Seen          uint64 // revision shown to the user
+	MayChange   bool
+	Version     uint64 // the active version; 0: built-in defaults
+	Since       time.Time
+	By          string
+	Approved    string // the approver, if four-eyes approval was needed
+	Seen        uint64 // revision shown to the user
 	// Base is the version that the draft starts from. Opened means that the user chose it over the active one.
 	Base   uint64
 	Opened bool

@@ -72,7 +72,6 @@ type Staff struct {
 	Roles       []Option
 	Login, Name string // the invitee's login and name, as typed
 	Branch      string
-	OwnBranch   bool
 	Link        string // new invitation link; shown once
 	For         string // the link's recipient
 }
@@ -82,7 +81,6 @@ type Person struct {
 	DeletionProposed, MayApproveDeletion bool
 	ID, Login, Name, State               string
 	Branch                               string
-	OwnBranch                            bool
 	Roles                                []Option
 	Logins                               int
 	Disabled                             bool

@@ -1257,6 +1257,9 @@ type Assurance struct {
 	// Statement What the proof says. Present with `proof`, from 0.7.0 on
 	Statement *ProofStatement `json:"statement,omitempty"`
 
+	// VouchedBy The client or user who uploaded the selfie, and vouches that the customer was there
+	VouchedBy *string `json:"vouched_by,omitempty"`
+
 	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA
 	Waived *[]string `json:"waived,omitempty"`
 }
@@ -1650,7 +1653,7 @@ type BranchRequest struct {
 	// Branch The empty label removes the branch
 	Branch string `json:"branch"`
 
-	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`. Default: as it is
+	// OwnBranch Retired: a branch always limits an operator. With it, the credential can have no other role
 	OwnBranch *bool `json:"own_branch,omitempty"`
 }
 
@@ -2044,14 +2047,17 @@ type Client struct {
 	Credential ClientCredential `json:"credential"`
 	Id         string           `json:"id"`
 
-	// MinimumApiVersion Requests for an older version are refused
+	// MayVouch The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators
+	MayVouch *bool `json:"may_vouch,omitempty"`
+
+	// MinimumApiVersion Retired: it has no effect once the cluster is finalised to version 9
 	MinimumApiVersion *int   `json:"minimum_api_version,omitempty"`
 	Name              string `json:"name"`
 
 	// OverlapEndsAt When the old keys stop working, or stopped
 	OverlapEndsAt *time.Time `json:"overlap_ends_at,omitempty"`
 
-	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	// OwnBranch Retired: a branch always limits an operator. With it, the credential can have no other role
 	OwnBranch *bool      `json:"own_branch,omitempty"`
 	RevokedAt *time.Time `json:"revoked_at,omitempty"`
 	Roles     []Role     `json:"roles"`
@@ -2070,26 +2076,32 @@ type ClientCredential string
 type ClientLimits struct {
 	Branch *string `json:"branch,omitempty"`
 
-	// MinimumApiVersion Requests for an older version are refused
+	// MayVouch The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators
+	MayVouch *bool `json:"may_vouch,omitempty"`
+
+	// MinimumApiVersion Retired: it has no effect once the cluster is finalised to version 9
 	MinimumApiVersion *int `json:"minimum_api_version,omitempty"`
 
-	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	// OwnBranch Retired: a branch always limits an operator. With it, the credential can have no other role
 	OwnBranch *bool `json:"own_branch,omitempty"`
 }
 
 // ClientRequest defines model for ClientRequest.
 type ClientRequest struct {
-	// Branch Label under which the client's sessions are counted
+	// Branch Label under which the client's sessions are counted. An operator with a branch reaches no other
 	Branch *string `json:"branch,omitempty"`
 
 	// Certificate PEM of the client's certificate; instead of an API key
 	Certificate *string `json:"certificate,omitempty"`
 
-	// MinimumApiVersion Requests for an older version are refused
+	// MayVouch The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators
+	MayVouch *bool `json:"may_vouch,omitempty"`
+
+	// MinimumApiVersion Retired: it has no effect once the cluster is finalised to version 9
 	MinimumApiVersion *int   `json:"minimum_api_version,omitempty"`
 	Name              string `json:"name"`
 
-	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	// OwnBranch Retired: a branch always limits an operator. With it, the credential can have no other role
 	OwnBranch *bool  `json:"own_branch,omitempty"`
 	Roles     []Role `json:"roles"`
 }
@@ -2160,10 +2172,12 @@ type CompareForm struct {
 
 // Comparison defines model for Comparison.
 type Comparison struct {
-	// Fmr False match rate that the similarity corresponds to
-	Fmr        float64 `json:"fmr"`
-	Match      bool    `json:"match"`
-	Model      string  `json:"model"`
+	// Fmr False match rate that the similarity corresponds to. For an operator, it is rounded up to a power of ten
+	Fmr   float64 `json:"fmr"`
+	Match bool    `json:"match"`
+	Model string  `json:"model"`
+
+	// Similarity For an operator, it is rounded to a tenth on the same side of `threshold`
 	Similarity float64 `json:"similarity"`
 
 	// Test `true` in a test tenant or a trial: this is not a real verification
@@ -3123,7 +3137,7 @@ type HitJudgement struct {
 	Judgement Judgement `json:"judgement"`
 	List      string    `json:"list,omitempty"`
 
-	// Rationale Why; stored encrypted. Required if the tenant sets `screening.require_rationale`
+	// Rationale Why; stored encrypted. A judgement without one is refused
 	Rationale *string `json:"rationale,omitempty"`
 }
 
@@ -4930,7 +4944,7 @@ type Session struct {
 	// Attempt How often processing was started
 	Attempt *int `json:"attempt,omitempty"`
 
-	// Attended Staff have vouched for the customer's presence
+	// Attended A credential has claimed the customer's presence. The decision's `vouched_by` says whether a claim has counted
 	Attended    *bool      `json:"attended,omitempty"`
 	Audit       *LogHead   `json:"audit,omitempty"`
 	CancelledAt *time.Time `json:"cancelled_at,omitempty"`
@@ -5024,7 +5038,7 @@ type SessionPriority string
 
 // SessionRequest `consent` is required unless there is `capture`; the customer then consents on the capture page
 type SessionRequest struct {
-	// Attended `true`: you vouch that the customer is with your staff, who see the selfie being taken. The statement is audited, and gives the presence `attended`
+	// Attended `true`: you vouch that the customer is with your staff, who see the selfie being taken. The consent channel `branch` says the same. It counts only if your credential may vouch, and only for a selfie that this credential uploads
 	Attended *bool `json:"attended,omitempty"`
 
 	// Capture Asks for a capture link
@@ -6105,7 +6119,7 @@ type User struct {
 	// Name The person's name
 	Name *string `json:"name,omitempty"`
 
-	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	// OwnBranch Retired: a branch always limits an operator. With it, the credential can have no other role
 	OwnBranch *bool  `json:"own_branch,omitempty"`
 	Roles     []Role `json:"roles"`
 
@@ -6118,7 +6132,7 @@ type User struct {
 
 // UserRequest defines model for UserRequest.
 type UserRequest struct {
-	// Branch Label under which the user's sessions are counted
+	// Branch Label under which the user's sessions are counted. An operator with a branch reaches no other
 	Branch *string `json:"branch,omitempty"`
 
 	// Login Name to sign in with, without spaces. Default: the person chooses it
@@ -6127,7 +6141,7 @@ type UserRequest struct {
 	// Name The person's name, for colleagues
 	Name *string `json:"name,omitempty"`
 
-	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	// OwnBranch Retired: a branch always limits an operator. With it, the credential can have no other role
 	OwnBranch *bool  `json:"own_branch,omitempty"`
 	Roles     []Role `json:"roles"`
 }

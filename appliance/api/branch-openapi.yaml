@@ -392,6 +392,7 @@ paths:
       summary: Vouch that the customer is present
       description: |
         States that the customer is with your staff, who see the selfie being taken, like `attended` in a new session.
+        It counts only if your credential may vouch, and only for a selfie that this credential uploads.
         It is possible until the session is submitted, and cannot be withdrawn. Repeating it has no further effect.
       responses:
         "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
@@ -705,7 +706,7 @@ paths:
       summary: Compare a name with the screening lists
       description: |
         Names somebody, or something, that the lists in force could mean. The audit log has
-        what was compared with which lists, and the name as a commitment only. Operators do not get an entry's `remarks`.
+        what was compared with which lists, and the name as a commitment only. An operator is refused once the cluster is finalised to version 9.
       parameters:
       - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
@@ -1089,7 +1090,7 @@ components:
         subject: {type: string, maxLength: 64, description: "Only for `reauthentication`, in place of `subject_ref`: the `subject` of an earlier session"}
         priority: {$ref: "#/components/schemas/SessionPriority"}
         metadata: {$ref: "#/components/schemas/Metadata"}
-        attended: {type: boolean, description: "`true`: you vouch that the customer is with your staff, who see the selfie being taken. The statement is audited, and gives the presence `attended`"}
+        attended: {type: boolean, description: "`true`: you vouch that the customer is with your staff, who see the selfie being taken. The consent channel `branch` says the same. It counts only if your credential may vouch, and only for a selfie that this credential uploads"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
     Session:
       type: object
@@ -1106,7 +1107,7 @@ components:
         finished_at: {type: string, format: date-time}
         cancelled_at: {type: string, format: date-time}
         face_session: {type: string, description: "Of a re-authentication: the identity verification whose face it is compared with"}
-        attended: {type: boolean, description: Staff have vouched for the customer's presence}
+        attended: {type: boolean, description: "A credential has claimed the customer's presence. The decision's `vouched_by` says whether a claim has counted"}
         evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
         chip: {$ref: "#/components/schemas/Chip"}
         capture: {$ref: "#/components/schemas/CaptureProgress"}
@@ -1199,6 +1200,7 @@ components:
         statement: {$ref: "#/components/schemas/ProofStatement"}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
+        vouched_by: {type: string, description: "The client or user who uploaded the selfie, and vouches that the customer was there"}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
     ProofStatement:
       type: object
@@ -1352,8 +1354,8 @@ components:
       type: object
       required: [similarity, fmr, threshold, match, model]
       properties:
-        similarity: {type: number, format: double}
-        fmr: {type: number, format: double, description: False match rate that the similarity corresponds to}
+        similarity: {type: number, format: double, description: "For an operator, it is rounded to a tenth on the same side of `threshold`"}
+        fmr: {type: number, format: double, description: "False match rate that the similarity corresponds to. For an operator, it is rounded up to a power of ten"}
         threshold: {type: number, format: double}
         threshold_fmr: {type: number, format: double}
         match: {type: boolean}

@@ -1972,15 +1972,16 @@ paths:
       x-while: {suspended: true, locked: true}
       x-audit: client.branch
       x-client: SetClientLimits
+      x-four-eyes: to grant the right to vouch
       tags: [administration]
-      summary: Limit a client to its branch, or to newer API versions
-      description: What the request leaves out stays as it is.
+      summary: Set a client's branch, or its right to vouch
+      description: What the request leaves out stays as it is. One administrator can take away the right to vouch, and it takes two to grant it.
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: "#/components/schemas/ClientLimits"}
-            example: {branch: Harbour, own_branch: true, minimum_api_version: 3}
+            example: {branch: Harbour, may_vouch: false}
       responses:
         "200": {description: The client, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2120,7 +2121,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/BranchRequest"}
-            example: {branch: Harbour, own_branch: true}
+            example: {branch: Harbour}
       responses:
         "200": {description: Changed, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -3333,6 +3334,7 @@ paths:
       summary: Vouch that the customer is present
       description: |
         States that the customer is with your staff, who see the selfie being taken, like `attended` in a new session.
+        It counts only if your credential may vouch, and only for a selfie that this credential uploads.
         It is possible until the session is submitted, and cannot be withdrawn. Repeating it has no further effect.
       responses:
         "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
@@ -5170,7 +5172,7 @@ paths:
       summary: Compare a name with the screening lists
       description: |
         Names somebody, or something, that the lists in force could mean. The audit log has
-        what was compared with which lists, and the name as a commitment only. Operators do not get an entry's `remarks`.
+        what was compared with which lists, and the name as a commitment only. An operator is refused once the cluster is finalised to version 9.
       parameters:
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
@@ -6873,9 +6875,10 @@ components:
       properties:
         name: {type: string, minLength: 1, maxLength: 128}
         roles: {type: array, minItems: 1, maxItems: 7, items: {$ref: "#/components/schemas/Role"}}
-        branch: {type: string, maxLength: 64, description: Label under which the client's sessions are counted}
-        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
-        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: Requests for an older version are refused}
+        branch: {type: string, maxLength: 64, description: "Label under which the client's sessions are counted. An operator with a branch reaches no other"}
+        own_branch: {type: boolean, description: "Retired: a branch always limits an operator. With it, the credential can have no other role"}
+        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: "Retired: it has no effect once the cluster is finalised to version 9"}
+        may_vouch: {type: boolean, description: "The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators"}
         certificate: {type: string, maxLength: 16384, description: "PEM of the client's certificate; instead of an API key"}
     Client:
       type: object
@@ -6885,8 +6888,9 @@ components:
         name: {type: string}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string}
-        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
-        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: Requests for an older version are refused}
+        own_branch: {type: boolean, description: "Retired: a branch always limits an operator. With it, the credential can have no other role"}
+        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: "Retired: it has no effect once the cluster is finalised to version 9"}
+        may_vouch: {type: boolean, description: "The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators"}
         credential: {$ref: "#/components/schemas/ClientCredential"}
         token_subject: {type: string, description: "Set if the client uses access tokens. `credential` is then `key`, and `roles` has every role that its tokens have had"}
         rotated_at: {type: string, format: date-time, description: When the API key was last replaced}
@@ -6917,14 +6921,15 @@ components:
       additionalProperties: false
       properties:
         branch: {type: string, maxLength: 64, description: The empty label removes the branch}
-        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`. Default: as it is"}
+        own_branch: {type: boolean, description: "Retired: a branch always limits an operator. With it, the credential can have no other role"}
     ClientLimits:
       type: object
       additionalProperties: false
       properties:
         branch: {type: string, maxLength: 64}
-        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
-        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: Requests for an older version are refused}
+        own_branch: {type: boolean, description: "Retired: a branch always limits an operator. With it, the credential can have no other role"}
+        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: "Retired: it has no effect once the cluster is finalised to version 9"}
+        may_vouch: {type: boolean, description: "The client carries only pictures that were taken before staff, so its claim of attendance counts. Granting this takes two administrators"}
     StatisticsBucket: {type: string, enum: [hour, day, week, month]}
     StatisticsFormat: {type: string, enum: [json, csv]}
     Statistics:
@@ -7069,8 +7074,8 @@ components:
       properties:
         name: {type: string, maxLength: 128, description: "The person's name, for colleagues"}
         login: {type: string, maxLength: 128, description: "Name to sign in with, without spaces. Default: the person chooses it"}
-        branch: {type: string, maxLength: 64, description: Label under which the user's sessions are counted}
-        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
+        branch: {type: string, maxLength: 64, description: "Label under which the user's sessions are counted. An operator with a branch reaches no other"}
+        own_branch: {type: boolean, description: "Retired: a branch always limits an operator. With it, the credential can have no other role"}
         roles: {type: array, minItems: 1, maxItems: 7, items: {$ref: "#/components/schemas/Role"}}
     UserRoles:
       type: object
@@ -7087,7 +7092,7 @@ components:
         login: {type: string, description: Name to sign in with}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string}
-        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
+        own_branch: {type: boolean, description: "Retired: a branch always limits an operator. With it, the credential can have no other role"}
         state: {$ref: "#/components/schemas/UserState"}
         signed_in: {type: integer, description: Number of browsers}
         created_at: {type: string, format: date-time}
@@ -7872,7 +7877,7 @@ components:
         subject: {type: string, maxLength: 64, description: "Only for `reauthentication`, in place of `subject_ref`: the `subject` of an earlier session"}
         priority: {$ref: "#/components/schemas/SessionPriority"}
         metadata: {$ref: "#/components/schemas/Metadata"}
-        attended: {type: boolean, description: "`true`: you vouch that the customer is with your staff, who see the selfie being taken. The statement is audited, and gives the presence `attended`"}
+        attended: {type: boolean, description: "`true`: you vouch that the customer is with your staff, who see the selfie being taken. The consent channel `branch` says the same. It counts only if your credential may vouch, and only for a selfie that this credential uploads"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
     Session:
       type: object
@@ -7889,7 +7894,7 @@ components:
         finished_at: {type: string, format: date-time}
         cancelled_at: {type: string, format: date-time}
         face_session: {type: string, description: "Of a re-authentication: the identity verification whose face it is compared with"}
-        attended: {type: boolean, description: Staff have vouched for the customer's presence}
+        attended: {type: boolean, description: "A credential has claimed the customer's presence. The decision's `vouched_by` says whether a claim has counted"}
         evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
         chip: {$ref: "#/components/schemas/Chip"}
         capture: {$ref: "#/components/schemas/CaptureProgress"}
@@ -7983,6 +7988,7 @@ components:
         statement: {$ref: "#/components/schemas/ProofStatement"}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
         presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
+        vouched_by: {type: string, description: "The client or user who uploaded the selfie, and vouches that the customer was there"}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
     ProofStatement:
       type: object
@@ -8151,8 +8157,8 @@ components:
       type: object
       required: [similarity, fmr, threshold, match, model]
       properties:
-        similarity: {type: number, format: double}
-        fmr: {type: number, format: double, description: False match rate that the similarity corresponds to}
+        similarity: {type: number, format: double, description: "For an operator, it is rounded to a tenth on the same side of `threshold`"}
+        fmr: {type: number, format: double, description: "False match rate that the similarity corresponds to. For an operator, it is rounded up to a power of ten"}
         threshold: {type: number, format: double}
         threshold_fmr: {type: number, format: double}
         match: {type: boolean}
@@ -8725,7 +8731,7 @@ components:
         list: {type: string, maxLength: 64, x-go-type-skip-optional-pointer: true}
         entry: {type: string, maxLength: 256, x-go-type-skip-optional-pointer: true}
         group: {type: string, maxLength: 64, description: "The `group` of the alerts to judge"}
-        rationale: {type: string, maxLength: 1000, description: "Why; stored encrypted. Required if the tenant sets `screening.require_rationale`"}
+        rationale: {type: string, maxLength: 1000, description: "Why; stored encrypted. A judgement without one is refused"}
         judgement: {$ref: "#/components/schemas/Judgement"}
     CustomerFileForm:
       type: object

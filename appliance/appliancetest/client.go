@@ -299,10 +299,16 @@ func (n *Tenant) Key(t testing.TB, roles ...access.Role) *Client {
 	return n.keys[id]
 }
 
-// NewKey creates a client with these roles.
+// NewKey creates a client with these roles. An operator may vouch, unless the cluster is not finalised.
 func (n *Tenant) NewKey(t testing.TB, roles ...access.Role) *Client {
 	t.Helper()
-	a := n.Admin.DoWithRetry(t, "POST", "/v1/clients", JSON(map[string]any{"name": "test", "roles": roles})).Want(t, 201)
+	request := map[string]any{"name": "test", "roles": roles, "may_vouch": slices.Contains(roles, access.Operator)}
+	a := n.Admin.DoWithRetry(t, "POST", "/v1/clients", JSON(request))
+	if a.Status == http.StatusBadRequest && a.Text(t, "field") == "may_vouch" {
+		delete(request, "may_vouch")
+		a = n.Admin.DoWithRetry(t, "POST", "/v1/clients", JSON(request))
+	}
+	a.Want(t, 201)
 	return &Client{Key: a.Text(t, "key"), ID: a.Text(t, "client.id"), node: n.Admin.node}
 }
 

@@ -358,7 +358,7 @@ func (c *Client) RevokeClient(ctx context.Context, client string) (*api.Client, 
 	return doJSON[api.Client](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "clients", client}})
 }
 
-// SetClientLimits calls PUT /v1/clients/{client}/limits: Limit a client to its branch, or to newer API versions.
+// SetClientLimits calls PUT /v1/clients/{client}/limits: Set a client's branch, or its right to vouch.
 func (c *Client) SetClientLimits(ctx context.Context, client string, body api.ClientLimits) (*api.Client, error) {
 	return doJSON[api.Client](ctx, c, request{method: http.MethodPut, path: []string{"v1", "clients", client, "limits"}}.withJSON(body))
 }

@@ -1857,6 +1857,8 @@ type SetBranch struct {
 	Branch        string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`                                             // empty: none
 	OwnBranch     *bool                  `protobuf:"varint,3,opt,name=own_branch,json=ownBranch,proto3,oneof" json:"own_branch,omitempty"`               // absent: as it is
 	MinApiVersion *uint32                `protobuf:"varint,4,opt,name=min_api_version,json=minApiVersion,proto3,oneof" json:"min_api_version,omitempty"` // likewise
+	MayVouch      *bool                  `protobuf:"varint,510,opt,name=may_vouch,json=mayVouch,proto3,oneof" json:"may_vouch,omitempty"`                // likewise
+	KeepsBranch   bool                   `protobuf:"varint,511,opt,name=keeps_branch,json=keepsBranch,proto3" json:"keeps_branch,omitempty"`             // the branch stays as it is when the command takes effect
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1917,6 +1919,20 @@ func (x *SetBranch) GetMinApiVersion() uint32 {
 		return *x.MinApiVersion
 	}
 	return 0
+}
+
+func (x *SetBranch) GetMayVouch() bool {
+	if x != nil && x.MayVouch != nil {
+		return *x.MayVouch
+	}
+	return false
+}
+
+func (x *SetBranch) GetKeepsBranch() bool {
+	if x != nil {
+		return x.KeepsBranch
+	}
+	return false
 }
 
 type RevokeClient struct {
@@ -12565,7 +12581,10 @@ type Session struct {
 	Ticket            *Ticket                `protobuf:"bytes,125,opt,name=ticket,proto3" json:"ticket,omitempty"`                             // set for good once a capture link was issued
 	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`      // the challenge for active authentication
 	Challenge         *Challenge             `protobuf:"bytes,130,opt,name=challenge,proto3" json:"challenge,omitempty"`
-	Attended          bool                   `protobuf:"varint,131,opt,name=attended,proto3" json:"attended,omitempty"`                                             // staff vouch that the customer was with them
+	Attended          bool                   `protobuf:"varint,131,opt,name=attended,proto3" json:"attended,omitempty"`                                             // somebody has claimed that the customer was with staff
+	AttendedBy        []string               `protobuf:"bytes,510,rep,name=attended_by,json=attendedBy,proto3" json:"attended_by,omitempty"`                        // the clients and users who have claimed that, or stated the channel branch; set by the state
+	VouchedBy         string                 `protobuf:"bytes,511,opt,name=vouched_by,json=vouchedBy,proto3" json:"vouched_by,omitempty"`                           // the one of them who uploaded the selfie, and could vouch at the submission; set by the state
+	OtherSenders      []string               `protobuf:"bytes,512,rep,name=other_senders,json=otherSenders,proto3" json:"other_senders,omitempty"`                  // the clients and users besides its creator who have added to it; set by the state
 	MonitoringEndedNs int64                  `protobuf:"varint,60,opt,name=monitoring_ended_ns,json=monitoringEndedNs,proto3" json:"monitoring_ended_ns,omitempty"` // of a monitoring record; 0: it goes on
 	CloneSuspected    bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`           // a verification has found a wrong response of the chip; never cleared
 	DetachedNs        int64                  `protobuf:"varint,240,opt,name=detached_ns,json=detachedNs,proto3" json:"detached_ns,omitempty"`                       // of an erased session whose subject is not erased, and no longer has it
@@ -12895,6 +12914,27 @@ func (x *Session) GetAttended() bool {
 	return false
 }
 
+func (x *Session) GetAttendedBy() []string {
+	if x != nil {
+		return x.AttendedBy
+	}
+	return nil
+}
+
+func (x *Session) GetVouchedBy() string {
+	if x != nil {
+		return x.VouchedBy
+	}
+	return ""
+}
+
+func (x *Session) GetOtherSenders() []string {
+	if x != nil {
+		return x.OtherSenders
+	}
+	return nil
+}
+
 func (x *Session) GetMonitoringEndedNs() int64 {
 	if x != nil {
 		return x.MonitoringEndedNs
@@ -12969,7 +13009,7 @@ type Evidence struct {
 	Unaccepted    string                 `protobuf:"bytes,14,opt,name=unaccepted,proto3" json:"unaccepted,omitempty"`                 // of a document that the customer was told to replace: the id of its front; set by the state
 	Challenged    bool                   `protobuf:"varint,132,opt,name=challenged,proto3" json:"challenged,omitempty"`               // a frame that the server kept from a challenge; no upload can set or replace it
 	About         []byte                 `protobuf:"bytes,240,opt,name=about,proto3" json:"about,omitempty"`                          // of an attachment, sealed: its name, and whether the data copy has it
-	By            *Actor                 `protobuf:"bytes,241,opt,name=by,proto3" json:"by,omitempty"`                                // of an attachment; set by the state
+	By            *Actor                 `protobuf:"bytes,241,opt,name=by,proto3" json:"by,omitempty"`                                // of an attachment or a selfie; set by the state
 	Judged        string                 `protobuf:"bytes,430,opt,name=judged,proto3" json:"judged,omitempty"`                        // what liveness said of a selfie on arrival, or of a challenge's try; empty: nobody has looked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -22578,15 +22618,19 @@ const file_command_proto_rawDesc = "" +
 	"checkpoint\x12\x12\n" +
 	"\x04keys\x18\x03 \x03(\tR\x04keys\"A\n" +
 	"\fCreateClient\x121\n" +
-	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\"\xaf\x01\n" +
+	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\"\x84\x02\n" +
 	"\tSetBranch\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\"\n" +
 	"\n" +
 	"own_branch\x18\x03 \x01(\bH\x00R\townBranch\x88\x01\x01\x12+\n" +
-	"\x0fmin_api_version\x18\x04 \x01(\rH\x01R\rminApiVersion\x88\x01\x01B\r\n" +
+	"\x0fmin_api_version\x18\x04 \x01(\rH\x01R\rminApiVersion\x88\x01\x01\x12!\n" +
+	"\tmay_vouch\x18\xfe\x03 \x01(\bH\x02R\bmayVouch\x88\x01\x01\x12\"\n" +
+	"\fkeeps_branch\x18\xff\x03 \x01(\bR\vkeepsBranchB\r\n" +
 	"\v_own_branchB\x12\n" +
-	"\x10_min_api_version\"&\n" +
+	"\x10_min_api_versionB\f\n" +
+	"\n" +
+	"_may_vouch\"&\n" +
 	"\fRevokeClient\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\"Z\n" +
 	"\x0fRotateClientKey\x12\x16\n" +
@@ -23472,7 +23516,7 @@ const file_command_proto_rawDesc = "" +
 	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x1b\n" +
 	"\tno_selfie\x18\x04 \x01(\bR\bnoSelfie\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xef\f\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xd7\r\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -23521,7 +23565,12 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"chip_nonce\x18n \x01(\fR\tchipNonce\x12;\n" +
 	"\tchallenge\x18\x82\x01 \x01(\v2\x1c.gatehouse.command.ChallengeR\tchallenge\x12\x1b\n" +
-	"\battended\x18\x83\x01 \x01(\bR\battended\x12.\n" +
+	"\battended\x18\x83\x01 \x01(\bR\battended\x12 \n" +
+	"\vattended_by\x18\xfe\x03 \x03(\tR\n" +
+	"attendedBy\x12\x1e\n" +
+	"\n" +
+	"vouched_by\x18\xff\x03 \x01(\tR\tvouchedBy\x12$\n" +
+	"\rother_senders\x18\x80\x04 \x03(\tR\fotherSenders\x12.\n" +
 	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\x12'\n" +
 	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\x12 \n" +
 	"\vdetached_ns\x18\xf0\x01 \x01(\x03R\n" +

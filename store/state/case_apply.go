@@ -178,7 +178,10 @@ func (a *applier) mostUrgentCase(queueNames []string) (first *command.Case, err 
 			if a.isClaimed(c) || a.isKeptForAnother(c) {
 				return true
 			}
-			if _, err = a.checkFourEyes(ProposedDecision, votesAsProposals(c)); err != nil {
+			if _, err = a.checkFourEyes(ProposedDecision, votesAsProposals(c)); err == nil {
+				err = a.refuseSender(c, a.Actor.Id)
+			}
+			if err != nil {
 				if !errors.As(err, &rule.RefusalError{}) {
 					return false
 				}

@@ -28,6 +28,9 @@ func (a *applier) assignCase(p *command.AssignCase) error {
 	case p.Assignee != "" && hasVoted(c, p.Assignee):
 		return rule.Refuse(SamePerson)
 	}
+	if err := a.refuseSender(c, p.Assignee); err != nil {
+		return err
+	}
 	if p.Assignee != "" && a.isClaimed(c) && c.Holder.GetId() != p.Assignee {
 		if c.Holder.GetId() != a.Actor.GetId() {
 			return rule.Refuse(CaseClaimed)

@@ -299,6 +299,9 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 	if p.Outcome == Approved || !rule.IsLegacy(a, sinceComparedFollowers) {
 		covered = slices.DeleteFunc(covered, func(f *command.Case) bool { return !slices.Contains(p.Followers, f.Session) })
 	}
+	if covered, err = a.withoutVotersOwn(c, covered); err != nil {
+		return err
+	}
 	onlyHits, err := isOnlyAboutHits(a, c)
 	switch {
 	case err != nil, p.Outcome == Approved:

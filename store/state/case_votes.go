@@ -53,6 +53,9 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if !rule.IsHashOrEmpty(p.ChangeSum) || (p.EarlierHolder != "" && !slices.Contains(EarlierHolderAnswers(), p.EarlierHolder)) {
 		return rule.Refuse(Malformed)
 	}
+	if err := a.refuseSender(c, a.Actor.GetId()); err != nil {
+		return err
+	}
 	if p.Location, err = roster.AcceptLocation(&a.Context, p.Location); err != nil {
 		return err
 	}

@@ -260,8 +260,10 @@ func HoldEndsLater(one, other *command.Hold) bool {
 // NarrowClient gives c the limits that the same client has in another history.
 func NarrowClient(c, now *command.Client) {
 	c.MinApiVersion = max(c.MinApiVersion, now.MinApiVersion)
-	if now.OwnBranch {
-		c.Branch, c.OwnBranch = now.Branch, true
+	c.MayVouch = c.MayVouch && now.MayVouch
+	if now.Branch != "" {
+		c.Branch = now.Branch
+		c.OwnBranch = c.OwnBranch || now.OwnBranch
 	}
 }
 

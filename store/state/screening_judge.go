@@ -114,11 +114,17 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if err != nil {
 		return err
 	}
+	if !p.Same { // it would clear the person for their next session too
+		if err := a.refuseSender(c, a.Actor.GetId()); err != nil {
+			return err
+		}
+	}
+	exactTakesTwo := hasSafeDefaults(a) || settings.GetSecondForExactHits()
 	proposed := false
 	for _, h := range p.Hits {
 		r := newRecord("", c.Subject, c.Session, h)
 		r.Note = p.Rationale
-		if err := a.judgeHit(c, r, p.Same, h.Exact && settings.GetSecondForExactHits()); err != nil {
+		if err := a.judgeHit(c, r, p.Same, h.Exact && exactTakesTwo); err != nil {
 			return err
 		}
 		if proposed = proposed || r.Kind == RecordReversalProposed; r.Kind == RecordReversalProposed || r.Kind == RecordReversed {

@@ -86,6 +86,9 @@ func (a *applier) createSession(p *command.CreateSession) error {
 		s.Ticket.Journey = link.Journey
 	}
 	s.Attended = p.Session.GetAttended() && !rule.IsLegacy(a, sincePresence)
+	if s.Attended || s.Consent.GetChannel() == ChannelBranch {
+		a.noteClaim(s)
+	}
 	s.Subject, s.State = u.Id, Created
 	if err := a.chooseFace(s); err != nil {
 		return err
@@ -200,6 +203,8 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		return rule.Refuse(Exists)
 	}
 	e.Tries, e.Challenged, e.Unaccepted = n, false, ""
+	a.noteUploader(e)
+	a.noteSender(s)
 	reason := e.Refused
 	if rule.IsLegacy(a, 4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
 		e.Refused = ""
@@ -284,6 +289,10 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if err := a.countSubmission(); err != nil {
 		return err
 	}
+	if err := a.settleVoucher(s); err != nil {
+		return err
+	}
+	a.noteSender(s)
 	s.State, s.SubmittedNs, s.Node, s.Attempt = Submitted, a.ProposedAtNs, p.Node, s.Attempt+1
 	s.Failure = ""
 	a.Del(table.Deadlines, rule.DeadlineKey(s.ExpiresNs, deadlineExpire, s))

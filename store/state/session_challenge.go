@@ -128,7 +128,7 @@ func renewChallenge(s *command.Session) {
 	}
 }
 
-// attendSession records that staff vouch for the customer's presence.
+// attendSession records that the actor claims the customer's presence.
 func (a *applier) attendSession(p *command.Attend) error {
 	s, err := a.loadSession(p.Session)
 	switch {
@@ -136,13 +136,15 @@ func (a *applier) attendSession(p *command.Attend) error {
 		return err
 	case a.Actor.GetType() == ActorCustomer:
 		return rule.Refuse(Malformed)
-	case s.Attended:
+	case s.Attended && (hasClaimed(a, s, a.Actor.GetId()) || !isCollecting(s)):
 		a.Events = nil // the same statement again: no-op
 		return nil
 	case !isCollecting(s):
 		return rule.Refuse(SessionClosed)
 	}
 	s.Attended = true
+	a.noteClaim(s)
+	a.noteSender(s)
 	a.Answer.Sessions = append(a.Answer.Sessions, s.Id)
 	return a.SaveSession(s)
 }

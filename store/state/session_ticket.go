@@ -113,6 +113,7 @@ func (a *applier) issueLink(p *command.IssueLink) error {
 		t.Requests++
 		return a.saveTicket(s, was)
 	}
+	a.noteSender(s) // whoever gets the link can upload with it
 	if t.Holder != "" {
 		revokeChallenge(s)
 	}
@@ -177,6 +178,10 @@ func (a *applier) changeTicket(p *command.ChangeTicket) error {
 	switch {
 	case p.Consent != nil && s.Consent == nil && t != nil:
 		s.Consent = p.Consent
+		a.noteSender(s)
+		if p.Consent.Channel == ChannelBranch {
+			a.noteClaim(s)
+		}
 	case p.NoBack && t != nil && (!t.NoBack || EvidenceIn(s, SlotBack) != nil):
 		t.NoBack = true
 		if err := a.withdrawBack(s); err != nil {

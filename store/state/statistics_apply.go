@@ -31,9 +31,21 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 		return err
 	}
 	old := proto.CloneOf(c)
-	c.Branch, c.OwnBranch, c.MinApiVersion = p.Branch, *cmp.Or(p.OwnBranch, &c.OwnBranch), *cmp.Or(p.MinApiVersion, &c.MinApiVersion)
+	if !p.KeepsBranch || !hasSafeDefaults(a) {
+		c.Branch = p.Branch
+	}
+	c.OwnBranch = *cmp.Or(p.OwnBranch, &c.OwnBranch)
+	c.MinApiVersion = *cmp.Or(p.MinApiVersion, &c.MinApiVersion)
 	if !isValidBranch(c.Branch, c.OwnBranch) {
 		return rule.Refuse(Malformed)
+	}
+	if p.MayVouch != nil && hasSafeDefaults(a) {
+		c.MayVouch = *p.MayVouch
+	}
+	if c.MayVouch && !old.MayVouch {
+		if err := a.requireApproval(ProposedVouching, c.Id); err != nil {
+			return err
+		}
 	}
 	a.Answer.Id = c.Id
 	if proto.Equal(c, old) {

@@ -69,7 +69,7 @@ func New(c Config) *Service { return &Service{Config: c} }
 // DescribeClient returns a client as the API and the console show it.
 func DescribeClient(c *command.Client) api.Client {
 	out := api.Client{Id: c.Id, Name: c.Name, Roles: opt.Strings[api.Role](c.Roles), Credential: api.ClientCredentialKey, TokenSubject: opt.Of(c.TokenSubject),
-		Branch: opt.Of(c.Branch), OwnBranch: opt.Of(c.OwnBranch), MinimumApiVersion: opt.Of(int(c.MinApiVersion)),
+		Branch: opt.Of(c.Branch), OwnBranch: opt.Of(c.OwnBranch), MinimumApiVersion: opt.Of(int(c.MinApiVersion)), MayVouch: opt.Of(c.MayVouch),
 		CreatedAt: time.Unix(0, c.CreatedNs).UTC(), RotatedAt: opt.Time(c.RotatedNs), RevokedAt: opt.Time(c.RevokedNs)}
 	if len(c.Certificate) > 0 {
 		out.Credential = api.ClientCredentialCertificate
@@ -252,7 +252,7 @@ func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string
 	}
 	e := proposal.Event(c, audit.ClientCreate, "client", client.Id)
 	e.Facts = map[string]string{"roles": strings.Join(client.Roles, " ")}
-	if err := limits.apply(client, e); err != nil {
+	if err := s.applyLimits(limits, client, e); err != nil {
 		return nil, err
 	}
 	made, err := s.enrolClient(ctx, c, command.Type_CREATE_CLIENT, &command.CreateClient{Client: client}, client, key, idem, e)

@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 
 	"gatehouse/appliance/api"
@@ -11,16 +12,23 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // Limits are the optional properties of a new client.
 type Limits struct {
 	Branch     access.Branch
 	MinVersion int // of the API; 0: any
+	MayVouch   bool
 }
 
-// apply checks the limits and gives them to a client.
-func (l Limits) apply(row *command.Client, e *command.Event) error {
+// applyLimits checks the limits and gives them to a client.
+func (s *Service) applyLimits(l Limits, row *command.Client, e *command.Event) error {
+	if l.MayVouch && !row.MayVouch {
+		if err := s.State.View(func(v *state.View) error { return checkGrant(row, v.HasSafeDefaults()) }); err != nil {
+			return err
+		}
+	}
 	b, err := l.Branch.Check(row.Roles)
 	if err != nil {
 		return err
@@ -37,12 +45,30 @@ func (l Limits) apply(row *command.Client, e *command.Event) error {
 	if uint32(l.MinVersion) != row.MinApiVersion {
 		e.Facts["minimum_api_version"] = strconv.Itoa(max(1, l.MinVersion))
 	}
-	row.Branch, row.OwnBranch, row.MinApiVersion = b.Label, b.Own, uint32(l.MinVersion)
+	if l.MayVouch != row.MayVouch {
+		e.Facts["may_vouch"] = strconv.FormatBool(l.MayVouch)
+	}
+	row.Branch = b.Label
+	row.OwnBranch = b.Own
+	row.MinApiVersion = uint32(l.MinVersion)
+	row.MayVouch = l.MayVouch
 	return nil
 }
 
-// ChangeLimits changes a client's branch or limits, with effect from its next request. What is nil
-// stays as it is.
+// checkGrant refuses the right to vouch for a client that uploads nothing, and in a cluster that would drop it unseen.
+func checkGrant(row *command.Client, hasSafeDefaults bool) error {
+	if !slices.Contains(row.Roles, string(access.Operator)) {
+		return problem.New(problem.BadValue, "only a client with the role operator can vouch").WithField("may_vouch")
+	}
+	if !hasSafeDefaults {
+		return problem.New(problem.BadValue, "the right to vouch comes with command version 9, and no key needs it before").WithField("may_vouch").
+			WithAdvice("grant it when you finalise the upgrade")
+	}
+	return nil
+}
+
+// ChangeLimits changes a client's branch or its right to vouch, with effect from its next request. What is nil
+// stays as it is. Granting that right takes two people.
 func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client string, to api.ClientLimits) (*api.Client, error) {
 	row, err := s.Client(ctx, c, client)
 	if err != nil {
@@ -53,15 +79,20 @@ func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client stri
 	if changesVersion && !MayManage(c, row) {
 		return nil, problem.New(problem.Forbidden, "only a platform_admin can limit a platform_admin").WithField("client")
 	}
-	l := Limits{access.Branch{Label: *cmp.Or(to.Branch, &row.Branch), Own: *cmp.Or(to.OwnBranch, &row.OwnBranch)},
-		*cmp.Or(to.MinimumApiVersion, new(int(row.MinApiVersion)))}
+	was := access.Branch{Label: row.Branch, Own: row.OwnBranch}
+	l := Limits{
+		Branch:     was.WithLabel(*cmp.Or(to.Branch, &row.Branch)),
+		MinVersion: *cmp.Or(to.MinimumApiVersion, new(int(row.MinApiVersion))),
+		MayVouch:   *cmp.Or(to.MayVouch, &row.MayVouch),
+	}
+	l.Branch.Own = *cmp.Or(to.OwnBranch, &l.Branch.Own)
 	e := proposal.Event(c, audit.ClientBranch, "client", client)
 	e.Facts = map[string]string{}
-	if err := l.apply(row, e); err != nil {
+	if err := s.applyLimits(l, row, e); err != nil {
 		return nil, err
 	}
-	p := &command.SetBranch{Client: client, Branch: row.Branch}
-	if to.OwnBranch != nil {
+	p := &command.SetBranch{Client: client, Branch: row.Branch, KeepsBranch: to.Branch == nil, MayVouch: to.MayVouch}
+	if to.OwnBranch != nil || row.OwnBranch != was.Own {
 		p.OwnBranch = &row.OwnBranch
 	}
 	if to.MinimumApiVersion != nil {

@@ -130,8 +130,12 @@ func clientID(tenant, subject string) string {
 // enrol refuses a revoked client, applies its limits, and records a new one or a new role before it is used.
 func (s *Tokens) enrol(ctx context.Context, c *access.Caller, t *token) error {
 	revoked := invalid("the access token's client was revoked").WithAdvice("use another client of the identity provider")
-	row, err := state.Read(s.State, func(v *state.View) (*command.Client, error) { return v.Client(c.Tenant, c.Client) })
-	switch c.SetLimits(row); {
+	row, err := state.Read(s.State, func(v *state.View) (*command.Client, error) {
+		row, err := v.Client(c.Tenant, c.Client)
+		c.SetLimits(row, v.HasSafeDefaults())
+		return row, err
+	})
+	switch {
 	case err != nil && !errors.Is(err, state.ErrNotFound):
 		return err
 	case row.GetRevokedNs() != 0:

@@ -51,7 +51,9 @@ func (s *Service) Authenticate(cookie string) (access.Caller, *Login, error) {
 	var t *command.Tenant
 	var u *command.User
 	var row *command.Login
+	var hasSafeDefaults bool
 	err := s.State.View(func(v *state.View) (err error) {
+		hasSafeDefaults = v.HasSafeDefaults()
 		if row, err = v.Login(p.tenant, p.user, p.hash()); err != nil {
 			return err
 		}
@@ -83,7 +85,7 @@ func (s *Service) Authenticate(cookie string) (access.Caller, *Login, error) {
 			c.Roles = append(c.Roles, access.Role(r))
 		}
 	}
-	c.SetBranch(access.Branch{Label: u.Branch, Own: u.OwnBranch})
+	c.SetBranch(access.Branch{Label: u.Branch, Own: u.OwnBranch}, hasSafeDefaults)
 	if now.UnixNano()-row.SeenNs > int64(activityInterval) {
 		s.uses.record(p, now)
 	}

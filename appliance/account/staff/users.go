@@ -258,7 +258,9 @@ func (s *Service) ChangeRoles(ctx context.Context, c access.Caller, user string,
 func (s *Service) ChangeBranch(ctx context.Context, c access.Caller, user, label string, own *bool) (*User, error) {
 	err := s.updateUserAsAdmin(ctx, c, user, nil, func(p *userRecord) (*command.Event, error) {
 		e := userChangeEvent(c, p.Id, "branch")
-		return e, setBranch(p, access.Branch{Label: label, Own: *cmp.Or(own, &p.OwnBranch)}, e)
+		to := access.Branch{Own: p.OwnBranch}.WithLabel(label)
+		to.Own = *cmp.Or(own, &to.Own)
+		return e, setBranch(p, to, e)
 	})
 	if err != nil {
 		return nil, err

@@ -19,11 +19,11 @@ const maxBranch = 64
 // Branch says where a client or user works.
 type Branch struct {
 	Label string // under which its sessions are counted; empty: none
-	Own   bool   // it reaches only the sessions with this label
+	Own   bool   // it has no role but operator, and is limited to the label even without the safe defaults
 }
 
 // Check returns b with its label in normal form, so that spacing and the encoding of accents do not split a branch in
-// two. Only operators can be limited: every other role has pages and routes that cover the whole tenant.
+// two.
 func (b Branch) Check(roles []string) (Branch, error) {
 	b.Label = norm.NFC.String(strings.Join(strings.Fields(b.Label), " "))
 	bad := func(field, format string, args ...any) (Branch, error) {
@@ -39,7 +39,7 @@ func (b Branch) Check(roles []string) (Branch, error) {
 	case b.Label[0] == '(':
 		return bad("branch", "a branch cannot begin with a parenthesis, which marks the built-in ones")
 	case b.Own && slices.ContainsFunc(roles, func(r string) bool { return r != string(Operator) }):
-		return bad("own_branch", "a credential that is limited to its branch can have no role but operator")
+		return bad("own_branch", "a credential with own_branch can have no role but operator; remove its branch first")
 	}
 	return b, nil
 }
@@ -52,19 +52,30 @@ func (b Branch) AddTo(e *command.Event) {
 	e.Facts["own_branch"] = fmt.Sprint(b.Own)
 }
 
-// SetBranch applies a credential's branch to its caller. A limited caller keeps only the role operator, whatever an
-// identity provider has granted since.
-func (c *Caller) SetBranch(b Branch) {
+// SetBranch applies a credential's branch to its caller, whose roles are set. With the safe defaults, every operator is limited
+// to their branch, unless they also review, which covers the whole tenant. With b.Own, the caller keeps only the role operator,
+// whatever an identity provider has granted since.
+func (c *Caller) SetBranch(b Branch, hasSafeDefaults bool) {
 	if b.Own {
-		c.OwnBranch = b.Label
 		c.Roles = slices.DeleteFunc(c.Roles, func(r Role) bool { return r != Operator })
+	}
+	isOnlyOperator := c.HasRole(Operator) && !c.HasRole(Reviewer) && !c.HasRole(Compliance)
+	if b.Own || (hasSafeDefaults && isOnlyOperator) {
+		c.OwnBranch = b.Label
 	}
 }
 
 // SetLimits applies the limits of an API client, which may be nil, to its caller.
-func (c *Caller) SetLimits(row *command.Client) {
-	c.MinVersion = int(row.GetMinApiVersion())
-	c.SetBranch(Branch{row.GetBranch(), row.GetOwnBranch()})
+func (c *Caller) SetLimits(row *command.Client, hasSafeDefaults bool) {
+	if !hasSafeDefaults {
+		c.MinVersion = int(row.GetMinApiVersion())
+	}
+	c.SetBranch(Branch{row.GetBranch(), row.GetOwnBranch()}, hasSafeDefaults)
+}
+
+// WithLabel returns b with another label. Removing the label ends Own, which needs one.
+func (b Branch) WithLabel(label string) Branch {
+	return Branch{Label: label, Own: b.Own && strings.TrimSpace(label) != ""}
 }
 
 // Reaches reports whether the caller's branch lets it see a session.

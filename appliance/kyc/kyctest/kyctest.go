@@ -189,6 +189,32 @@ func Caller(tenant, name string, roles ...access.Role) access.Caller {
 	return access.Caller{Tenant: tenant, Client: "cli_" + name, Roles: roles, Authn: access.ByKey, Request: "req_1"}
 }
 
+// AddVoucher stores a caller as a client that may vouch, unless it exists. Before version 9 it does nothing.
+func (c *Cluster) AddVoucher(who access.Caller) {
+	c.t.Helper()
+	isNeeded, err := state.Read(c.Store.State, func(v *state.View) (bool, error) {
+		_, err := v.Client(who.Tenant, who.Client)
+		return v.HasSafeDefaults() && err != nil, nil
+	})
+	c.must(err)
+	if !isNeeded {
+		return
+	}
+	row := &command.Client{
+		Id:        who.Client,
+		Tenant:    who.Tenant,
+		Name:      who.Client,
+		Roles:     []string{string(access.Operator)},
+		Key:       hash(who.Tenant + who.Client),
+		CreatedNs: 1,
+		MayVouch:  true,
+	}
+	event := &command.Event{Action: string(audit.ClientCreate), Result: string(audit.OK)}
+	node := access.Caller{Tenant: who.Tenant} // which needs no second person
+	_, err = c.Store.Propose(context.Background(), node, command.Type_CREATE_CLIENT, &command.CreateClient{Client: row}, nil, event)
+	require.NoError(c.t, err, "creating a client that may vouch")
+}
+
 // Do applies a command, and fails the test if it is refused.
 func (c *Cluster) Do(typ command.Type, tenant string, payload proto.Message) {
 	c.t.Helper()

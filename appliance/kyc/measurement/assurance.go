@@ -19,6 +19,8 @@ type Assurance struct {
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
 	Presence string `json:"presence"`
+	// VouchedBy is the client or user who has uploaded the selfie, and vouches that the customer was there.
+	VouchedBy string `json:"vouched_by,omitempty"`
 	// Waived lists the checks that failed and were waived by the operator.
 	Waived []string `json:"waived,omitempty"`
 }
@@ -69,6 +71,9 @@ func (a Assurance) String() string {
 		text = "document checked " + document + ", without a selfie"
 	} else if a.Presence == NotChecked {
 		text = "document checked " + document + ", nothing shows who presented it"
+	}
+	if a.VouchedBy != "" {
+		text += "; vouched for by " + a.VouchedBy
 	}
 	if a.Proof != "" && (a.Document != ChipCheck || a.Proof == ruleset.ByRegistry) {
 		text += "; proof: " + cmp.Or(map[string]string{ruleset.ByMRZ: "MRZ and print", ruleset.BySignedCode: "signed code"}[a.Proof], a.Proof)

@@ -111,6 +111,9 @@ func (m *Measurements) addChallengeSignals(l *signalList) {
 		l.addFact(ruleset.Challenge, true, 0)
 		m.work.addChallengePerson(l)
 	}
+	if m.presence.NeedsVoucher && ruleset.Presence(l.signals) == ruleset.PresencePhoto {
+		l.addFact(ruleset.Attended, false, 0)
+	}
 }
 
 func (v *verification) addChallengePerson(l *signalList) {

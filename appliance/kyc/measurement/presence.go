@@ -15,7 +15,10 @@ import (
 type Presence struct {
 	ruleset.Origin
 	Attended bool
-	Tries    []ChallengeTry
+	// VouchedBy is the client or user who vouches for the selfie. NeedsVoucher means that only they or the challenge let it pass.
+	VouchedBy    string
+	NeedsVoucher bool
+	Tries        []ChallengeTry
 	// HasRecording is only told to the rules, and shows no presence.
 	HasRecording bool
 }

@@ -48,6 +48,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if level := ruleset.Presence(added.signals); level != ruleset.PresencePhoto {
 		r.Assurance.Presence = level
 	}
+	r.Assurance.VouchedBy = m.presence.VouchedBy
 	r.Challenge = m.presence.Tries
 	m.addApplicantSignals(added)
 	if !m.standalone {

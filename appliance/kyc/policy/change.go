@@ -104,7 +104,7 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	case state.Rules:
 		var rules *ruleset.Rules
 		if rules, read, err = now.Settings.CheckRules(ctx, text, packs[0].Calibration); err == nil {
-			out.Policy, out.Examples = newDocuments(rules, now.Settings).policyForAll(packs), rules.NumExamples()
+			out.Policy, out.Examples = now.draft(rules, now.Settings).policyForAll(packs), rules.NumExamples()
 		}
 	case state.Settings:
 		lists, failed := m.loadLists(c.Tenant)
@@ -113,7 +113,7 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 		}
 		var settings *Settings
 		if settings, read, err = ReadSettings(text, &Environment{lists, m.Webhooks.CheckAddress, packs}); err == nil {
-			out.Policy = newDocuments(now.baseRules, settings).policyForAll(packs)
+			out.Policy = now.draft(now.baseRules, settings).policyForAll(packs)
 		}
 	}
 	if err != nil {

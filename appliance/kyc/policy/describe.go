@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
@@ -82,6 +81,7 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"proofs":                        "written like `documents`, with `by` (" + listValues(ruleset.OptionalProofs()) + ") and a registry's `connector`",
 		"wallet/attributes":             listValues(wallet.Attributes()),
 		"layouts":                       fmt.Sprintf("at most %d", maxLayouts),
+		"minimum_presence":              "by consent channel, or for any session with a link (" + listValues(ruleset.PresenceOrigins()) + "): `challenge`",
 		"minimum_age":                   between(0, maxMinimumAge) + "; an unknown year of birth counts as too young",
 		"reauthentication/max_attempts": between(1, maxReauthentications) + orZero,
 
@@ -114,7 +114,6 @@ func allowedValues(models *pack.Calibration) map[string]string {
 
 		"webhooks": fmt.Sprintf("at most %d, each with `url`, `events` (some of %s) and `kinds` (some of %s)", outbox.MaxWebhooks,
 			listValues(state.WebhookEventTypes()), listValues(state.WebhookKinds())),
-		"api/minimum_version": between(1, access.NewestVersion) + orZero,
-		"connectors":          connector.DescribeValues(),
+		"connectors": connector.DescribeValues(),
 	}
 }

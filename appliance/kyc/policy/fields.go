@@ -53,12 +53,7 @@ func (m *Manager) Form(tenant string) (Form, error) {
 // stopForPEPAlerts is the path of the one setting whose default depends on the tenant.
 const stopForPEPAlerts = "reauthentication/stop_for_pep_alerts"
 
-const (
-	remoteHelp = "Recommended: challenge. Sessions without a capture link then go to review."
-	localHelp  = "Choose attended if staff must vouch that the customer was with them."
-)
-
-// NewForm returns a field for every member of Settings. A new setting needs one row here, and one in allowedValues.
+// NewForm returns a field for every member of Settings that is not retired. A new setting needs one row here, and one in allowedValues.
 func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*command.List) (Form, error) {
 	texts, err := ruleset.ReadCustomerTexts()
 	if err != nil {
@@ -85,9 +80,6 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		return []Input{{Kind: Integer, Unit: unit, Default: strconv.Itoa(n), ZeroIsDefault: true}}
 	}
 	anyRate, toggle, text := []Input{{Kind: Rate, Unit: "%"}}, []Input{{Kind: Switch, Default: off}}, []Input{{Kind: Text}}
-	presence := func(level string) []Input {
-		return []Input{{Kind: Choice, Choices: ruleset.PresenceLevels(), Default: level}}
-	}
 	m := &models.Match
 	return Form{
 		{Section: "Thresholds", Path: "thresholds/match_fmr", Label: "Face match", Inputs: rate(m.SettingFMR(m.Match)),
@@ -122,7 +114,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Path:   "wallet/without_selfie",
 			Label:  "No selfie beside a wallet",
 			Inputs: toggle,
-			Help:   "Whoever can unlock the wallet passes, and no face is searched. A minimum presence that you have set still requires one.",
+			Help:   "Whoever can unlock the wallet passes, and no face is searched. A channel that requires the challenge still needs one.",
 		},
 		{Path: "layouts", Label: "Own layouts", Layout: Listed, Otherwise: "only the built-in layouts",
 			Inputs: []Input{{Label: "Layout", Kind: YAML, Order: layout.Keys()}},
@@ -143,13 +135,18 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 
 		{Path: "returning_customers/require_face_on_file", Label: "Require a face on file", Inputs: toggle,
 			Help: "A returning customer goes to review if no template, selfie or portrait is left to compare the new selfie with."},
-		{Section: "Minimum presence", Path: "minimum_presence/capture_link", Label: "With a capture link", Inputs: presence(ruleset.PresenceChallenge),
-			Help: "Below the minimum a session goes to review. The levels, weakest first: photo, attended (staff vouch for it), challenge."},
-		{Path: "minimum_presence/web", Label: "Consent on the website", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
-		{Path: "minimum_presence/app", Label: "Consent in the app", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
-		{Path: "minimum_presence/phone", Label: "Consent by phone", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
-		{Path: "minimum_presence/branch", Label: "Consent in the branch", Inputs: presence(ruleset.PresencePhoto), Help: localHelp},
-		{Path: "minimum_presence/paper", Label: "Consent on paper", Inputs: presence(ruleset.PresencePhoto), Help: localHelp},
+		{
+			Path:      "minimum_presence",
+			Label:     "Challenge even with a voucher",
+			Layout:    Keyed,
+			Keys:      1,
+			Otherwise: "a voucher is enough in every channel",
+			Help:      "Every selfie needs a voucher or the challenge. In a channel that you set to challenge, only the challenge counts.",
+			Inputs: []Input{
+				{Label: "Channel", Kind: Choice, Choices: ruleset.PresenceOrigins()},
+				{Label: "Minimum", Kind: Text, Choices: []string{ruleset.PresenceChallenge}},
+			},
+		},
 
 		{Section: "Review", Path: "review/minutes", Label: "Deadlines", Layout: Tuple, Inputs: deadlines,
 			Help: "The time to decide a case, by its priority. After that it is overdue."},
@@ -170,13 +167,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "While one of these is not active, every customer goes to review."},
 		{Path: "screening/without", Label: "Excluded lists", Inputs: []Input{{Kind: Several, Choices: own}}, Otherwise: "none",
 			Help: "Lists of your own that nobody is screened against. Sanctions lists cannot be excluded."},
-		{Path: "screening/require_rationale", Label: "Rationale in the API", Inputs: toggle,
-			Help: "The API refuses a judgement of an alert without a rationale. The console always asks for one."},
 
-		{Path: "screening/second_person_for_exact_hits", Label: "Four eyes for exact hits", Inputs: toggle,
-			Help: "If a sanctions entry has the customer's very name, two people must approve after it is judged false. Turning this off needs approval."},
-		{Path: "screening/closed_to_operators", Label: "Closed to operators", Inputs: toggle,
-			Help: "Operators cannot screen a name, and so cannot find out whether a customer is listed."},
 		{Section: "Data minimisation", Path: "discard/frames", Label: "Discard frames", Inputs: toggle,
 			Help: "Liveness frames are deleted once a session is approved or rejected, unless it is on hold."},
 		{Path: "discard/selfie", Label: "Discard the selfie", Inputs: toggle,
@@ -232,8 +223,6 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 				"With no event ticked, it receives the default ones.",
 			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()},
 				{Key: "kinds", Label: "Kinds", Kind: Several, Choices: state.WebhookKinds()}}},
-		{Path: "api/minimum_version", Label: "Minimum API version", Inputs: period(1, ""),
-			Help: "Set it to 3 to refuse requests for version 2."},
 		{Path: "connectors", Label: "Connectors", Layout: Listed, Otherwise: "none",
 			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",
 			Inputs: []Input{{Key: "name", Label: "Name", Kind: Text}, {Key: "url", Label: "URL", Kind: Text},

@@ -67,12 +67,21 @@ type documents struct {
 	baseRules        *ruleset.Rules // the rules before the settings are applied
 	rules            *ruleset.Rules
 	settingsHash     string // of the settings' file; empty for the built-in ones and for a draft
+	// HasSafeDefaults means that the cluster is finalised to the version from which the retired settings have no effect.
+	HasSafeDefaults bool
 	// Version numbers; 0 is the built-in default.
 	RulesVersion, SettingsVersion uint64
 }
 
 func newDocuments(rules *ruleset.Rules, s *Settings) *documents {
 	return &documents{Settings: s, Layouts: s.parsedLayouts(), WalletAttributes: s.Wallet.Attributes, baseRules: rules, rules: rules.WithUrgency(s.urgency())}
+}
+
+// draft returns other rules and settings for the same cluster.
+func (d *documents) draft(rules *ruleset.Rules, s *Settings) *documents {
+	other := newDocuments(rules, s)
+	other.HasSafeDefaults = d.HasSafeDefaults
+	return other
 }
 
 // Policy is a tenant's rules and settings at one point in time, with the thresholds of one model pack.
@@ -122,7 +131,9 @@ func (m *Manager) packsInUse() ([]NamedCalibration, error) {
 
 func (m *Manager) loadDocuments(tenant string) (*documents, error) {
 	var numbers [2]uint64
+	var hasSafeDefaults bool
 	err := m.State.View(func(v *state.View) error {
+		hasSafeDefaults = v.HasSafeDefaults()
 		for i, kind := range []string{state.Rules, state.Settings} {
 			s, err := v.PolicyStatus(tenant, kind)
 			if err != nil {
@@ -138,7 +149,7 @@ func (m *Manager) loadDocuments(tenant string) (*documents, error) {
 	m.mu.Lock()
 	known := m.cache[tenant]
 	m.mu.Unlock()
-	if known != nil && known.RulesVersion == numbers[0] && known.SettingsVersion == numbers[1] {
+	if known != nil && known.RulesVersion == numbers[0] && known.SettingsVersion == numbers[1] && known.HasSafeDefaults == hasSafeDefaults {
 		return known, nil
 	}
 	rules, err := m.loadRules(tenant, numbers[0])
@@ -150,6 +161,7 @@ func (m *Manager) loadDocuments(tenant string) (*documents, error) {
 		return nil, err
 	}
 	p := newDocuments(rules, settings)
+	p.HasSafeDefaults = hasSafeDefaults
 	if m.OffersTestWallet && len(p.WalletAttributes) == 0 {
 		p.WalletAttributes = wallet.Attributes()
 	}
@@ -208,6 +220,9 @@ func wrapErrNewer(kind string, n uint64, err error) error {
 func (d *documents) policy(models *pack.Calibration) *Policy {
 	s, p := d.Settings, &Policy{documents: d}
 	p.Rules, p.Connectors, p.Presence = d.rules, s.connectorNames(), s.Presence
+	if d.HasSafeDefaults {
+		p.Presence = s.Presence.OnlyChallenges()
+	}
 	p.ConnectorScopes = map[string]ruleset.ConnectorScope{}
 	for _, c := range s.Connectors {
 		p.ConnectorScopes[c.Name] = c.Scope()
@@ -252,10 +267,10 @@ func (m *Manager) FPIR(tenant string) (float64, error) {
 	return pack.DefaultFPIR, nil
 }
 
-// MinimumAPIVersion returns the oldest API version that a tenant accepts, or 0 for any.
+// MinimumAPIVersion returns the oldest API version that a tenant accepts, or 0 for any. The setting is retired.
 func (m *Manager) MinimumAPIVersion(tenant string) (int, error) {
 	p, err := m.loadDocuments(tenant)
-	if err != nil {
+	if err != nil || p.HasSafeDefaults {
 		return 0, err
 	}
 	return p.Settings.API.MinimumVersion, nil
@@ -270,7 +285,8 @@ func (m *Manager) Screening(tenant string) (screening.Settings, error) {
 	s := &p.Settings.Screening
 	out := screening.Settings{Limit: time.Duration(s.Days) * 24 * time.Hour, Required: s.Required}
 	out.Deadline = time.Duration(p.Settings.Review.MonitoringHours) * time.Hour
-	out.RequireRationale, out.ClosedToOperators = s.RequireRationale, s.ClosedToOperators
+	out.RequireRationale = p.HasSafeDefaults || s.RequireRationale
+	out.ClosedToOperators = p.HasSafeDefaults || s.ClosedToOperators
 	if s.AlertRate != nil {
 		out.AlertRate = *s.AlertRate
 	}
@@ -374,6 +390,7 @@ format: 1
 #   - {by: signed_code, type: identity_card, issuers: [IND]}
 # wallet:                       # the EU's identity credential in place of pictures; needs four eyes
 #   attributes: [family_name, given_name, birthdate, picture, personal_administrative_number]
+# minimum_presence: {app: challenge} # in this channel, a voucher is not enough
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # reauthentication:
 #   max_attempts: 5             # failed attempts of one customer in a row
@@ -391,12 +408,8 @@ format: 1
 #   unavailable_after_days: 14  # a list that was not brought up to date for so long
 #   required: [un, eu]          # while one is not in force, every customer goes to review
 #   without: [our-debtors]      # lists of your own that do not apply
-#   require_rationale: true     # the API refuses a judgement of a hit without one
-#   second_person_for_exact_hits: true # two people clear a sanctions hit on the very name
-#   closed_to_operators: true   # branches cannot screen a name
 #   alert_rate: 0.005           # customers who are a case although no list means them
 #   pep_alert_rate: 0.002       # the same for lists of exposed persons
-# api: {minimum_version: 2}     # version 1 tells branches the score and most suspicions
 # webhooks:                     # these and no others; left out: as 'gatehouse webhook' has them
 #   - {url: "https://branch.bank.example/hooks", events: [session.decided], kinds: [identity]}
 # connectors:                   # services of the bank that are asked about each customer; needs a second person

@@ -48,7 +48,7 @@ type Settings struct {
 	Wallet Wallet         `json:"wallet"`
 	// Layouts holds the bank's own layouts of documents without an MRZ, each as layout.Parse reads it.
 	Layouts []map[string]any `json:"layouts"`
-	// Presence holds the levels of presence below which a session goes to review.
+	// Presence holds the levels of presence below which a session goes to review. With the safe defaults, only the challenge asks for more.
 	Presence ruleset.MinimumPresence `json:"minimum_presence"`
 	// MinimumAge is the age below which a holder goes to review; nil: 18.
 	MinimumAge       *int `json:"minimum_age"`
@@ -91,18 +91,17 @@ type Settings struct {
 		Required []string `json:"required"`
 		// Without names the bank's own lists that are active but not screened against.
 		Without []string `json:"without"`
-		// RequireRationale makes the API refuse a judgement without a rationale.
-		RequireRationale bool `json:"require_rationale"`
-		// SecondForExactHits makes two people approve a customer whose exact sanctions hit was judged false.
+		// These are retired: with the safe defaults, all three are on whatever a document says.
+		RequireRationale   bool `json:"require_rationale"`
 		SecondForExactHits bool `json:"second_person_for_exact_hits"`
-		// ClosedToOperators keeps operators from screening a name, which would tell them who is listed.
-		ClosedToOperators bool `json:"closed_to_operators"`
+		ClosedToOperators  bool `json:"closed_to_operators"`
 		// These are the false alert rates per customer, which the matcher's table converts to scores.
 		AlertRate   *float64 `json:"alert_rate"`
 		ExposedRate *float64 `json:"pep_alert_rate"`
 	} `json:"screening"`
 	API struct {
-		// MinimumVersion is the oldest API version that the tenant's credentials may use; 0: any.
+		// MinimumVersion is the oldest API version that the tenant's credentials may use; 0: any. It is retired, and has no
+		// effect with the safe defaults.
 		MinimumVersion int `json:"minimum_version"`
 	} `json:"api"`
 	// Webhooks replaces all of the tenant's webhooks. If nil, those set through the API remain.

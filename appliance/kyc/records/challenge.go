@@ -37,5 +37,5 @@ func Origin(row *command.Session) ruleset.Origin {
 	if !state.TakesSelfie(row) {
 		return ruleset.Origin{}
 	}
-	return ruleset.Origin{Channel: row.Consent.GetChannel(), HasTicket: row.Ticket != nil}
+	return ruleset.Origin{Channel: row.Consent.GetChannel(), HasTicket: row.Ticket != nil, IsFromBank: state.IsSelfieFromBank(row)}
 }

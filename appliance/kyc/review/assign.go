@@ -47,8 +47,8 @@ func (s *Service) Assign(ctx context.Context, c access.Caller, of, assignee stri
 		e.Reason, e.Facts["assignee"] = "", assignee
 	}
 	out, err := s.proposeStep(ctx, c, of, command.Type_ASSIGN_CASE, &command.AssignCase{Session: row.Session, Assignee: assignee, Desks: from}, idem, e)
-	if errors.Is(err, proposal.Refusal(state.SamePerson)) {
-		return nil, problem.New(problem.SecondPerson, "the assignee has already voted on this case").WithField("assignee").
+	if errors.Is(err, proposal.Refusal(state.SamePerson)) { // OwnSession is of the same kind
+		return nil, problem.New(problem.SecondPerson, "the assignee has already voted on this case, or has sent its session").WithField("assignee").
 			WithAdvice("assign it to somebody else")
 	}
 	return out, err

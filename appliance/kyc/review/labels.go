@@ -142,6 +142,8 @@ func ShortReason(code string) string {
 		return "Challenge not passed"
 	case "presence.insufficient":
 		return "Presence not shown"
+	case "presence.not_vouched":
+		return "Nobody vouches for the selfie"
 	case "presence.other_person":
 		return "Challenge and selfie differ"
 	case "score.doubtful", "score.low":

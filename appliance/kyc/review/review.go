@@ -104,6 +104,14 @@ func (c *Case) LastReason() string {
 	return c.Steps[len(c.Steps)-1].Reason
 }
 
+// HasSent reports whether the caller has sent a session that an undecided case decides, and so has no vote on it.
+func (s *Service) HasSent(c access.Caller, of *Case) (bool, error) {
+	if of.State == state.CaseDecided {
+		return false, nil
+	}
+	return state.Read(s.store.State, func(v *state.View) (bool, error) { return v.HasSent(of.Case, c.Client) })
+}
+
 // redact removes secret votes and an expired claim from a case.
 func redact(row *command.Case, now int64) *Case {
 	secret := func(s *command.Step) bool { return s.Secret }

@@ -82,8 +82,8 @@ func Meanings() map[string]string {
 
 		Challenge:          "The customer passed the liveness challenge; unavailable if no try was judged",
 		ChallengePerson:    "The passed challenge shows the person of the selfie",
-		Attended:           "Staff vouch that the customer was with them",
-		PresenceSufficient: "The presence reaches the tenant's minimum, if that is more than a photo",
+		Attended:           "The credential that uploaded the selfie may vouch, and claims that the customer was there",
+		PresenceSufficient: "The customer passed the challenge, where a capture link or the settings require it",
 
 		Unique:       "The face is not on file as another customer",
 		NotListed:    "The face is not on the blocklist",

@@ -13,7 +13,7 @@ import (
 const (
 	Challenge          = "presence.challenge"   // a try at the challenge was passed; unavailable if none was judged
 	ChallengePerson    = "presence.same_person" // the passed challenge shows the person of the selfie
-	Attended           = "presence.attended"    // staff vouch that the customer was with them
+	Attended           = "presence.attended"    // somebody vouches for the selfie; failed if it needs that, and nobody does
 	PresenceSufficient = "presence.sufficient"  // the presence reaches a minimum above PresencePhoto
 )
 
@@ -47,18 +47,25 @@ func Presence(signals []engine.Signal) string {
 type Origin struct {
 	Channel   string // of the consent
 	HasTicket bool
+	// IsFromBank means that a client or user has uploaded the selfie, and so may vouch for it in place of the challenge.
+	IsFromBank bool
 }
 
 // MinimumPresence holds a tenant's lowest accepted level of presence for each consent channel. An empty level is the default.
 type MinimumPresence struct {
-	// CaptureLink applies to every session with a ticket, in addition to its channel's level. Only its default is
-	// PresenceChallenge, because programs of earlier releases can send nothing but photos.
+	// CaptureLink applies to every session with a ticket, in addition to its channel's level. Its default is
+	// PresenceChallenge, unless the selfie is from the bank.
 	CaptureLink string `json:"capture_link"`
 	Branch      string `json:"branch"`
 	Paper       string `json:"paper"`
 	Phone       string `json:"phone"`
 	Web         string `json:"web"`
 	App         string `json:"app"`
+}
+
+// PresenceOrigins returns the members of MinimumPresence, as the settings name them.
+func PresenceOrigins() []string {
+	return []string{"app", "branch", "capture_link", "paper", "phone", "web"}
 }
 
 // Channels returns the levels by consent channel.
@@ -69,6 +76,16 @@ func (m MinimumPresence) Channels() map[string]string {
 // RemoteChannelsWithPhoto returns the channels without staff present in which a photo is enough.
 func (m MinimumPresence) RemoteChannelsWithPhoto() []string {
 	return slices.DeleteFunc([]string{"web", "app", "phone"}, func(c string) bool { return presenceRank(m.Channels()[c]) > 0 })
+}
+
+// OnlyChallenges returns m without the levels that ask for no more than a voucher, which every selfie needs.
+func (m MinimumPresence) OnlyChallenges() MinimumPresence {
+	for _, level := range []*string{&m.CaptureLink, &m.Branch, &m.Paper, &m.Phone, &m.Web, &m.App} {
+		if *level != PresenceChallenge {
+			*level = ""
+		}
+	}
+	return m
 }
 
 // Apply returns the signals with PresenceSufficient as m has it, and not as the policy of a past decision did.
@@ -86,7 +103,10 @@ func (m MinimumPresence) Apply(signals []engine.Signal, from Origin) []engine.Si
 // Least returns the lowest level of presence that is accepted from an origin.
 func (m MinimumPresence) Least(from Origin) string {
 	least := presenceRank(m.Channels()[from.Channel])
-	if from.HasTicket {
+	switch {
+	case from.HasTicket && from.IsFromBank:
+		least = max(least, presenceRank(m.CaptureLink))
+	case from.HasTicket:
 		least = max(least, presenceRank(cmp.Or(m.CaptureLink, PresenceChallenge)))
 	}
 	return PresenceLevels()[least]
@@ -99,6 +119,9 @@ func (r *Rules) downgradePresence(ctx context.Context, held []Reason, signals []
 }
 
 func withPassedChallenge(signals []engine.Signal) []engine.Signal {
-	all := slices.DeleteFunc(slices.Clone(signals), func(s engine.Signal) bool { return IsPresenceSignal(s.Name) && s.Name != Attended })
+	all := slices.DeleteFunc(slices.Clone(signals), func(s engine.Signal) bool {
+		isVouched := s.Name == Attended && s.Status == engine.Passed
+		return IsPresenceSignal(s.Name) && !isVouched
+	})
 	return append(all, boolSignal(Challenge, true), boolSignal(ChallengePerson, true), boolSignal(PresenceSufficient, true))
 }

@@ -16,7 +16,7 @@ const (
 	EntryRemoved  = "entry_removed" // or expired
 	EntryChanged  = "entry_changed"
 	OtherCustomer = "other_customer"
-	// ExactHit is no true match, but a false positive that the settings want a second person to confirm.
+	// ExactHit is no true match, but a false positive that a second person must confirm.
 	ExactHit = "exact_hit"
 )
 

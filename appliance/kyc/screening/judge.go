@@ -73,7 +73,7 @@ func (s *Service) checkRationale(tenant, text string) (string, error) {
 	}
 	settings, err := s.settings(tenant)
 	if err == nil && text == "" && settings.RequireRationale {
-		return "", problem.New(problem.BadValue, "a judgement needs a rationale (screening.require_rationale)").WithField("rationale").
+		return "", problem.New(problem.BadValue, "a judgement needs a rationale").WithField("rationale").
 			WithAdvice("say why the entry is or is not this customer")
 	}
 	return text, err

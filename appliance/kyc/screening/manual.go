@@ -104,7 +104,8 @@ func (s *Service) ScreenName(ctx context.Context, c access.Caller, q NameRequest
 	if settings, err := s.settings(c.Tenant); err != nil {
 		return nil, nil, err
 	} else if settings.ClosedToOperators && !c.HasRole(access.Reviewer) && !c.HasRole(access.Compliance) {
-		return nil, nil, problem.New(problem.Forbidden, "the settings let only reviewers and compliance screen a name (screening.closed_to_operators)")
+		return nil, nil, problem.New(problem.Forbidden, "only reviewers and compliance can screen a name").
+			WithAdvice("give a system that screens payments a key with the role reviewer")
 	}
 	if r, err = s.search(ctx, c.Tenant, "", &q, query); err != nil {
 		return nil, nil, err

@@ -40,18 +40,35 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 		searchResult = inScope(v.session, found)
 	}
 	m := v.measured.WithKnownIdentity(v.assessed.KnownIdentity).WithKnownFace(v.assessed.KnownFace)
-	tries, err := p.store.ChallengeTries(v.session)
+	presence, err := p.presence(v)
 	if err != nil {
 		return err
 	}
-	m = m.WithPresence(measurement.Presence{
-		Origin:       records.Origin(v.session),
-		Attended:     v.session.Attended,
-		Tries:        tries,
-		HasRecording: state.HasRecording(v.session),
-	})
+	m = m.WithPresence(presence)
 	v.result, err = m.WithConnectorAnswers(v.answers).WithPolicy(&v.policy.Policy).Decide(ctx, searchResult)
 	return err
+}
+
+// presence returns what a session holds about whether the customer was there.
+func (p *Pipeline) presence(v *verification) (measurement.Presence, error) {
+	row := v.session
+	tries, err := p.store.ChallengeTries(row)
+	known := measurement.Presence{
+		Origin:       records.Origin(row),
+		Attended:     row.Attended,
+		Tries:        tries,
+		HasRecording: state.HasRecording(row),
+	}
+	if !v.policy.HasSafeDefaults {
+		return known, err
+	}
+
+	hasSelfie := state.TakesSelfie(row) && !slices.Contains(state.MissingSlots(row), state.SlotSelfie)
+	needsChallenge := known.HasTicket && !known.IsFromBank // nobody can vouch for a customer's own upload
+	known.NeedsVoucher = hasSelfie && !needsChallenge
+	known.VouchedBy = row.VouchedBy
+	known.Attended = row.VouchedBy != ""
+	return known, err
 }
 
 // assess asks what the bank knows about whoever has come.

@@ -71,6 +71,9 @@ func (p *Pipeline) auditEvents(v *verification, u *keys.Subject, came string, re
 		made.Facts["settings"] = name
 	}
 	made.Facts["assurance"] = r.Assurance.Document + " " + r.Assurance.Presence
+	if by := r.Assurance.VouchedBy; by != "" {
+		made.Facts["vouched_by"] = by
+	}
 	if r.Assurance.Proof != "" {
 		made.Facts["proof"] = r.Assurance.Proof
 	}

@@ -52,6 +52,9 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	mayBlock := v.mayOpen("blockFace") && hasFaceToBlock(s.Session)
 	p.Voted = c.State == state.CaseOpen && c.HasVoteOf(v.who.Client)
 	p.MayWithdraw = p.Voted
+	if p.IsSender, err = v.Reviews.HasSent(v.who, c); err != nil {
+		return nil, err
+	}
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
@@ -73,7 +76,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 		p.MayReopen, p.MayBlock = true, mayBlock && s.State == state.Rejected
 		return p, v.addPastEvidence(p, s, c)
 	case c.State == state.CaseOpen:
-		p.MayClaim = !p.Voted && v.worksOn(c)
+		p.MayClaim = !p.Voted && !p.IsSender && v.worksOn(c)
 	}
 	return p, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -73,9 +74,7 @@ func (v *requestContext) clientPage() (*ui.ClientDetail, error) {
 
 func (v *requestContext) clientDetail(c api.Client) *ui.ClientDetail {
 	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: v.clientView(c), TypedBranch: opt.Value(c.Branch)}
-	p.Versions = selectOption(strconv.Itoa(max(access.OldestVersion, opt.Value(c.MinimumApiVersion))),
-		ui.Option{Value: "2", Text: "2 or later"},
-		ui.Option{Value: "3", Text: "3 or later"})
+	p.IsOperator = slices.Contains(c.Roles, api.RoleOperator)
 	p.Overlaps = selectOption(cmp.Or(v.typed("overlap_hours"), strconv.Itoa(admin.DefaultOverlapHours)),
 		ui.Option{Value: "0", Text: "No time: the key has leaked"}, ui.Option{Value: "1", Text: "1 hour"}, ui.Option{Value: "24", Text: "1 day"},
 		ui.Option{Value: "168", Text: "7 days"}, ui.Option{Value: "720", Text: "30 days"}, ui.Option{Value: "2160", Text: "90 days"})
@@ -100,8 +99,8 @@ func (v *requestContext) createClient(p *ui.Clients) error {
 		return err
 	}
 	p.Name, p.Branch, p.Certificate, p.Roles = v.typed("name"), v.typed("branch"), v.typed("certificate"), v.roleOptions(v.r.PostForm["role"])
-	p.OwnBranch = v.typed("own_branch") != ""
-	limits := admin.Limits{Branch: access.Branch{Label: p.Branch, Own: p.OwnBranch}}
+	p.MayVouch = v.typed("may_vouch") != ""
+	limits := admin.Limits{Branch: access.Branch{Label: p.Branch}, MayVouch: p.MayVouch}
 	e, err := v.Admin.CreateClient(v.ctx(), v.who, p.Name, limits, v.chosenRoles(), p.Certificate, v.idem)
 	return v.showEnrolment(e, "", err)
 }
@@ -130,9 +129,9 @@ func (v *requestContext) endClientOverlap(p *ui.ClientDetail) error {
 
 func (v *requestContext) setClientBranch(p *ui.ClientDetail) error {
 	p.TypedBranch = v.typed("branch")
-	to := api.ClientLimits{Branch: &p.TypedBranch, OwnBranch: new(v.typed("own_branch") != "")}
-	if n, err := strconv.Atoi(v.typed("minimum_api_version")); err == nil {
-		to.MinimumApiVersion = &n
+	to := api.ClientLimits{Branch: &p.TypedBranch}
+	if grant := v.typed("may_vouch"); grant != "" { // it has a form of its own, because a grant waits for a second person
+		to = api.ClientLimits{MayVouch: new(grant == "yes")}
 	}
 	if _, err := v.Admin.ChangeLimits(v.ctx(), v.who, p.Id, to); err != nil {
 		return err

@@ -100,9 +100,6 @@ func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes
 	if p.Settings {
 		p.Title, p.MayChange = "Settings", v.mayOpen("changeSettings")
 		p.Usage, err = v.usageRows()
-		if active, unread := v.Policies.Active(v.who.Tenant); unread == nil { // the page must open even if the settings cannot be read
-			p.PhotoChannels = strings.Join(active.Presence.RemoteChannelsWithPhoto(), ", ")
-		}
 	} else {
 		p.Terms, p.Signals = v.conditionTerms()
 	}

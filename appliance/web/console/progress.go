@@ -67,7 +67,11 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 	if p.Text = cmp.Or(kindOutcome(s), p.Text); s.DetachedNs != 0 {
 		p.Text = "The reference was wrong. Verify this person again, under their own."
 	}
-	if state.TakesSelfie(s.Session) && !s.Attended {
+	hasClaimed, err := v.Sessions.HasClaimed(v.who, s.Session)
+	if err != nil {
+		return nil, err
+	}
+	if state.TakesSelfie(s.Session) && !hasClaimed {
 		p.Attended = u.value(attendedField)
 	}
 	if p.Collecting && v.mayOpen("issueLink") {

@@ -50,9 +50,9 @@ func editedSettings(form policy.Form, shown map[string]policy.Entry, in url.Valu
 	return edited, nil
 }
 
-// isFirstChoice reports whether a setting is among the ten that a bank must choose before its first customer.
+// isFirstChoice reports whether a setting is among those that a bank must choose before its first customer.
 func isFirstChoice(path string) bool {
-	return slices.Contains([]string{"thresholds/match_fmr", "documents", "minimum_age", "minimum_presence/web", "minimum_presence/app",
+	return slices.Contains([]string{"thresholds/match_fmr", "documents", "minimum_age",
 		"review/minutes", "screening/required", "changes/second_person", "branding/name", "capture/consent"}, path)
 }
 

@@ -31,7 +31,7 @@ func (v *requestContext) staffPage() (*ui.Staff, error) {
 			continue
 		}
 		p.People = append(p.People, ui.Person{ID: u.Id, Login: u.Login, Name: u.Name, State: u.State, Roles: v.roleOptions(u.Roles),
-			Branch: u.Branch, OwnBranch: u.OwnBranch, Logins: u.Logins, Disabled: u.State == staff.IsDisabled, DeletionProposed: u.Deletion != nil,
+			Branch: u.Branch, Logins: u.Logins, Disabled: u.State == staff.IsDisabled, DeletionProposed: u.Deletion != nil,
 			MayApproveDeletion: u.Deletion != nil && u.Deletion.By.GetId() != v.who.Client})
 	}
 	if len(all) == usersPerPage {
@@ -57,7 +57,7 @@ func (v *requestContext) chosenRoles() []access.Role {
 func (v *requestContext) inviteUser() error {
 	in := v.r.PostForm
 	return v.finishUserAction(v.Staff.Invite(v.ctx(), v.who, staff.Invitee{Login: in.Get("login"), Name: in.Get("name"), Roles: v.chosenRoles(),
-		Branch: access.Branch{Label: in.Get("branch"), Own: in.Has("own_branch")}}, v.idem))
+		Branch: access.Branch{Label: in.Get("branch")}}, v.idem))
 }
 
 func (v *requestContext) changeRoles() error {
@@ -65,7 +65,7 @@ func (v *requestContext) changeRoles() error {
 }
 
 func (v *requestContext) changeUserBranch() error {
-	return v.finishUserAction(v.Staff.ChangeBranch(v.ctx(), v.who, v.r.PathValue("user"), v.typed("branch"), new(v.r.PostForm.Has("own_branch"))))
+	return v.finishUserAction(v.Staff.ChangeBranch(v.ctx(), v.who, v.r.PathValue("user"), v.typed("branch"), nil))
 }
 
 func (v *requestContext) resetUser() error {

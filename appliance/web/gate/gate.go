@@ -355,8 +355,8 @@ func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
 	for _, role := range row.Roles {
 		c.Roles = append(c.Roles, access.Role(role))
 	}
-	c.SetLimits(row)
 	return g.Sources.State.View(func(v *state.View) error {
+		c.SetLimits(row, v.HasSafeDefaults())
 		t, err := v.Tenant(c.Tenant)
 		c.Test = t.GetTest()
 		return err

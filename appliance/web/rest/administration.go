@@ -77,7 +77,11 @@ func (s *Server) createClient(r *request, in api.ClientRequest) (*api.Enrolled, 
 	if err := r.checkKey(); err != nil {
 		return nil, err
 	}
-	limits := admin.Limits{Branch: access.Branch{Label: opt.Value(in.Branch), Own: opt.Value(in.OwnBranch)}, MinVersion: opt.Value(in.MinimumApiVersion)}
+	limits := admin.Limits{
+		Branch:     access.Branch{Label: opt.Value(in.Branch), Own: opt.Value(in.OwnBranch)},
+		MinVersion: opt.Value(in.MinimumApiVersion),
+		MayVouch:   opt.Value(in.MayVouch),
+	}
 	return s.Admin.CreateClient(r.ctx, r.who, in.Name, limits, opt.Strings[access.Role](in.Roles), opt.Value(in.Certificate), r.idem)
 }
 

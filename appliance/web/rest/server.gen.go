@@ -173,7 +173,7 @@ type ServerInterface interface {
 	// RotateClientKey Replace a client's API key
 	// (POST /v1/clients/{client}/keys)
 	RotateClientKey(w http.ResponseWriter, r *http.Request, client string, params RotateClientKeyParams)
-	// SetClientLimits Limit a client to its branch, or to newer API versions
+	// SetClientLimits Set a client's branch, or its right to vouch
 	// (PUT /v1/clients/{client}/limits)
 	SetClientLimits(w http.ResponseWriter, r *http.Request, client ClientID)
 	// GetCluster Status of the nodes, and what needs to be done

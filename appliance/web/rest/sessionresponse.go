@@ -129,6 +129,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 	out.Location = locationResponse(d.Location)
 	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
 	out.Assurance.Proof, out.Assurance.Waived = opt.Of(d.Assurance.Proof), opt.Slice(d.Assurance.Waived)
+	out.Assurance.VouchedBy = opt.Of(d.Assurance.VouchedBy)
 	if says := d.Assurance.Statement; says != nil {
 		out.Assurance.Statement = &api.ProofStatement{Identity: says.Identity, Validity: says.Validity, Binding: says.Binding}
 	}

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/picture"
 	"gatehouse/store/state"
@@ -255,6 +256,14 @@ func (s *Server) compareFaces(r *request) (*api.Comparison, error) {
 	found, err := s.Analysis.Compare(r.ctx, r.who, in["a"], in["b"], r.idem)
 	if err != nil {
 		return nil, err
+	}
+	isRounded, err := s.Sessions.GetsRounded(r.who)
+	if err != nil {
+		return nil, err
+	}
+	if isRounded {
+		found.Comparison.Threshold = found.Threshold
+		found.Comparison = measurement.RoundComparison(found.Comparison)
 	}
 	return &api.Comparison{Similarity: found.Similarity, Fmr: found.FMR, Threshold: found.Threshold,
 		ThresholdFmr: &found.ThresholdFMR, Match: found.Similarity >= found.Threshold, Model: found.Model, Test: opt.Of(r.who.Test != "")}, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -251,11 +252,27 @@ func (c *Cluster) NewKey(ctx context.Context, name string, roles ...api.Role) (s
 	if err != nil {
 		return "", err
 	}
-	made, err := admin.CreateClient(ctx, "", api.ClientRequest{Name: name, Roles: roles})
+	made, err := CreateClient(ctx, admin, name, roles...)
 	if err != nil {
 		return "", err
 	}
 	return *made.Key, nil
+}
+
+// CreateClient creates an API client. An operator may vouch, unless the cluster is too old to know that right.
+func CreateClient(ctx context.Context, admin *client.Client, name string, roles ...api.Role) (*api.Enrolled, error) {
+	request := api.ClientRequest{Name: name, Roles: roles}
+	if !slices.Contains(roles, api.RoleOperator) {
+		return admin.CreateClient(ctx, "", request)
+	}
+
+	vouching := request
+	vouching.MayVouch = new(true)
+	made, err := admin.CreateClient(ctx, "", vouching)
+	if refused, ok := errors.AsType[*client.Problem](err); ok && refused.Status == http.StatusBadRequest {
+		return admin.CreateClient(ctx, "", request)
+	}
+	return made, err
 }
 
 // Steady waits until every running member responds, votes and is up to date.

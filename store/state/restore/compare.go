@@ -193,7 +193,7 @@ func (m *merger) reportLostRows() error {
 			case then == nil && c.TokenSubject != "": // mergeTokenClients keeps it
 			case then == nil:
 				m.report.add(clientGone, c.Tenant, c.Id, "The client was created later and is gone. Create it again if it is needed.")
-			case then.Branch != c.Branch && !c.OwnBranch: // mergeClientLimits keeps a limit
+			case then.Branch != "" && c.Branch == "": // mergeClientLimits keeps any other change
 				m.report.add(branchGone, c.Tenant, c.Id,
 					fmt.Sprintf("A later change of the client's branch is undone: it is %s, and last it was %s.", describeBranch(then), describeBranch(c)))
 			}

@@ -110,8 +110,9 @@ func (f *lossFinder) userAfterRollback(own, lost *command.User) *command.User {
 		if !f.sharesKey(u.Tenant) { // nobody can tell whether the password was changed, so the user needs a reset
 			u.Secrets = nil
 		}
-		if lost.OwnBranch {
-			u.Branch, u.OwnBranch = lost.Branch, true
+		if lost.Branch != "" {
+			u.Branch = lost.Branch
+			u.OwnBranch = u.OwnBranch || lost.OwnBranch
 		}
 	}
 	if state.LosesAuthority(own, u) {

@@ -39,9 +39,8 @@ func (registry) Ask(_ context.Context, _ access.Caller, _ *command.Session, all 
 	return answers, nil
 }
 
-// WalletSettings accepts wallets, and lets a teller vouch for the selfie, because a challenge cannot be simulated.
-const WalletSettings = `minimum_presence: {capture_link: attended}
-wallet: {attributes: [family_name, given_name, birthdate, picture, personal_administrative_number, nationalities, place_of_birth, address]}
+// WalletSettings accepts wallets. A teller must upload the selfie, because a challenge cannot be simulated.
+const WalletSettings = `wallet: {attributes: [family_name, given_name, birthdate, picture, personal_administrative_number, nationalities, place_of_birth, address]}
 `
 
 const captureBase = "https://bank.example/capture"
@@ -94,6 +93,7 @@ type Phone struct {
 func (b *Bank) OpenLink(reference string) *Phone {
 	b.t.Helper()
 	b.Cluster.Advance(time.Second)
+	b.Cluster.AddVoucher(b.Operator)
 	consent := &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: b.Cluster.Now().UnixNano()}
 	request := session.Request{Kind: state.KindIdentity, Reference: reference, Consent: consent, Attended: true}
 	created, link, err := b.Capture.Create(b.t.Context(), b.Operator, request, 0, nil)

@@ -53,6 +53,7 @@ func (b *Bank) Create(kind, reference string) *session.Session {
 // TryCreate creates a session with consent and retakes. A second passes first, so that IDs are in the order of creation.
 func (b *Bank) TryCreate(r session.Request) (*session.Session, error) {
 	b.Cluster.Advance(time.Second)
+	b.Cluster.AddVoucher(b.Operator) // the cluster may have been finalised since the last session
 	r.Consent = &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: b.Cluster.Now().UnixNano()}
 	return b.Sessions.Create(b.t.Context(), b.Operator, r, nil)
 }

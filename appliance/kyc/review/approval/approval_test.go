@@ -68,7 +68,7 @@ func TestWhoSeesAProposal(t *testing.T) {
 	}
 
 	ofBranch := banktest.Staff("branch", access.Operator, access.Compliance)
-	ofBranch.SetBranch(access.Branch{Label: "North", Own: true})
+	ofBranch.SetBranch(access.Branch{Label: "North", Own: true}, true)
 	for _, caller := range []access.Caller{
 		ofBranch,
 		banktest.Staff("administrator", access.PlatformAdmin, access.TenantAdmin, access.Auditor),

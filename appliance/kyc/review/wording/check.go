@@ -104,7 +104,7 @@ func checkOf(signal string) check {
 		ruleset.Liveness:           {"Liveness", "confirmed", "not confirmed"},
 		ruleset.Challenge:          {"Challenge", "passed", "not passed"},
 		ruleset.ChallengePerson:    {"Person in the challenge", "as in the selfie", "not clearly as in the selfie"},
-		ruleset.Attended:           {"Staff", "attended", "did not attend"},
+		ruleset.Attended:           {"Staff", "attended", "do not vouch"},
 		ruleset.PresenceSufficient: {"Required presence", "shown", "not shown"},
 		ruleset.Unique:             {"Duplicate face", "none", "on file as another customer"},
 		ruleset.NotListed:          {"Blocklist", "no match", "match"},

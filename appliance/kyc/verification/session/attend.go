@@ -12,8 +12,8 @@ import (
 	"gatehouse/store/state"
 )
 
-// Attend records the caller's statement that the customer is with staff, who see the selfie being taken. It cannot be
-// withdrawn, and making it again changes nothing.
+// Attend records the caller's statement that the customer is with staff, who see the selfie being taken. It covers
+// only the caller's own uploads, if the caller may vouch. It cannot be withdrawn, and making it again changes nothing.
 func (s *Service) Attend(ctx context.Context, c access.Caller, session string) error {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return err
@@ -31,6 +31,11 @@ func (s *Service) Attend(ctx context.Context, c access.Caller, session string) e
 	}
 	_, err = s.store.Propose(ctx, c, command.Type_ATTEND, &command.Attend{Session: row.Id}, nil, e)
 	return err
+}
+
+// HasClaimed reports whether the caller has claimed the presence of a session's customer already.
+func (s *Service) HasClaimed(c access.Caller, row *command.Session) (bool, error) {
+	return state.Read(s.store.State, func(v *state.View) (bool, error) { return v.HasClaimed(row, c.Client), nil })
 }
 
 // attendanceEvent returns the audit event for a statement of attendance, if the session can take one.

@@ -119,11 +119,11 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	}
 	glance := up.Slot == state.SlotSelfie && row.Retakes && !IsSettled(row.State) && row.State != state.Submitted && records.TriesLeft(row, up.Slot) != 1
 	if c.Test == state.SpecimenTenant {
-		if err := s.recordSpecimen(ctx, row, e, glance); err != nil {
+		if err := s.recordSpecimen(ctx, c, row, e, glance); err != nil {
 			return nil, err
 		}
 	} else if glance || c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
-		s.precheck(ctx, row, e)
+		s.precheck(ctx, c, row, e)
 	}
 	p := &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}
 	if state.IsReauthentication(row) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
@@ -46,7 +47,7 @@ type verdict struct {
 }
 
 // precheck checks a newly stored selfie, or a side of a document with the other side if that is there, and records the result in e.
-func (s *Service) precheck(ctx context.Context, row *command.Session, e *command.Evidence) {
+func (s *Service) precheck(ctx context.Context, c access.Caller, row *command.Session, e *command.Evidence) {
 	a := arrival{Tenant: row.Tenant, Session: row.Id, Picture: e}
 	switch e.Slot {
 	case state.SlotFront:
@@ -73,25 +74,27 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, e *command
 	if e.Refused == "" {
 		e.Refused = v.Unaccepted
 	}
-	s.recordLiveness(row, e, v)
+	s.recordLiveness(c, row, e, v)
 }
 
 // recordLiveness records in e what liveness has said of a selfie.
-func (s *Service) recordLiveness(row *command.Session, e *command.Evidence, v *verdict) {
+func (s *Service) recordLiveness(c access.Caller, row *command.Session, e *command.Evidence, v *verdict) {
 	e.Judged = v.Judged
-	if e.Refused == "" && (!v.IsOpenToChallenge || !s.hasChallenge(row)) {
+	if e.Refused == "" && (!v.IsOpenToChallenge || !s.hasChallenge(c, row)) {
 		e.Refused = v.Advice
 	}
 }
 
-// hasChallenge reports whether a session has begun the challenge, or must take it. It does not look at the result, of which
-// the customer must learn nothing.
-func (s *Service) hasChallenge(row *command.Session) bool {
+// hasChallenge reports whether a session has begun the challenge, or must take it with the caller's selfie. It does not look at
+// the result, of which the customer must learn nothing.
+func (s *Service) hasChallenge(c access.Caller, row *command.Session) bool {
 	p, err := s.policies.Active(row.Tenant)
 	if err != nil || row.Ticket == nil { // the verification meets the same error
 		return false
 	}
-	return row.Challenge.GetDraws() > 0 || p.Settings.Capture.RequireChallenge || p.Presence.Least(records.Origin(row)) == ruleset.PresenceChallenge
+	from := records.Origin(row)
+	from.IsFromBank = p.HasSafeDefaults && c.Authn != access.ByTicket
+	return row.Challenge.GetDraws() > 0 || p.Settings.Capture.RequireChallenge || p.Presence.Least(from) == ruleset.PresenceChallenge
 }
 
 func verdictOf(c measurement.SelfieCheck) *verdict {
@@ -206,7 +209,7 @@ func (s *Service) activeVerifier(ctx context.Context, tenant string) (*measureme
 
 // recordSpecimen records the outcome that a newly stored specimen encodes. If glance is set, it refuses a
 // selfie at once where a real tenant would.
-func (s *Service) recordSpecimen(ctx context.Context, row *command.Session, e *command.Evidence, glance bool) error {
+func (s *Service) recordSpecimen(ctx context.Context, c access.Caller, row *command.Session, e *command.Evidence, glance bool) error {
 	size := min(e.Size, records.MaxEvidence())
 	if err := s.store.Memory.Acquire(ctx, size); err != nil {
 		return err
@@ -237,7 +240,7 @@ func (s *Service) recordSpecimen(ctx context.Context, row *command.Session, e *c
 		return err
 	default:
 		e.Refused = check.Retake
-		s.recordLiveness(row, e, verdictOf(check))
+		s.recordLiveness(c, row, e, verdictOf(check))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 
@@ -10,10 +11,12 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
+	"gatehouse/engine/face"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -68,6 +71,44 @@ func redact(c access.Caller, x *Session) *Session {
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return !IsOpenSignal(s.Name) })
 	d.Reasons, x.Reasons = redactReasons(d, x.Reasons)
 	return x
+}
+
+// GetsRounded reports whether a caller gets similarities only roughly.
+func (s *Service) GetsRounded(c access.Caller) (bool, error) {
+	if IsStaff(c) {
+		return false, nil
+	}
+	return state.Read(s.store.State, func(v *state.View) (bool, error) { return v.HasSafeDefaults(), nil })
+}
+
+// roundDecision rounds the similarities of a decision, which may be nil, and its score.
+func roundDecision(d *records.Decision) {
+	if d == nil {
+		return
+	}
+	for i, signal := range d.Signals {
+		d.Signals[i] = measurement.RoundSignal(signal)
+	}
+	if d.Score != nil {
+		d.Score = new(measurement.RoundScore(*d.Score))
+	}
+}
+
+// roundFace rounds the comparison among a result's face measurements.
+func roundFace(measured json.RawMessage) (json.RawMessage, error) {
+	var all map[string]json.RawMessage
+	var compared struct{ Comparison *face.Comparison }
+	err := errors.Join(json.Unmarshal(measured, &all), json.Unmarshal(measured, &compared))
+	if err != nil {
+		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
+	}
+	if compared.Comparison == nil {
+		return measured, nil
+	}
+	if all["comparison"], err = json.Marshal(measurement.RoundComparison(*compared.Comparison)); err != nil {
+		return nil, err
+	}
+	return json.Marshal(all)
 }
 
 // redactApprovedSignals removes what the bank's services know of a customer, and the categories of screening, of which an
@@ -133,9 +174,9 @@ func redactVotes(votes []*command.Step) []*command.Step {
 }
 
 // redactFace keeps the face measurements that cannot reveal why someone was not approved.
-func redactFace(face json.RawMessage) (json.RawMessage, error) {
+func redactFace(measured json.RawMessage) (json.RawMessage, error) {
 	var all map[string]json.RawMessage
-	if err := json.Unmarshal(face, &all); err != nil {
+	if err := json.Unmarshal(measured, &all); err != nil {
 		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
 	}
 	open := []string{"portrait", "portrait_page", "selfie", "faces_in_selfie", "quality"}

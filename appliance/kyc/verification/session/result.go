@@ -93,10 +93,17 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 		if err != nil {
 			return nil, err
 		}
+		isRounded, err := s.GetsRounded(c)
+		if err != nil {
+			return nil, err
+		}
 		if mustRedact(c, x) || x.Decision == nil {
-			if kept.Face, err = redactFace(kept.Face); err != nil {
-				return nil, err
-			}
+			kept.Face, err = redactFace(kept.Face)
+		} else if isRounded {
+			kept.Face, err = roundFace(kept.Face)
+		}
+		if err != nil {
+			return nil, err
 		}
 		if kept.Chip != nil && (x.Decision == nil || x.Decision.Assurance.Document != measurement.ChipCheck) {
 			if kept.Document, err = redactChip(kept.Document); err != nil {

@@ -49,6 +49,13 @@ func (s *Service) Get(ctx context.Context, c access.Caller, session string) (*Se
 	if err != nil {
 		return nil, err
 	}
+	isRounded, err := s.GetsRounded(c)
+	if err != nil {
+		return nil, err
+	}
+	if isRounded {
+		roundDecision(x.Decision)
+	}
 	return redact(c, x), nil
 }
 

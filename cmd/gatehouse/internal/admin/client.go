@@ -23,13 +23,17 @@ authenticates with that certificate and gets no API key.
 Roles: platform_admin, tenant_admin, operator (creates sessions and reads their
 decisions), reviewer, compliance, auditor, monitor.
 
+The rules approve a selfie that a client uploads only if the client may vouch. Give
+--may-vouch to one that carries nothing but pictures that were taken before staff.
+
 Example:
-  gatehouse client create --name "branch 17" --role operator --out branch17.json`,
+  gatehouse client create --name "branch 17" --role operator --may-vouch --out branch17.json`,
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.request.Name, "name", "", "`NAME` of the client")
 			defineRoles(fs, &o.request.Roles, "client")
-			cli.OptionalVar(fs, &o.request.Branch, "branch", "`LABEL` under which reports count the client's sessions")
-			defineLimits(fs, &o.request.OwnBranch, &o.request.MinimumApiVersion)
+			cli.OptionalVar(fs, &o.request.Branch, "branch", "`LABEL` of the client's branch; an operator then reaches no other")
+			defineMayVouch(fs, &o.request.MayVouch)
+			defineRetiredLimits(fs, &o.request.OwnBranch, &o.request.MinimumApiVersion)
 			fs.StringVar(&o.certificate, "certificate", "", "PEM `FILE` with the client's certificate")
 			o.out.define(fs)
 		},
@@ -62,27 +66,30 @@ Example:
 		},
 		Idempotent: true, Run: o.runRotate,
 	}, {
-		Name: "client branch", Args: "CLIENT LABEL", Online: true, Summary: "set the branch under which reports count a client's sessions",
+		Name: "client branch", Args: "CLIENT LABEL", Online: true, Summary: "set a client's branch",
 		Manual: `
-Several clients may share a label. Existing sessions keep their branch. An empty label
-("") removes it.
+Reports count the client's sessions under the label, and an operator reaches only the
+sessions and figures of its branch. Several clients may share a label. Existing sessions
+keep their branch. An empty label ("") removes it.
 
 Example:
   gatehouse client branch cli_06c2t0e6o1qk5f3b2a1s9d8f7g "Old Town"`,
 		Run: cli.Online(runClientBranch, describeClient),
 	}, {
-		Name: "client limit", Args: "CLIENT [--branch LABEL] [--own-branch] [--minimum-api-version N]", Online: true,
-		Summary: "limit a client to its branch, or to newer API versions",
+		Name: "client limit", Args: "CLIENT [--may-vouch[=false]] [--branch LABEL]", Online: true,
+		Summary: "give or take a client's right to vouch, or set its branch",
 		Manual: `
-With --own-branch, the client reaches only the sessions and figures of its branch, and
-can have no role but operator. --own-branch=false and --minimum-api-version 2 lift the
-limits. What you leave out stays as it is.
+--may-vouch records that the client carries only pictures that were taken before staff.
+Its 'attended: true', or the consent channel branch, then lets the rules approve the
+selfies that it uploads. A second administrator must approve that. --may-vouch=false
+takes the right away at once. What you leave out stays as it is.
 
 Example:
-  gatehouse client limit cli_06c2t0e6o1qk5f3b2a1s9d8f7g --own-branch --minimum-api-version 3`,
+  gatehouse client limit cli_06c2t0e6o1qk5f3b2a1s9d8f7g --may-vouch`,
 		Flags: func(fs *flag.FlagSet) {
 			cli.OptionalVar(fs, &o.limits.Branch, "branch", "`LABEL` of the client's branch")
-			defineLimits(fs, &o.limits.OwnBranch, &o.limits.MinimumApiVersion)
+			defineMayVouch(fs, &o.limits.MayVouch)
+			defineRetiredLimits(fs, &o.limits.OwnBranch, &o.limits.MinimumApiVersion)
 		},
 		OwnArgs: true, Run: o.runLimit,
 	}, {
@@ -155,16 +162,19 @@ func runClientBranch(ctx context.Context, _ *cli.Call, n *client.Client, args []
 
 func (o *clientOptions) runLimit(ctx context.Context, c *cli.Call, args []string) error {
 	if len(args) != 1 || o.limits == (api.ClientLimits{}) {
-		return cli.Usagef("requires CLIENT, and --own-branch or --minimum-api-version N")
+		return cli.Usagef("requires CLIENT, and --may-vouch or --branch LABEL")
 	}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.SetClientLimits(ctx, args[0], o.limits) }, describeClient)
 }
 
-// defineLimits defines the flags that limit a client. A flag that is not given leaves its value nil, because an earlier
-// node refuses members that it does not know.
-func defineLimits(fs *flag.FlagSet, ownBranch **bool, minVersion **int) {
+func defineMayVouch(fs *flag.FlagSet, to **bool) {
+	defineOptionalBool(fs, to, "may-vouch", "let the client vouch that the customer was there when a selfie was taken")
+}
+
+// defineRetiredLimits defines the flags that only a cluster without the safe defaults needs.
+func defineRetiredLimits(fs *flag.FlagSet, ownBranch **bool, minVersion **int) {
 	defineOwnBranch(fs, ownBranch)
-	fs.Func("minimum-api-version", "refuse requests for an API version below `N`", func(s string) error {
+	fs.Func("minimum-api-version", cli.Retired, func(s string) error {
 		n, err := strconv.Atoi(s)
 		*minVersion = &n
 		return err
@@ -172,20 +182,23 @@ func defineLimits(fs *flag.FlagSet, ownBranch **bool, minVersion **int) {
 }
 
 func defineOwnBranch(fs *flag.FlagSet, own **bool) {
-	fs.BoolFunc("own-branch", "reach only the sessions of the branch", func(s string) error {
+	defineOptionalBool(fs, own, "own-branch", cli.Retired)
+}
+
+// defineOptionalBool defines a flag whose value stays nil unless it is given, because an earlier node refuses members that it
+// does not know.
+func defineOptionalBool(fs *flag.FlagSet, to **bool, name, usage string) {
+	fs.BoolFunc(name, usage, func(s string) error {
 		is, err := strconv.ParseBool(s)
-		*own = &is
+		*to = &is
 		return err
 	})
 }
 
 // describeBranch returns the branch for a line of a list, or "" if there is none.
-func describeBranch(label *string, own *bool) string {
-	switch {
-	case label == nil:
+func describeBranch(label *string) string {
+	if label == nil {
 		return ""
-	case cli.ValueOr(own, false):
-		return "  only branch " + cli.OneLine(*label)
 	}
 	return "  branch " + cli.OneLine(*label)
 }
@@ -210,9 +223,9 @@ func describeClients(all *api.Clients) string {
 		}
 		w.Printf("%s  %-11s  %-31s  %s  %s", c.Id, credential, state, cli.OneLine(c.Name), cli.JoinCommas(c.Roles))
 		w.PrintOptional("  subject %s", c.TokenSubject)
-		w.WriteString(describeBranch(c.Branch, c.OwnBranch))
-		if c.MinimumApiVersion != nil {
-			w.Printf("  API version %d or later", *c.MinimumApiVersion)
+		w.WriteString(describeBranch(c.Branch))
+		if cli.ValueOr(c.MayVouch, false) {
+			w.WriteString("  may vouch")
 		}
 		w.WriteByte('\n')
 	}

@@ -34,7 +34,7 @@ Example:
 			defineRoles(fs, &o.roles, "user")
 			fs.StringVar(&o.name, "name", "", "the person's `NAME`, as shown to colleagues")
 			fs.StringVar(&o.login, "login", "", "`NAME` to sign in with, without spaces (default: chosen by the person)")
-			cli.OptionalVar(fs, &o.invitation.Branch, "branch", "`LABEL` under which reports count the user's sessions")
+			cli.OptionalVar(fs, &o.invitation.Branch, "branch", "`LABEL` of the user's branch; a teller then sees no other")
 			defineOwnBranch(fs, &o.invitation.OwnBranch)
 		},
 		Idempotent: true, Requires: "--role ROLE", Run: o.runInvite,
@@ -48,14 +48,13 @@ Example:
   gatehouse user list --json`,
 		Run: cli.Online(runUserList, describeUsers),
 	}, {
-		Name: "user branch", Args: "USER LABEL [--own-branch]", Online: true, Summary: "set a user's branch, or limit the user to it",
+		Name: "user branch", Args: "USER LABEL", Online: true, Summary: "set a user's branch",
 		Manual: `
 Reports count the user's future sessions under the label; an empty one ("") removes it.
-With --own-branch, the user sees only that branch's sessions and figures, and can have no
-role but operator. --own-branch=false lifts the limit. The user is signed out everywhere.
+A teller sees only that branch's sessions and figures. The user is signed out everywhere.
 
 Example:
-  gatehouse user branch usr_06c2t0e6o1qk5f3b2a1s9d8f7g "Old Town" --own-branch`,
+  gatehouse user branch usr_06c2t0e6o1qk5f3b2a1s9d8f7g "Old Town"`,
 		Flags: func(fs *flag.FlagSet) { defineOwnBranch(fs, &o.branch.OwnBranch) },
 		Run:   o.runBranch,
 	}, {
@@ -128,7 +127,7 @@ func describeUsers(all *api.Users) string {
 	var w cli.Text
 	for _, u := range all.Users {
 		w.Printf("%s  %-8s  %d signed in  %s  %s%s\n", u.Id, u.State, u.SignedIn, cli.JoinCommas(u.Roles),
-			cli.OneLine(strings.TrimSpace(cli.ValueOr(u.Name, "")+" "+cli.ValueOr(u.Login, ""))), describeBranch(u.Branch, u.OwnBranch))
+			cli.OneLine(strings.TrimSpace(cli.ValueOr(u.Name, "")+" "+cli.ValueOr(u.Login, ""))), describeBranch(u.Branch))
 	}
 	return w.String()
 }

@@ -146,7 +146,19 @@ func parseInterspersed(fs *flag.FlagSet, args []string) ([]string, error) {
 }
 
 // AllFlags returns the common flags and the command's own, for help and completion.
-func (c *Command) AllFlags() *flag.FlagSet { return c.allFlags(&Call{}) }
+func (c *Command) AllFlags() *flag.FlagSet {
+	all := c.allFlags(&Call{})
+	current := flag.NewFlagSet(all.Name(), flag.ContinueOnError)
+	all.VisitAll(func(f *flag.Flag) {
+		if f.Usage != Retired {
+			current.Var(f.Value, f.Name, f.Usage)
+		}
+	})
+	return current
+}
+
+// Retired is the usage of a flag that scripts may still pass. AllFlags leaves it out, and so do the help and the manual.
+const Retired = "retired"
 
 func (c *Command) allFlags(call *Call) *flag.FlagSet {
 	fs := c.FlagSet(call)

@@ -151,7 +151,7 @@ Judging a true match a false positive only proposes the reversal, and ends your 
 A second person must claim the case and give the same judgement.
 
 The rationale is personal data, so it is read from a file or stdin, and stored encrypted.
-It is required if the settings say so (screening.require_rationale).
+A judgement without one is refused.
 
 Example:
   gatehouse case judge cas_06c2t0e6o1qk5f3b2a1s9d8f7g --list ofac-sdn --entry 101 --judgement false_positive --rationale-file why.txt`,

@@ -119,7 +119,7 @@ func describeDecision(w *cli.Text, s *api.Session) {
 	if a := d.Assurance; a != nil {
 		w.Printf("  assurance: %s\n",
 			cli.OneLine(measurement.Assurance{Document: a.Document, Proof: cli.ValueOr(a.Proof, ""), CloningExcluded: a.CloningExcluded, Presence: a.Presence,
-				Waived: cli.ValueOr(a.Waived, nil)}.String()))
+				VouchedBy: cli.ValueOr(a.VouchedBy, ""), Waived: cli.ValueOr(a.Waived, nil)}.String()))
 	}
 	if d.Nearest != nil {
 		w.Printf("  nearest other outcome: %s\n", cli.OneLine(describeCounterfactual(d)))

@@ -105,10 +105,10 @@ Example:
 	}, {
 		Name: "session attend", Args: "SESSION", Online: true, Summary: "vouch that the customer is with your staff",
 		Manual: `
-States that the customer is with your staff, who see the selfie being taken. The
-decision then has the presence 'attended'. The statement is recorded in the audit log
-and cannot be withdrawn. Make it before the session is submitted, or create the
-session with --attended.
+States that the customer is with your staff, who see the selfie being taken. That counts
+only if your key may vouch, and only for a selfie that this key uploads. The statement is
+recorded in the audit log and cannot be withdrawn. Make it before the session is
+submitted, or create the session with --attended or --consent-channel branch.
 
 Example:
   gatehouse session attend ses_06c2t0e6o1qk5f3b2a1s9d8f7g`,

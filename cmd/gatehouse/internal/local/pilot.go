@@ -195,8 +195,9 @@ func (o *pilotOptions) describe(r *pilot.Report) string {
 		w.Printf(", %d as of today for lack of a date", r.Undated)
 	}
 	w.Printf(", with the model pack %s.\n", r.Pack)
+	w.Printf("The pilot assumes that somebody vouches for every selfie.\n")
 	if r.Pack == pack.StarterID {
-		w.Printf("Its liveness check fails about a third of honest selfies, so repeat the pilot with a release.\n")
+		w.Printf("The pack's liveness check fails about a third of honest selfies, so repeat the pilot with a release.\n")
 	}
 	if s := r.Settings; s.SHA256 != "" {
 		w.Printf("Settings that applied: %s.\n", cmp.Or(strings.Join(s.Applied, ", "), "none"))

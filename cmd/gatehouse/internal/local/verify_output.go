@@ -155,6 +155,8 @@ func isOnlyDocument(r *measurement.Result) bool {
 func describeScope(w *cli.Text, r *measurement.Result) {
 	if isOnlyDocument(r) {
 		w.WriteString("  only the document was judged\n")
+	} else {
+		w.WriteString("  this assumes that somebody vouches for the selfie; a node needs that, or the challenge\n")
 	}
 }
 
