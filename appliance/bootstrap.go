@@ -39,7 +39,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 				command.ErrUnknown, active, command.Version, membership.RequiredRelease(v, active))
 		}
 		setUp = v.IsSetUp()
-		return nil
+		return n.checkMode(v)
 	})
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 			&command.Event{Action: string(audit.KeyCreate), ObjectType: "setup_code", Result: string(audit.OK)})
 	} else {
 		found := &command.Found{Cluster: n.cluster, Node: n.proposer.Node, SetupCode: hash[:], Version: command.Version,
-			Pack: n.models.Founding(), Demo: n.Demo}
+			Pack: n.models.Founding(), Demo: n.Demo, Trial: n.AcceptSpecimens}
 		if found.ApiAuthority, err = membership.NewAPIAuthority(n.seal, n.cluster); err != nil && !errors.Is(err, keys.ErrSealed) {
 			return err
 		}

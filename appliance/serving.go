@@ -30,7 +30,8 @@ func (n *Node) blockWorkers() {
 	n.setAlarm(watch.RolledBack, n.archive.RollbackProblem())
 }
 
-// servingGuard refuses the commands that must wait while the node does not serve, whichever request or task proposes them.
+// servingGuard refuses the commands that must wait while the node does not serve or a tenant is not live, whichever
+// request or task proposes them.
 type servingGuard struct {
 	*cluster.Node
 	node *Node
@@ -44,6 +45,11 @@ func (g servingGuard) Propose(ctx context.Context, c *command.Command) (*command
 	}
 	if g.node.open.Load() && waitsAfterRollback(c) {
 		if err := g.node.archive.CheckServing(); err != nil {
+			return nil, err
+		}
+	}
+	if takesPerson(c) {
+		if err := g.node.goLive.Admit(ctx, c.Tenant); err != nil {
 			return nil, err
 		}
 	}

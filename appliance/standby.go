@@ -52,6 +52,9 @@ func runStandby(ctx context.Context, c Config, damage error, listening func(addr
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	if err := s.View(c.checkMode); err != nil {
+		return nil, err
+	}
 	if err := s.RenewCertificate(c.apiFiles()); err != nil {
 		return nil, err
 	}

@@ -474,14 +474,16 @@ func (n *Node) openAPI() error {
 		n.faces.Load()
 	}
 
+	n.goLive = &health.GoLive{Sources: sources, Proposer: n.proposer, Policies: n.policies, Data: n.Data, FirstKeyFile: n.firstKey,
+		Waived: n.Waivers.Conditions, Now: n.Now}
 	imports, err := tenantmove.OpenImporter(tenantmove.ImporterConfig{Backend: n.backend, Dir: filepath.Join(n.Data, "import"),
-		Distributor: n.distributor, Blobs: n.replica, Tick: n.anchorLogs, Builtins: n.models.Builtins, TemplateSpace: n.templateSpace})
+		Distributor: n.distributor, Blobs: n.replica, Tick: n.anchorLogs, Builtins: n.models.Builtins, TemplateSpace: n.templateSpace,
+		Admit: n.goLive.AdmitImport})
 	if err != nil {
 		return err
 	}
 	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
 		HasSpace: n.hasSpace, Version: n.Version})
-	n.goLive = &health.GoLive{Sources: sources, Policies: n.policies, Data: n.Data, FirstKeyFile: n.firstKey, Now: n.Now}
 	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: n.members.Finalise, MayNeedShares: n.members.MayNeedShares,
 		Data: n.Data, Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,

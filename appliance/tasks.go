@@ -105,6 +105,7 @@ func (n *Node) finalisedTasks() []task.Task {
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),
 		task.Periodic("checksums", task.Schedule{On: task.EveryNode, Every: time.Second}, n.checksums.Advance), // acts on the leader
+		task.Periodic("going live", task.Schedule{On: task.Leader, Every: goLiveEvery}, n.recordLiveTenants),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("storage tier", func(ctx context.Context) { n.tier.Run(ctx, n.isServingLeader) }), // acts on the leader
 		task.Loop("key rotation", n.keyRotator.Run),                                                 // acts on the leader

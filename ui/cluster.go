@@ -154,8 +154,18 @@ type TenantRequest struct {
 
 // GoLive is the page that says what is left to do before the first real customer.
 type GoLive struct {
+	Form
 	*api.GoLive
-	Others []HealthProblem // the problems that no item shows
+	Conditions, Advice []GoLiveItem
+	Others             []HealthProblem // the problems that no item shows
+
+	ScreensElsewhere, MayScreenElsewhere bool
+}
+
+// GoLiveItem is an item of that page, with the link to where it is settled.
+type GoLiveItem struct {
+	api.GoLiveItem
+	Link Link
 }
 
 func (*GoLive) template() string { return "go-live" }

@@ -7,6 +7,7 @@ type Shell struct {
 	Who   string // the signed-in user, if any
 	Role  string // the user's roles, in words
 	Test  bool   // test tenant: shows no real customers
+	Trial bool   // the cluster is one
 	Demo  bool   // the node runs as a demo
 	// Suspended is set if the tenant is suspended, which hides most pages.
 	Suspended bool

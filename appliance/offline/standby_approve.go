@@ -156,3 +156,6 @@ func (s *Standby) IsPlatformTenant(tenant string) (runs bool) {
 	err := s.state.View(func(v *state.View) (err error) { runs, err = v.IsPlatformTenant(tenant); return err })
 	return err == nil && runs
 }
+
+// View reads the standby's state.
+func (s *Standby) View(read func(*state.View) error) error { return s.state.View(read) }

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state/internal/db"
 	"gatehouse/store/state/internal/rule"
@@ -50,4 +52,27 @@ func (v *View) IsLive(tenant string) bool { return isLive(v, tenant) }
 func (v *View) HasGoneLive(tenant string) bool {
 	t, err := db.LoadShared[command.Tenant](v, table.Tenants, table.Key(tenant))
 	return err == nil && t.LiveSinceNs != 0
+}
+
+// HasAnyGoneLive reports whether the cluster has met its conditions, which it has if any tenant has.
+func (v *View) HasAnyGoneLive() (bool, error) {
+	tenants, err := v.Tenants()
+	return slices.ContainsFunc(tenants, func(t *command.Tenant) bool { return t.LiveSinceNs != 0 }), err
+}
+
+// HasTwoPlatformAdmins reports whether two credentials or users administer the cluster.
+func (v *View) HasTwoPlatformAdmins() (bool, error) {
+	tenants, err := v.Tenants()
+	for _, t := range tenants {
+		if n, err := countHolders(v, t, PlatformAdmin, 2, false); n == 2 || err != nil {
+			return n == 2, err
+		}
+	}
+	return false, err
+}
+
+// IsTrial reports whether the cluster never serves real people. A state that cannot be read reports that elsewhere.
+func (s *State) IsTrial() bool {
+	trial, err := Read(s, func(v *View) (bool, error) { return v.IsTrial(), nil })
+	return err == nil && trial
 }

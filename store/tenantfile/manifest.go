@@ -30,7 +30,8 @@ type Manifest struct {
 	Release string    `json:"release"` // of the program that wrote it
 	Cluster string    `json:"cluster"`
 	Tenant  string    `json:"tenant"`
-	Name    string    `json:"name"` // of the tenant
+	Name    string    `json:"name"`            // of the tenant
+	Trial   bool      `json:"trial,omitempty"` // the cluster is one
 
 	Index          uint64 `json:"index"`           // the last Raft entry that the rows include
 	TimeNs         int64  `json:"time_ns"`         // the state's clock at that entry

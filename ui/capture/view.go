@@ -92,6 +92,7 @@ type View struct {
 	BeganElsewhere bool
 
 	IsTest  bool // the tenant accepts only specimens
+	IsTrial bool // the cluster is one
 	Terms   Terms
 	Problem Problem
 	Advice  string        // why this step's picture must be taken again, in Language

@@ -108,6 +108,8 @@ type Caller struct {
 	Route   string   // method and path in the route table
 	Purpose string
 	Test    string // purpose of a test tenant (state.SpecimenTenant, state.LoadTestTenant); empty in production
+	// Trial is set if the cluster is one.
+	Trial bool
 	// Suspended is set if the caller's tenant is suspended.
 	Suspended bool
 	// OwnBranch is the branch to whose sessions the caller is limited; empty: it has no limit.
@@ -123,6 +125,9 @@ func (c Caller) CanAccess(r Route) bool {
 
 // IsSuspendedFrom reports whether the suspension of the caller's tenant closes a route.
 func (c Caller) IsSuspendedFrom(r Route) bool { return c.Suspended && !r.HasTrait(WhileSuspended) }
+
+// IsTest reports whether the caller's verifications are not real ones, because its tenant is for tests or belongs to a trial.
+func (c Caller) IsTest() bool { return c.Test != "" || c.Trial }
 
 // HasRole reports whether the caller has a role.
 func (c Caller) HasRole(r Role) bool { return slices.Contains(c.Roles, r) }

@@ -38,6 +38,9 @@ func (s *Service) explain(tenant string, p *personExport) (*document.Document, e
 	}
 	d.Summary = []document.Block{facts, document.Paragraph("The file person.json has the same data for programs, with the results of the single checks. " +
 		"The folders beside it hold your pictures and documents.")}
+	if s.store.State.IsTrial() {
+		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: "Trial", Text: "This data comes from a trial, and verifies nobody."})
+	}
 	d.Sections = []document.Section{
 		{Title: "Purposes", Blocks: []document.Block{document.Paragraph("The data serves to establish and confirm who you are, to prevent fraud, " +
 			"and to meet the legal obligations against money laundering, which include comparing customers with sanctions and similar lists. " +

@@ -37,6 +37,50 @@ func (s *Service) NotScreened(tenant string) (string, error) {
 	return settings.missing(lists, s.Now()), nil
 }
 
+// SanctionsGap returns why a tenant has no current sanctions list, or "" if it has one. Unlike NotScreened, it does not count a
+// list of only PEPs or the bank's own suspects, nor one whose content is Outdated.
+func (s *Service) SanctionsGap(ctx context.Context, tenant string) (string, error) {
+	if why, err := s.NotScreened(tenant); why != "" || err != nil {
+		return why, err
+	}
+	lists, err := s.activeLists(tenant)
+	if err != nil {
+		return "", err
+	}
+
+	gap := "no active list has an entry of the category sanctions"
+	for _, l := range lists {
+		switch has, err := s.hasSanctions(ctx, tenant, l.Active); {
+		case err != nil:
+			return "", err
+		case !has:
+			continue
+		}
+		if why := Outdated(l.Active, s.Now()); why != "" {
+			return fmt.Sprintf("the list %s is outdated: %s", l.Name, why), nil
+		}
+		gap = ""
+	}
+	return gap, nil
+}
+
+// hasSanctions reports whether a version names anybody who is sanctioned. Only two formats can hold anything else.
+func (s *Service) hasSanctions(ctx context.Context, tenant string, v *command.ListVersion) (bool, error) {
+	if f := list.Format(v.Format); f != list.Own && f != list.OpenSanctions {
+		return true, nil
+	}
+	if known, ok := s.sanctions.Load(v.Id); ok {
+		return known == true, nil
+	}
+	loaded, err := s.openVersion(ctx, tenant, v)
+	if err != nil {
+		return false, err
+	}
+	has := slices.ContainsFunc(loaded.entries, func(e list.Entry) bool { return CategoryOf(&e) == Sanctions })
+	s.sanctions.Store(v.Id, has)
+	return has, nil
+}
+
 // missing returns why a screening against these active lists is incomplete, or "".
 func (s *Settings) missing(lists []*command.List, now time.Time) string {
 	for _, name := range slices.Backward(s.Required) {
@@ -72,7 +116,7 @@ func contentLimit(v *command.ListVersion) time.Duration {
 }
 
 // Outdated returns why a version's content is too old to be the publisher's latest, or "". Unlike Age, that does not
-// change when the same files are imported again. It is only a warning.
+// change when the same files are imported again.
 func Outdated(v *command.ListVersion, now time.Time) string {
 	since, what := v.PublishedNs, "it was published"
 	if since <= 0 {

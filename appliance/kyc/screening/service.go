@@ -69,6 +69,7 @@ type Service struct {
 	plans     sync.Map // the leader's *rescreeningPlan of each full rescreening, by tenant
 	fileGaps  sync.Map // the results of checkFileSet, by version
 	contents  sync.Map // the content hash of each version that this node has read, by version
+	sanctions sync.Map // the results of hasSanctions, by version
 	forecasts forecastCache
 	sampling  sync.Mutex // serialises forecasts, because each builds an index
 }

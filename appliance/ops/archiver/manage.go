@@ -65,6 +65,25 @@ func (a *Archiver) RunNow(ctx context.Context, c access.Caller) error {
 	return nil
 }
 
+// HasCopy reports whether this node has seen a copy of the state in a backup.
+func (a *Archiver) HasCopy() bool {
+	both := a.Status()
+	return !both[0].Copied.IsZero() || !both[1].Copied.IsZero()
+}
+
+// firstCopyTimeout is ample for the state of a cluster without customers, and shorter than the patience of 'gatehouse ready'.
+const firstCopyTimeout = 3 * time.Second
+
+// AwaitCopy waits some seconds for the first copy of a backup that was just enabled, perhaps through another node.
+func (a *Archiver) AwaitCopy(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, firstCopyTimeout)
+	defer cancel()
+	a.syncWriters()
+	if !a.HasCopy() && a.Status().Worst().Problem == "" {
+		a.requestAndWait(ctx, false)
+	}
+}
+
 // ChangeSecret gives each enabled backup a new recovery secret, and deletes the key copies that the old one
 // opens. The old secret is not needed, and stays valid until the new one has been verified against all
 // backups.

@@ -57,6 +57,8 @@ type JoinRequest struct {
 	Needs uint32 `json:"needs,omitempty"`
 	// KeysTried is set if the node's HSM has decrypted the TenantKeys of an earlier response.
 	KeysTried bool `json:"keys_tried,omitempty"`
+	// KeyBesideData is set if the node's key file would be on its data's file system.
+	KeyBesideData bool `json:"key_beside_data,omitempty"`
 }
 
 // JoinResponse holds what a node needs to become a member.
@@ -205,6 +207,9 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 		return nil, problem.New(problem.Sealed, "the leader is sealed and cannot hand over the cluster's keys")
 	}
 	a.Secret = nil
+	if err := s.checkKeyPlace(a); err != nil {
+		return nil, err
+	}
 	if untried, err := s.checkSealPolicy(a); err != nil || len(untried) > 0 {
 		return &JoinResponse{TenantKeys: untried}, err
 	}
@@ -374,4 +379,14 @@ func joinAt(ctx context.Context, t *Token, a JoinRequest, i int) (w *JoinRespons
 	}
 	w = &JoinResponse{}
 	return w, true, json.Unmarshal(b, w)
+}
+
+// checkKeyPlace refuses a node whose copied disk would open the data of a cluster that has gone live.
+func (s *Service) checkKeyPlace(a *JoinRequest) error {
+	hasGoneLive, err := state.Read(s.State, (*state.View).HasAnyGoneLive)
+	if err != nil || !hasGoneLive || !a.KeyBesideData {
+		return err
+	}
+	return problem.New(problem.ClusterState, "the cluster is live, and the node's key file would be on its data's file system: "+
+		"join with --seal-file on another one, or with an HSM; the invitation is still valid")
 }

@@ -65,6 +65,9 @@ func (m *MemberStatus) Votes() bool { return m.Role == "leader" || m.Role == "vo
 // Label returns the member's name, or else its ID.
 func (m *MemberStatus) Label() string { return cmp.Or(m.Name, m.Node) }
 
+// RefreshReports asks the other members for their reports now, for a caller to whom one poll's delay matters.
+func (s *Service) RefreshReports(ctx context.Context) { s.pollPeers(context.WithoutCancel(ctx)) }
+
 // Overview returns the status of the cluster. It sends no requests: its data is at most one poll old.
 func (s *Service) Overview() (*Overview, error) {
 	o := &Overview{Cluster: s.Cluster, Leader: s.Raft.Status().Leader, Newest: command.Version}

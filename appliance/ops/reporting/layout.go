@@ -18,7 +18,11 @@ func (h *Head) newDocument(title, subtitle, reference, footer string) *document.
 	d := &document.Document{Title: title, Subtitle: subtitle, Issuer: h.Organisation, Reference: reference, Created: h.CreatedAt,
 		Footer: fmt.Sprintf("%s Produced by %s, %s.", footer, h.CreatedBy, formatTime(h.CreatedAt))}
 	if h.Test {
-		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: "Test tenant", Text: "This report is not about real customers."})
+		kind := "Test tenant"
+		if h.Trial {
+			kind = "Trial"
+		}
+		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: kind, Text: "This report is not about real customers."})
 	}
 	return d
 }

@@ -100,6 +100,7 @@ type Head struct {
 	Tenant       string    `json:"tenant"`
 	Organisation string    `json:"organisation"`
 	Test         bool      `json:"test,omitempty"`
+	Trial        bool      `json:"trial,omitempty"`
 	Version      string    `json:"gatehouse_version"`
 }
 
@@ -148,7 +149,7 @@ func (s *Service) produce(ctx context.Context, name string, f Format, collect fu
 
 func (s *Service) newHead(c access.Caller, format string) (Head, error) {
 	h := Head{Format: format, CreatedAt: s.Store.Now().UTC(), CreatedBy: s.actor(c, c.Client), Purpose: c.Purpose, Tenant: c.Tenant,
-		Test: c.Test != "", Version: s.Version}
+		Test: c.IsTest(), Trial: c.Trial, Version: s.Version}
 	err := s.Store.State.View(func(v *state.View) error {
 		t, err := v.Tenant(c.Tenant)
 		h.Organisation = t.GetName()

@@ -37,6 +37,8 @@ type ImporterConfig struct {
 	Blobs interface {
 		Import(ctx context.Context, name string, r io.Reader, size int64) error
 	}
+	// Admit, if set, returns why the cluster takes no real person yet.
+	Admit func(context.Context) error
 	// TemplateSpace returns the model of the active pack's templates.
 	TemplateSpace func() (string, error)
 	// Builtins returns the program's model packs.
@@ -117,7 +119,10 @@ func (i *Importer) checkManifest(ctx context.Context, m *tenantfile.Manifest, te
 	if err := i.Cluster.Read(ctx); err != nil {
 		return err
 	}
-	return i.State.View(func(v *state.View) error { return checkTarget(v, m) })
+	if err := i.State.View(func(v *state.View) error { return checkTarget(v, m) }); err != nil || i.Admit == nil {
+		return err
+	}
+	return i.Admit(ctx)
 }
 
 // choosePack returns the built-in pack that the cluster must take over for a tenant's faces, or nil if the active one fits.
@@ -142,6 +147,12 @@ func (i *Importer) choosePack(m *tenantfile.Manifest) (*command.ModelPack, error
 func checkTarget(v *state.View, m *tenantfile.Manifest) error {
 	if m.CommandVersion > v.Version() { // a member may not understand its rows
 		return cluster.ErrVersion
+	}
+	if m.Trial && !v.IsTrial() {
+		return problem.New(problem.NotAnExport, "the tenant comes from a trial, and this cluster is live").WithAdvice("import the export into another trial")
+	}
+	if !m.Trial && v.IsTrial() {
+		return problem.New(problem.NotAnExport, "the tenant may hold real people, and this cluster is a trial").WithAdvice("import the export into a live cluster")
 	}
 	switch t, err := v.TenantRecord(m.Tenant); {
 	case errors.Is(err, state.ErrNotFound):

@@ -26,9 +26,10 @@ type messageData struct {
 	Kind      string `json:"kind,omitempty"`      // of the session; a test event has none
 	Cancelled bool   `json:"cancelled,omitempty"` // the state stays expired, because receivers name no API version
 	Outcome   string `json:"outcome,omitempty"`
-	Case      string `json:"case,omitempty"`     // set if the session has a review case
-	Webhook   string `json:"webhook,omitempty"`  // set in test messages
-	Test      bool   `json:"test,omitempty"`     // set for a test tenant
+	Case      string `json:"case,omitempty"`    // set if the session has a review case
+	Webhook   string `json:"webhook,omitempty"` // set in test messages
+	Test      bool   `json:"test,omitempty"`    // set for a test tenant, and in a trial
+	Trial     bool   `json:"trial,omitempty"`
 	Detached  bool   `json:"detached,omitempty"` // the session is erased, but its person is not
 	Subject   string `json:"subject,omitempty"`  // instead of a session
 	personalData
@@ -75,12 +76,12 @@ func assuranceOf(n *command.Notice) assurance {
 	return a
 }
 
-func encodeMessage(of *command.Tenant, n *command.Notice, p personalData) ([]byte, error) {
+func encodeMessage(of *command.Tenant, trial bool, n *command.Notice, p personalData) ([]byte, error) {
 	kind := n.Kind
 	if n.Session != "" { // the state leaves out the usual kind
 		kind = cmp.Or(kind, state.KindIdentity)
 	}
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
-		messageData{Session: n.Session, State: n.State, Kind: kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
-			Assurance: assuranceOf(n), Detached: n.Detached, Subject: n.Subject, personalData: p}})
+		messageData{Session: n.Session, State: n.State, Kind: kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case,
+			Test: of.Test != "" || trial, Trial: trial, Assurance: assuranceOf(n), Detached: n.Detached, Subject: n.Subject, personalData: p}})
 }

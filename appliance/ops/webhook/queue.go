@@ -214,7 +214,7 @@ func (l *endpointQueue) deliver(ctx context.Context, w pendingEvent) attemptResu
 	if n.Type == state.EventDue && personal.Due == (records.Due{}) { // nothing is due for an erased person
 		return attemptResult{}
 	}
-	b, err := encodeMessage(owner, n, personal)
+	b, err := encodeMessage(owner, l.State.IsTrial(), n, personal)
 	if err != nil {
 		return attemptResult{unready: true, err: err}
 	}

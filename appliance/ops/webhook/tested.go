@@ -33,7 +33,8 @@ func (n *Notifier) Test(ctx context.Context, c access.Caller, webhook string, id
 	if _, err := io.ReadFull(n.Rand, random); err != nil {
 		return nil, err
 	}
-	b, err := json.Marshal(message{TypeTest, n.Now().UTC(), messageData{Webhook: w.Id, Test: owner.Test != ""}})
+	trial := n.State.IsTrial()
+	b, err := json.Marshal(message{TypeTest, n.Now().UTC(), messageData{Webhook: w.Id, Test: owner.Test != "" || trial, Trial: trial}})
 	if err != nil {
 		return nil, err
 	}

@@ -68,6 +68,7 @@ func (v *visit) newPage(s ui.State, b *tickets.Branding, at string) *ui.View {
 		Links:       ui.Links{Page: at, Return: cmp.Or(v.visitor.ReturnURL, b.ReturnURL, v.visitor.Site)},
 		Brand:       ui.Brand{Name: b.Name, Colour: b.Colour, Contact: b.Help},
 		NeedsCamera: b.RequireCamera}
+	page.IsTrial = v.Services != nil && v.Sources.State.IsTrial()
 	page.BeganElsewhere = v.visitor.BeganElsewhere
 	if v.r.PathValue("ticket") != "" && !v.followsTab() {
 		page.Links.Tab = v.linkPath() + "?show=tab&lang=" + page.Language

@@ -248,12 +248,3 @@ func (v *requestContext) sealedPage() *ui.SealedPage {
 	seal := v.Admin.SealStatus()
 	return &ui.SealedPage{Form: newForm(), HasHSM: seal.Has(keys.HSM), HasKeyFile: seal.Has(keys.File), HSMProblem: v.HSM.Status().Problem}
 }
-
-func (v *requestContext) goLivePage() (*ui.GoLive, error) {
-	list, err := v.GoLive.Check(v.ctx(), v.who)
-	if err != nil {
-		return nil, err
-	}
-	platform, err := v.isPlatformTenant()
-	return &ui.GoLive{GoLive: list, Others: problemViews(health.OtherProblems(list), health.MayAcknowledge(v.who, platform))}, err
-}

@@ -106,6 +106,7 @@ func (v *requestContext) redirect(path string, query ...string) error {
 func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 	done := v.r.URL.Query().Get("done")
 	s := &ui.Shell{Title: title, Nonce: rand.Text(), Done: cmp.Or(caseFlash(done, v.r.URL.Query().Get("case")), flashMessage(done)), Demo: v.isDemo()}
+	s.Trial = v.State != nil && v.State.IsTrial() // the page of a node that is still starting has no services
 	s.Help = helpFor(v.r.URL.Path)
 	if v.who.Client == "" {
 		return s, nil
@@ -126,10 +127,19 @@ func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 			s.Tabs = m.Tabs
 		}
 		if slices.ContainsFunc(m.Tabs, func(l ui.Link) bool { return l.Address == v.r.URL.Path }) { // a case or session has its own notice
-			s.NotScreened, _ = v.Screening.NotScreened(v.who.Tenant) // on error, the page must still be shown
+			s.NotScreened = v.screeningGap()
 		}
 	}
 	return s, nil
+}
+
+// screeningGap returns why nobody screens the tenant's customers, or "". It ignores errors, because the page must still be shown.
+func (v *requestContext) screeningGap() string {
+	if elsewhere, err := v.Screening.ScreensElsewhere(v.who.Tenant); err != nil || elsewhere {
+		return ""
+	}
+	why, _ := v.Screening.NotScreened(v.who.Tenant)
+	return why
 }
 
 // flashMessage returns the message to show after a form has redirected with the given "done" parameter.

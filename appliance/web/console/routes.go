@@ -244,7 +244,9 @@ func routeTable() []route {
 		post("rollBackModels", modelsPath+"/rollback", like("rollBackModels"), audit.ModelRollback, 0, takeModelStep(state.StepRollback)),
 		post("retireModels", modelsPath+"/retire", like("retireModels"), audit.ModelRetire, 0, takeModelStep(state.StepRetire)),
 
-		get("openGoLive", "/console/go-live", like("checkGoLive"), "", access.Local, show("Go-live check", rc.goLivePage)),
+		get("openGoLive", "/console/go-live", like("checkGoLive"), "", access.Local, show(goLiveTitle, rc.goLivePage)),
+		post("setScreeningElsewhere", "/console/go-live/screening", like("setScreeningElsewhere"), audit.ScreeningElsewhere, 0,
+			requireStepUp(withKey(rc.setScreeningElsewhere))),
 		get("openCluster", "/console/cluster", like("getCluster"), "", access.Local, rc.showCluster),
 		post("acknowledgeAlarm", "/console/cluster/acknowledge", like("acknowledgeAlarm"), audit.AlarmAcknowledge, 0, withForm(rc.acknowledgeAlarm)),
 		post("unseal", "/console/unseal", like("unsealNode"), audit.SealUnseal, access.Sealed|access.Local, withForm(rc.unseal)),

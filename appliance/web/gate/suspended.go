@@ -9,13 +9,15 @@ import (
 	"gatehouse/store/state"
 )
 
-// checkSuspension notes in c whether its tenant is suspended, and refuses the request if that closes the route.
+// checkSuspension notes in c whether its tenant belongs to a trial or is suspended, and refuses the request if
+// the suspension closes the route.
 func (g *gate) checkSuspension(route access.Route, c *access.Caller) error {
 	if c.Tenant == "" {
 		return nil
 	}
 	err := g.Sources.State.View(func(v *state.View) error {
 		t, err := v.Tenant(c.Tenant)
+		c.Trial = v.IsTrial()
 		c.Suspended = t.GetSuspendedNs() != 0
 		return err
 	})

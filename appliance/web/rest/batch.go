@@ -105,6 +105,11 @@ func (s *Server) ReceiveCustomers(w http.ResponseWriter, r *http.Request, c acce
 		return nil, o, problem.New(problem.BadValue, "separator must be comma or semicolon").WithField("separator")
 	}
 	o.Monitor, o.Semicolon = said["monitor"] == "true", said["separator"] == "semicolon"
+	if o.Monitor { // before the answer begins, which could then only break off
+		if err := s.GoLive.Admit(r.Context(), c.Tenant); err != nil {
+			return nil, o, err
+		}
+	}
 	o.Encoding = said["encoding"]
 	o.Mapping.Columns, err = screening.ParseColumns(said["columns"], customerfile.Fields())
 	return run, o, cmp.Or(err, screening.CheckEncoding(o.Encoding))

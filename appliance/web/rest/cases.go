@@ -42,7 +42,7 @@ func (s *Server) getCase(r *request, id string) (*api.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.Screening, out.Origin = screeningResponse(found, r.who.Test != ""), opt.Of(origin)
+	out.Screening, out.Origin = screeningResponse(found, r.who.IsTest()), opt.Of(origin)
 	out.MonitoredCustomer, out.SubjectRef = monitoredCustomerResponse(one.Customer), opt.Of(one.Reference)
 	earlier, err := s.Reviews.EarlierMatches(r.ctx, one, found)
 	if err != nil {
@@ -181,7 +181,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	out := api.Case{Id: c.ID, Session: c.Session, Subject: c.Subject, State: api.CaseState(c.State), Desk: api.CaseDesk(c.Desk),
 		Priority: int(c.Triage.Priority), People: 1, Voted: opt.Of(c.Voted), Reasons: []string{}, OpenedAt: timeFromNs(c.OpenedNs),
 		DueAt: timeFromNs(c.DueNs), Overdue: c.Late, Monitored: opt.Of(c.Monitoring),
-		Steps: []api.CaseStep{}, ClaimedUntil: opt.Time(c.LeaseNs), ClaimedBy: opt.Of(c.Holder.GetId()), Test: opt.Of(by.Test != "")}
+		Steps: []api.CaseStep{}, ClaimedUntil: opt.Time(c.LeaseNs), ClaimedBy: opt.Of(c.Holder.GetId()), Test: opt.Of(by.IsTest()), Trial: opt.Of(by.Trial)}
 	out.AssignedTo, out.NotJoined = opt.Of(c.Assignee), opt.Of(c.NotJoined)
 	var notes []api.CaseComment
 	for _, one := range c.Remarks {

@@ -69,7 +69,7 @@ func (r *request) customerResponse(c *customers.Record) api.Customer {
 		NextReview:         opt.Of(customers.Date(c.NextReview)),
 		Since:              c.Since,
 		ConsentWithdrawnAt: opt.Of(c.ConsentWithdrawn),
-		Test:               opt.Of(r.who.Test != ""),
+		Test:               opt.Of(r.who.IsTest()),
 		Imports:            importedFactsResponse(c.Imports),
 		Signed:             signedResponse(c.Signed),
 	}

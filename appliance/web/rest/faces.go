@@ -49,7 +49,7 @@ func (s *Server) searchFaces(r *request) (*api.FaceSearch, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := api.FaceSearch{Model: &found.Model, Test: opt.Of(r.who.Test != "")}
+	out := api.FaceSearch{Model: &found.Model, Test: opt.Of(r.who.IsTest())}
 	if q.Subjects {
 		out.Subjects = matchesResponse(&found.Subjects, state.FaceListSubjects)
 		out.Subjects.Recall = opt.Of(found.Recall)

@@ -92,7 +92,7 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	index, hash := s.Sources.State.Applied()
 	out := api.Status{Version: s.Version, Role: node.Role, Node: s.Proposer.Node, Sealed: s.Sources.Keys.Sealed(),
 		AppliedIndex: int64(index), StateHash: hex.EncodeToString(hash[:]), Audit: []api.LogHead{}, Test: opt.Of(api.TenantTest(r.who.Test)),
-		AcceptSpecimens: opt.Of(s.AcceptSpecimens), Warnings: s.productionWarnings(), Problems: &d.Problems}
+		Trial: opt.Of(r.who.Trial), AcceptSpecimens: opt.Of(s.AcceptSpecimens), Warnings: s.productionWarnings(), Problems: &d.Problems}
 	err = s.Sources.State.View(func(v *state.View) error {
 		f, err := v.BootstrapRecord()
 		if err != nil {
@@ -169,10 +169,12 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 // productionWarnings returns the reasons why this node should not verify real customers, or nil.
 func (s *Server) productionWarnings() *[]string {
 	var all []string
-	if s.Staff.DemoSecret != "" {
+	switch {
+	case s.Sources.State.IsTrial():
+		all = append(all, health.TrialWarning)
+	case s.Staff.DemoSecret != "": // this and the next case end when the upgrade is finalised
 		all = append(all, "this node is a demo: its link signs in with every role; for real customers, start without --demo in a new directory")
-	}
-	if s.AcceptSpecimens {
+	case s.AcceptSpecimens:
 		all = append(all, "specimens are accepted as identities; for real customers, restart without --accept-specimens and GATEHOUSE_ACCEPT_SPECIMENS")
 	}
 	if warning := s.Sources.Models.Status().Warning; warning != "" {

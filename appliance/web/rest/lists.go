@@ -94,7 +94,11 @@ func (s *Server) getLists(r *request) (*api.ScreeningLists, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := api.ScreeningLists{Lists: []api.ScreeningList{}, NotScreened: opt.Of(why)}
+	elsewhere, err := s.Screening.ScreensElsewhere(r.who.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	out := api.ScreeningLists{Lists: []api.ScreeningList{}, NotScreened: opt.Of(why), ScreensElsewhere: opt.Of(elsewhere)}
 	for _, l := range all {
 		out.Lists = append(out.Lists, s.listResponse(r.ctx, l))
 	}
@@ -394,7 +398,7 @@ func (s *Server) screenName(r *request, in api.ScreeningRequest) (*api.Screening
 	if err != nil {
 		return nil, err
 	}
-	out := screeningResponse(found, r.who.Test != "")
+	out := screeningResponse(found, r.who.IsTest())
 	out.Salt, out.Candidates = &salt, &screeningResponse(&screening.Result{Hits: found.Candidates}, false).Hits
 	return out, nil
 }
@@ -405,7 +409,7 @@ func (s *Server) judgeHit(r *request, id string, in api.HitJudgement) (*api.Scre
 	if err != nil {
 		return nil, err
 	}
-	return screeningResponse(found, r.who.Test != ""), nil
+	return screeningResponse(found, r.who.IsTest()), nil
 }
 
 func (s *Server) getRescreening(r *request) (*api.FullRescreening, error) {

@@ -17,7 +17,7 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 		return nil, err
 	}
 	out := api.Subject{Id: u.Id, CreatedAt: timeFromNs(u.CreatedNs), ErasedAt: opt.Time(u.ErasedNs),
-		SubjectRef: opt.Of(u.Reference), Sessions: u.Sessions, OnHold: opt.Of(u.Held), Test: opt.Of(r.who.Test != "")}
+		SubjectRef: opt.Of(u.Reference), Sessions: u.Sessions, OnHold: opt.Of(u.Held), Test: opt.Of(r.who.IsTest())}
 	out.Linked, out.Findings = opt.Slice(u.Linked), opt.Slice(u.Findings)
 	out.LastScreenedAt, out.ScreenedLists = opt.Of(u.LastScreened.At), opt.Slice(u.LastScreened.Lists)
 	if m := u.Monitoring; m != nil {
@@ -131,7 +131,7 @@ func (s *Server) getScreeningHistory(r *request, id string) (*api.ScreeningHisto
 	if err != nil {
 		return nil, err
 	}
-	out := api.ScreeningHistory{Subject: id, KnownPep: h.KnownPEP, Events: []api.ScreeningEvent{}, Test: opt.Of(r.who.Test != "")}
+	out := api.ScreeningHistory{Subject: id, KnownPep: h.KnownPEP, Events: []api.ScreeningEvent{}, Test: opt.Of(r.who.IsTest())}
 	for _, e := range h.Events {
 		out.Events = append(out.Events, api.ScreeningEvent{Kind: e.Kind, At: timeFromNs(e.At.UnixNano()), By: opt.Of(e.By),
 			Session: opt.Of(e.Session), List: e.List, Version: opt.Of(e.Version), Entry: e.Entry, Name: opt.Of(e.Name),

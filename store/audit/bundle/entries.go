@@ -75,6 +75,7 @@ func (v *verifier) checkLeaf(seq int64, b []byte) {
 	case l.Seq < seq:
 		v.addFinding(stepOrder, CodeOrder, &seq, "record %d is in the place of record %d", l.Seq, seq)
 	}
+	v.v.Trial = v.v.Trial || l.Data["trial"] == true
 	if !l.Action.Valid() {
 		if v.v.Unknown++; v.v.Unknown == 1 {
 			v.unknown = fmt.Sprintf("%s, event %d", l.Action, seq)

@@ -43,6 +43,7 @@ type Verdict struct {
 	From   int64  `json:"from"`
 	To     int64  `json:"to"`
 	Closed bool   `json:"closed,omitempty"` // the log is known to continue in a later epoch
+	Trial  bool   `json:"trial,omitempty"`  // its events come from a trial
 	// Root is computed from the leaves and the compact range before them.
 	Root      tlog.Hash                 `json:"root,omitzero"`
 	End       *trust.VerifiedCheckpoint `json:"end,omitempty"`

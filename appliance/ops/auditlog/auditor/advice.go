@@ -82,6 +82,9 @@ func isKnown(state *trust.AuditorState, origin string) bool {
 
 // caveats returns what a good verdict does not prove, given what the auditor supplied.
 func caveats(v *bundle.Verdict, o *bundle.Options) (all []string) {
+	if v.Trial {
+		all = append(all, "this is the log of a trial: none of its verifications is a real one")
+	}
 	if o.State == nil && !v.HasSample {
 		all = append(all, "it was not compared with what you verified before: use --state FILE to keep a record")
 	}

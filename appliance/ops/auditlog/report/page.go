@@ -16,12 +16,12 @@ import (
 
 // page is the data for the template.
 type page struct {
-	Style          template.CSS
-	Policy         string
-	Title, Command string
-	Test, Verified bool
-	Glance         []keyFigure
-	Sections       []section
+	Style                 template.CSS
+	Policy                string
+	Title, Command        string
+	Test, Trial, Verified bool
+	Glance                []keyFigure
+	Sections              []section
 }
 
 // keyFigure is a headline figure, with the ID of the section that explains it.

@@ -56,6 +56,7 @@ type Report struct {
 	coverage coverage
 	days     timeHistogram
 	test     bool // the log is a test tenant's
+	trial    bool
 
 	began, ended int64 // numbers of verifications
 	erased       int64 // number of erased people
@@ -97,6 +98,7 @@ func (r *Report) Add(l *audit.Leaf) error {
 	}
 	r.coverage.add(l)
 	r.test = r.test || l.Data["test"] == true
+	r.trial = r.trial || l.Data["trial"] == true
 	k := kindOf(l.Action)
 	r.kinds[k]++
 	r.days.add(l.TS, int(k))

@@ -15,6 +15,7 @@ func (r *Report) buildPage() *page {
 		Title:    "Audit report: " + sanitise(m.Origin, maxMeta),
 		Command:  "gatehouse audit verify BUNDLE.ekab --trust TRUST --state STATE",
 		Test:     r.test,
+		Trial:    r.trial,
 		Verified: r.verified,
 	}
 	glance := func(section string, n int64, one, many string) {

@@ -16,12 +16,12 @@ func ReadyCommand() cli.Command {
 	return cli.Command{
 		Name: "ready", Online: true, Summary: "check what is left to do before real customers",
 		Manual: `
-Checks the go-live list for the profile's tenant and, if that runs the cluster, for all
-nodes. Each open item names the command that fixes it; take them from the top. The
-cluster's other problems follow. The console has the same page. An item marked NOTE is
-advice, and passes.
+Checks the conditions that the profile's tenant must meet before its first real person.
+Each open one names the command that meets it; take them from the top. Advice and the
+cluster's other problems follow. Advice that is not followed is marked NOTE, and changes
+no exit code. The console has the same page.
 
-Exit codes: 0 every item passes; 1 an item is open; 5 nothing can be written.
+Exit codes: 0 every condition is met; 1 one is open; 5 nothing can be written.
 
 Example:
   gatehouse ready`,
@@ -47,27 +47,32 @@ func runReady(ctx context.Context, c *cli.Call, _ []string) error {
 
 func describeGoLive(list *api.GoLive) string {
 	var w cli.Text
-	open := 0
+	heading := ""
 	for _, item := range list.Items {
-		mark := "NOTE"
-		switch {
-		case !item.Ok:
-			mark = "OPEN"
-			open++
-		case item.Problem == nil:
-			w.Printf("ok    %s\n", cli.OneLine(item.Title))
-			continue
+		section := "\nAdvice\n"
+		if cli.ValueOr(item.Condition, false) {
+			section = "Conditions\n"
 		}
-		w.Printf("%s  %s\n        %s\n        fix: %s\n",
-			mark, cli.OneLine(item.Title), cli.OneLine(cli.ValueOr(item.Problem, "")), cli.OneLine(cli.ValueOr(item.Fix, "")))
+		if section != heading {
+			heading = section
+			w.WriteString(heading)
+		}
+		w.WriteString(cli.FormatGoLiveItem(item))
 	}
 	for _, p := range health.OtherProblems(list) {
 		w.Printf("\n  * %s\n", cli.FormatProblem(p))
 	}
-	if open > 0 {
-		w.Printf("\nNot ready for real customers: %s open.\n", cli.Plural(open, "item"))
-	} else if list.Ready {
-		w.WriteString("\nEvery item passes. 'gatehouse manual docs/operations/go-live.md' lists what only people can check.\n")
+
+	open := len(health.Conditions(list.Items).Open())
+	switch {
+	case cli.ValueOr(list.Trial, false):
+		w.WriteString("\nThis is a trial: it needs none of this, and never takes real customers.\n")
+	case open > 0 && list.LiveSince != nil:
+		w.Printf("\nThe tenant is live, and still serves its customers, with %s open.\n", cli.Plural(open, "condition"))
+	case open > 0:
+		w.Printf("\nNot ready for real customers: %s open.\n", cli.Plural(open, "condition"))
+	case list.Ready:
+		w.WriteString("\nReady for real customers. 'gatehouse manual docs/operations/go-live.md' lists what only people can check.\n")
 	}
 	return w.String()
 }

@@ -116,7 +116,7 @@ const (
 
 // DefineAcceptSpecimens adds the flag that 'run' and 'verify' share.
 func DefineAcceptSpecimens(fs *flag.FlagSet) {
-	fs.Bool(AcceptSpecimensFlag, false, "waive the specimen check, for demonstrations and tests; never with real customers (default: $"+
+	fs.Bool(AcceptSpecimensFlag, false, "waive the specimen check; a new cluster becomes a trial for good, and a live one refuses it (default: $"+
 		acceptSpecimensVariable+")")
 }
 

@@ -141,7 +141,7 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 		"provider-proxy", "reach an identity provider's host through a proxy, as `HOST=URL`; may be repeated")
 	fs.StringVar(&r.config.FontsDir, "fonts-dir", "", "`DIR` with .ttf, .otf or .ttc fonts for further scripts in PDF reports")
 	cli.DefineAcceptSpecimens(fs)
-	fs.BoolVar(&r.config.Demo, "demo", false, "create or open a demo directory, with a link that signs in with every role; only on loopback")
+	fs.BoolVar(&r.config.Demo, "demo", false, "create or open a trial with a link that signs in with every role; only on loopback")
 	fs.StringVar(&r.level, "log-level", "info", "log messages of this `LEVEL` and above: debug, info, warn, error")
 	fs.StringVar(&r.format, "log-format", "text", "log in this `FORMAT`: text or json")
 }
@@ -199,6 +199,7 @@ type startupInfo struct {
 	// MissingNames lists the names that were configured after the certificate was created.
 	MissingNames []string `json:"missing_names,omitempty"`
 	Sealed       bool     `json:"sealed"`
+	Trial        bool     `json:"trial,omitempty"`
 	SetupCode    string   `json:"setup_code,omitempty"`
 	DemoLink     string   `json:"demo_link,omitempty"`
 	Warning      string   `json:"warning,omitempty"`
@@ -383,6 +384,7 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 		s.Warning = pack.StarterWarning
 	}
 
+	s.Trial = n.IsTrial()
 	if c.JSON || c.JSONL {
 		c.Print(s)
 		return
@@ -399,6 +401,9 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 	if len(s.MissingNames) > 0 {
 		fmt.Fprintf(c.Out, "  missing      %s (clients cannot connect by this name; see 'gatehouse manual docs/operations/configure.md')\n",
 			strings.Join(s.MissingNames, ", "))
+	}
+	if s.Trial {
+		fmt.Fprintf(c.Out, "  trial        %s\n", health.TrialWarning)
 	}
 	if s.Warning != "" {
 		fmt.Fprintf(c.Out, "  warning      %s\n", s.Warning)

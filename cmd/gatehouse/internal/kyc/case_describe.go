@@ -35,7 +35,7 @@ func describeCases(all *api.Cases) string {
 func describeCase(c *api.Case) string {
 	var w cli.Text
 	w.Printf("Case %s: %s\n", cli.OneLine(c.Id), c.State)
-	w.FieldIf(cli.ValueOr(c.Test, false), "TEST", "not a real verification")
+	markTest(&w, c.Test, c.Trial)
 	describe := describeReview
 	if cli.ValueOr(c.Monitored, false) {
 		describe = describeMonitoringReview
@@ -218,4 +218,13 @@ func describeScreeningHistory(h *api.ScreeningHistory) string {
 		}
 	}
 	return w.String()
+}
+
+// markTest says so if an answer comes from a trial or a test tenant.
+func markTest(w *cli.Text, test, trial *bool) {
+	kind := "TEST"
+	if cli.ValueOr(trial, false) {
+		kind = "TRIAL"
+	}
+	w.FieldIf(cli.ValueOr(test, false), kind, "not a real verification")
 }

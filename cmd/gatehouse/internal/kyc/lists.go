@@ -124,7 +124,7 @@ it was never activated, or if 'lists undo' deactivated it.
 Example:
   gatehouse lists remove watch`,
 		Run: cli.MethodOnArg((*client.Client).RemoveList, describeRemovedList),
-	}}, entryCommands()...)
+	}, elsewhereCommand()}, entryCommands()...)
 }
 
 type listOptions struct {
@@ -265,6 +265,9 @@ func describeLists(all *api.ScreeningLists) string {
 		return "There are no screening lists: customers are not screened. 'gatehouse lists import' adds one.\n"
 	}
 	var w cli.Text
+	if cli.ValueOr(all.ScreensElsewhere, false) {
+		w.WriteString("The bank screens in another system, and needs no sanctions list here.\n")
+	}
 	w.PrintOptional("Customers are not screened: %s.\n", all.NotScreened)
 	for _, l := range all.Lists {
 		w.WriteString(describeList(&l))

@@ -1,0 +1,51 @@
+package appliance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/appliance/base/datadir"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// goLiveEvery is how often the leader looks for tenants that have met the conditions. No customer waits for that.
+const goLiveEvery = 5 * time.Second
+
+// checkMode refuses the waiver for specimens in a live cluster. A trial may start without it: it then refuses
+// specimens, but stays a trial.
+func (c *Config) checkMode(v *state.View) error {
+	if !c.AcceptSpecimens || !v.HasSafeDefaults() || v.IsTrial() {
+		return nil
+	}
+	return fmt.Errorf("%w: %s belongs to a live cluster, which never accepts specimens: remove accept-specimens from the flags, "+
+		"the configuration and the environment, or start a trial in a new directory", datadir.ErrData, c.Data)
+}
+
+// IsTrial reports whether the node belongs to a trial.
+func (n *Node) IsTrial() bool { return n.state.IsTrial() }
+
+// recordLiveTenants is the leader's task that records the tenants that have met the conditions.
+func (n *Node) recordLiveTenants(ctx context.Context) {
+	if !n.isServing() || n.seal.Sealed() {
+		return
+	}
+	if err := n.goLive.RecordMet(ctx); err != nil && ctx.Err() == nil {
+		n.Log.Warn("the conditions for going live could not be checked", "error", err)
+	}
+}
+
+// takesPerson reports whether a command puts a person on file, or begins an import that will.
+func takesPerson(c *command.Command) bool {
+	switch c.Type {
+	case command.Type_CREATE_SESSION, command.Type_MONITOR_CUSTOMERS, command.Type_IMPORT_CUSTOMER, command.Type_BLOCK:
+		return true
+	case command.Type_CHANGE_CUSTOMER_IMPORT:
+		var change command.ChangeCustomerImport
+		return proto.Unmarshal(c.Payload, &change) == nil && change.Step == state.StepPropose
+	}
+	return false
+}
