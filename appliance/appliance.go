@@ -174,6 +174,7 @@ func newNode(c Config, clusterTime *clock.Clock) *Node {
 	n := &Node{Config: c, clock: clusterTime, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
 		fatal: make(chan error, 1), metrics: health.NewMetrics(c.Version)}
 	n.proposer.Location, n.rpc = c.Location, &peerClient{n, peer.RPC}
+	n.EgressDialer.OnlyNamed = n.reachesOnlyNamedNetworks
 	if c.Demo {
 		n.demoSecret = rand.Text()
 	}

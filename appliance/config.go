@@ -94,12 +94,11 @@ type Config struct {
 	Renewals keyrotation.Schedule
 	// Forward lists the addresses to which the audit logs are forwarded (forwarding.ParseSink).
 	Forward []string
-	// WebhookNetworks are the networks that webhooks may be sent to (default: private networks).
+	// WebhookNetworks are the networks that webhooks may be sent to (default: none, and in a trial the private networks).
 	// WebhookAuthority is a CA file that is trusted in addition to the host's CAs.
 	WebhookNetworks  egress.Networks
 	WebhookAuthority string
-	// ProviderNetworks are the networks in which a tenant's identity provider may be (default: private
-	// networks).
+	// ProviderNetworks are the networks in which a tenant's identity provider may be, with the same default.
 	ProviderNetworks egress.Networks
 	// ProviderProxies names the hosts of identity providers that are reached through a proxy.
 	ProviderProxies egress.Proxies

@@ -188,6 +188,7 @@ func (n *Node) localReport() membership.Report {
 // describeSetup returns how the node is protected and watched.
 func (n *Node) describeSetup() *membership.Setup {
 	s := &membership.Setup{HSM: n.HSM.IsSet(), Specimens: n.AcceptSpecimens || n.Demo, Starter: n.UsesStarterPack()}
+	s.Shared = n.sharedSettings()
 	for _, slot := range n.seal.Status().Slots {
 		s.Slots = append(s.Slots, slot.Kind)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/anomaly"
@@ -101,6 +102,7 @@ func (n *Node) finalisedTasks() []task.Task {
 		task.Loop("screening", n.screening.Run),                                                       // rescreening acts on the leader
 		task.Loop("clock", n.runMaintenance),                                                          // acts on the leader
 		task.Periodic("expiring sessions", task.Schedule{On: task.Leader, Every: session.CheckExpiringEvery}, n.kyc.Sessions.CheckExpiring),
+		task.Periodic("waiting sessions", task.Schedule{On: task.Leader, Every: verification.ResumeEvery}, n.pipeline.KeepResuming),
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),

@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/clock"
+	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/engine/enginetest"
@@ -118,6 +119,9 @@ func confined(c appliance.Config) appliance.Config {
 			network.Admit("127.0.0.1")
 		}
 		c.EgressDialer = network.Dialer()
+		if c.WebhookNetworks == nil { // so that a test can name a receiver that it never reaches
+			c.WebhookNetworks = egress.PrivateNetworks()
+		}
 	}
 	return c
 }

@@ -109,6 +109,7 @@ const (
 	ListReject   Action = "list.reject"
 	ListRollback Action = "list.rollback"
 	ListStale    Action = "list.stale"
+	ListWaive    Action = "list.waive"
 
 	LivenessAttend  Action = "liveness.attend"
 	LivenessEnd     Action = "liveness.end"
@@ -371,6 +372,7 @@ var actionDescriptions = []actionDescription{
 	{action: ListReject, text: "a screening list was rejected"},
 	{action: ListRollback, text: "an earlier screening list took effect again"},
 	{action: ListStale, text: "a screening list is older than allowed"},
+	{action: ListWaive, text: "two people let new customers be approved without a current sanctions list, or somebody ended that", since: 9},
 	{action: LivenessAttend, text: "staff vouched that a customer was present", since: 5},
 	{action: LivenessEnd, text: "a try at the challenge ended", since: 5},
 	{action: LivenessProcess, text: "the liveness of a face was checked"},

@@ -225,6 +225,8 @@ const (
 	Type_PUSH_STATUS_LISTS       Type = 441 // they count at once, because issuers have signed them
 	Type_WITHDRAW_VOTE           Type = 331 // the actor's own, until the decision
 	Type_DISMISS_FINDING         Type = 332 // as an error; a confirmed one takes two people
+	Type_WAIVE_LISTS             Type = 530 // for a week, new customers need no current sanctions list
+	Type_RESUME_SESSIONS         Type = 531 // they have waited for a list, and are decided anew
 	Type_REJECT_PROPOSAL         Type = 500 // a command that awaits a second person is dropped
 	Type_GO_LIVE                 Type = 540 // a tenant has met the conditions for its first real person
 	Type_SCREEN_ELSEWHERE        Type = 541 // whether the bank screens in another system
@@ -375,6 +377,8 @@ var (
 		441: "PUSH_STATUS_LISTS",
 		331: "WITHDRAW_VOTE",
 		332: "DISMISS_FINDING",
+		530: "WAIVE_LISTS",
+		531: "RESUME_SESSIONS",
 		500: "REJECT_PROPOSAL",
 		540: "GO_LIVE",
 		541: "SCREEN_ELSEWHERE",
@@ -522,6 +526,8 @@ var (
 		"PUSH_STATUS_LISTS":       441,
 		"WITHDRAW_VOTE":           331,
 		"DISMISS_FINDING":         332,
+		"WAIVE_LISTS":             530,
+		"RESUME_SESSIONS":         531,
 		"REJECT_PROPOSAL":         500,
 		"GO_LIVE":                 540,
 		"SCREEN_ELSEWHERE":        541,
@@ -3748,6 +3754,7 @@ type DecideCase struct {
 	Compliance    bool                   `protobuf:"varint,263,opt,name=compliance,proto3" json:"compliance,omitempty"`                           // the second is from compliance
 	Changes       []*PersonChange        `protobuf:"bytes,330,rep,name=changes,proto3" json:"changes,omitempty"`                                  // of an approval: for the followers, and then for the case's own session
 	ChangeSum     []byte                 `protobuf:"bytes,331,opt,name=change_sum,json=changeSum,proto3" json:"change_sum,omitempty"`             // a keyed hash of those changes, to which the vote is bound
+	Aliases       []*EntryAlias          `protobuf:"bytes,530,rep,name=aliases,proto3" json:"aliases,omitempty"`                                  // of an approval
 	EarlierHolder string                 `protobuf:"bytes,332,opt,name=earlier_holder,json=earlierHolder,proto3" json:"earlier_holder,omitempty"` // same_person, mistake or impostor; empty: the voter does not say
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3891,6 +3898,13 @@ func (x *DecideCase) GetChanges() []*PersonChange {
 func (x *DecideCase) GetChangeSum() []byte {
 	if x != nil {
 		return x.ChangeSum
+	}
+	return nil
+}
+
+func (x *DecideCase) GetAliases() []*EntryAlias {
+	if x != nil {
+		return x.Aliases
 	}
 	return nil
 }
@@ -8710,6 +8724,163 @@ func (x *EntryRef) GetEntry() string {
 	return ""
 }
 
+// EntryAlias gives the other name under which true matches of an entry are stored.
+type EntryAlias struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	List          string                 `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	Entry         string                 `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
+	Other         string                 `protobuf:"bytes,3,opt,name=other,proto3" json:"other,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryAlias) Reset() {
+	*x = EntryAlias{}
+	mi := &file_command_proto_msgTypes[123]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryAlias) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryAlias) ProtoMessage() {}
+
+func (x *EntryAlias) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[123]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryAlias.ProtoReflect.Descriptor instead.
+func (*EntryAlias) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{123}
+}
+
+func (x *EntryAlias) GetList() string {
+	if x != nil {
+		return x.List
+	}
+	return ""
+}
+
+func (x *EntryAlias) GetEntry() string {
+	if x != nil {
+		return x.Entry
+	}
+	return ""
+}
+
+func (x *EntryAlias) GetOther() string {
+	if x != nil {
+		return x.Other
+	}
+	return ""
+}
+
+type WaiveLists struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	End           bool                   `protobuf:"varint,1,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaiveLists) Reset() {
+	*x = WaiveLists{}
+	mi := &file_command_proto_msgTypes[124]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaiveLists) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaiveLists) ProtoMessage() {}
+
+func (x *WaiveLists) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[124]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaiveLists.ProtoReflect.Descriptor instead.
+func (*WaiveLists) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{124}
+}
+
+func (x *WaiveLists) GetEnd() bool {
+	if x != nil {
+		return x.End
+	}
+	return false
+}
+
+type ResumeSessions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sessions      []string               `protobuf:"bytes,1,rep,name=sessions,proto3" json:"sessions,omitempty"`
+	Nodes         []string               `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"` // one for each session, which verifies it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResumeSessions) Reset() {
+	*x = ResumeSessions{}
+	mi := &file_command_proto_msgTypes[125]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResumeSessions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResumeSessions) ProtoMessage() {}
+
+func (x *ResumeSessions) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[125]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResumeSessions.ProtoReflect.Descriptor instead.
+func (*ResumeSessions) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{125}
+}
+
+func (x *ResumeSessions) GetSessions() []string {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
+func (x *ResumeSessions) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
 type JudgeHit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          string                 `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
@@ -8722,7 +8893,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8734,7 +8905,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8747,7 +8918,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -8803,7 +8974,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8815,7 +8986,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8828,7 +8999,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -8964,7 +9135,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8976,7 +9147,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8989,7 +9160,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -9090,7 +9261,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9102,7 +9273,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9115,7 +9286,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -9165,7 +9336,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9177,7 +9348,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9190,7 +9361,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *AlertCount) GetList() string {
@@ -9233,7 +9404,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9245,7 +9416,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9258,7 +9429,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -9308,7 +9479,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9320,7 +9491,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9333,7 +9504,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -9419,7 +9590,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9431,7 +9602,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9444,7 +9615,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -9490,7 +9661,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9502,7 +9673,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9515,7 +9686,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -9584,7 +9755,7 @@ type CustomerImport struct {
 
 func (x *CustomerImport) Reset() {
 	*x = CustomerImport{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9596,7 +9767,7 @@ func (x *CustomerImport) String() string {
 func (*CustomerImport) ProtoMessage() {}
 
 func (x *CustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9609,7 +9780,7 @@ func (x *CustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomerImport.ProtoReflect.Descriptor instead.
 func (*CustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *CustomerImport) GetId() string {
@@ -9727,7 +9898,7 @@ type ChangeCustomerImport struct {
 
 func (x *ChangeCustomerImport) Reset() {
 	*x = ChangeCustomerImport{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9739,7 +9910,7 @@ func (x *ChangeCustomerImport) String() string {
 func (*ChangeCustomerImport) ProtoMessage() {}
 
 func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9752,7 +9923,7 @@ func (x *ChangeCustomerImport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeCustomerImport.ProtoReflect.Descriptor instead.
 func (*ChangeCustomerImport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ChangeCustomerImport) GetStep() string {
@@ -9788,7 +9959,7 @@ type ImportCustomer struct {
 
 func (x *ImportCustomer) Reset() {
 	*x = ImportCustomer{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9800,7 +9971,7 @@ func (x *ImportCustomer) String() string {
 func (*ImportCustomer) ProtoMessage() {}
 
 func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9813,7 +9984,7 @@ func (x *ImportCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCustomer.ProtoReflect.Descriptor instead.
 func (*ImportCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ImportCustomer) GetMonitor() *MonitorCustomers {
@@ -9909,7 +10080,7 @@ type Imported struct {
 
 func (x *Imported) Reset() {
 	*x = Imported{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9921,7 +10092,7 @@ func (x *Imported) String() string {
 func (*Imported) ProtoMessage() {}
 
 func (x *Imported) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9934,7 +10105,7 @@ func (x *Imported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Imported.ProtoReflect.Descriptor instead.
 func (*Imported) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Imported) GetEntries() []*ImportEntry {
@@ -10002,7 +10173,7 @@ type ImportEntry struct {
 
 func (x *ImportEntry) Reset() {
 	*x = ImportEntry{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10014,7 +10185,7 @@ func (x *ImportEntry) String() string {
 func (*ImportEntry) ProtoMessage() {}
 
 func (x *ImportEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10027,7 +10198,7 @@ func (x *ImportEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEntry.ProtoReflect.Descriptor instead.
 func (*ImportEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ImportEntry) GetImport() string {
@@ -10095,7 +10266,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10107,7 +10278,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10120,7 +10291,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -10139,7 +10310,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10151,7 +10322,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10164,7 +10335,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -10185,7 +10356,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10197,7 +10368,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10210,7 +10381,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -10244,7 +10415,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10256,7 +10427,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10269,7 +10440,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -10295,7 +10466,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10307,7 +10478,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10320,7 +10491,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -10342,7 +10513,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10354,7 +10525,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10367,7 +10538,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -10411,7 +10582,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10423,7 +10594,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10436,7 +10607,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -10475,7 +10646,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10487,7 +10658,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10500,7 +10671,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -10513,7 +10684,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10525,7 +10696,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10538,7 +10709,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -10561,7 +10732,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10573,7 +10744,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10586,7 +10757,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -10634,7 +10805,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10646,7 +10817,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10659,7 +10830,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -10684,7 +10855,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10696,7 +10867,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10709,7 +10880,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 type Reseal struct {
@@ -10721,7 +10892,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10733,7 +10904,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10746,7 +10917,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -10769,7 +10940,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10781,7 +10952,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10794,7 +10965,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Resealed) GetTable() string {
@@ -10844,7 +11015,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10856,7 +11027,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10869,7 +11040,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -10943,44 +11114,45 @@ func (x *Answer) GetProposal() string {
 }
 
 type Tenant struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	Id               string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name             string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Key              []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // wrapped
-	CreatedNs        int64                  `protobuf:"varint,4,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
-	Test             string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                                       // specimens, load; empty: of real customers
-	Imported         *TenantOrigin          `protobuf:"bytes,190,opt,name=imported,proto3" json:"imported,omitempty"`                                             // absent: it was created in this cluster
-	KeyNs            int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                                      // when it got its key; 0: created_ns
-	HsmKey           *HSMKey                `protobuf:"bytes,154,opt,name=hsm_key,json=hsmKey,proto3" json:"hsm_key,omitempty"`                                   // set by the state
-	SameCreatorNs    int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"`            // time of the last four-eyes approval by two new credentials with one creator; set by the state
-	Connectors       []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                          // set by the state
-	Tariff           *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                                  // set by the state
-	SuspendedNs      int64                  `protobuf:"varint,178,opt,name=suspended_ns,json=suspendedNs,proto3" json:"suspended_ns,omitempty"`                   // 0: it is not suspended; set by the state
-	Requests         []*TenantRequest       `protobuf:"bytes,179,rep,name=requests,proto3" json:"requests,omitempty"`                                             // at most one for each action; set by the state
-	Exports          []*TenantExport        `protobuf:"bytes,185,rep,name=exports,proto3" json:"exports,omitempty"`                                               // the oldest first; set by the state
-	Deletion         *TenantDeletion        `protobuf:"bytes,180,opt,name=deletion,proto3" json:"deletion,omitempty"`                                             // the row is a tombstone; set by the state
-	TokenIssuer      *TokenIssuer           `protobuf:"bytes,200,opt,name=token_issuer,json=tokenIssuer,proto3" json:"token_issuer,omitempty"`                    // set by the state
-	TokenIssuerSetBy []*Issuer              `protobuf:"bytes,201,rep,name=token_issuer_set_by,json=tokenIssuerSetBy,proto3" json:"token_issuer_set_by,omitempty"` // set by the state
-	Trust            *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                   // the active version of its trust store; set by the state
-	TrustWaiting     *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                 // set by the state
-	StatusLists      *TrustVersion          `protobuf:"bytes,440,opt,name=status_lists,json=statusLists,proto3" json:"status_lists,omitempty"`                    // of the issuers of wallets' credentials; set by the state
-	Deletions        []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                           // set by the state
-	EmergencyNs      int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                   // when it last got an emergency credential; set by the state
-	IdFloors         []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                             // one for each reset of the time; set by the state
-	FaceIndex        bool                   `protobuf:"varint,310,opt,name=face_index,json=faceIndex,proto3" json:"face_index,omitempty"`                         // every node keeps an HNSW index of its customers; set by the state
-	ImportingUntilNs int64                  `protobuf:"varint,320,opt,name=importing_until_ns,json=importingUntilNs,proto3" json:"importing_until_ns,omitempty"`  // when its newest import of customers closes; set by the state
-	CreatedVersion   uint32                 `protobuf:"varint,330,opt,name=created_version,json=createdVersion,proto3" json:"created_version,omitempty"`          // the command version that was active when it was created, from 8 on; set by the state
-	ArchivedNs       int64                  `protobuf:"varint,400,opt,name=archived_ns,json=archivedNs,proto3" json:"archived_ns,omitempty"`                      // when an import last created a subject whose retention had begun earlier; set by the state
-	LiveSinceNs      int64                  `protobuf:"varint,500,opt,name=live_since_ns,json=liveSinceNs,proto3" json:"live_since_ns,omitempty"`                 // when it met the conditions for its first real person; set by the state
-	ScreensElsewhere bool                   `protobuf:"varint,501,opt,name=screens_elsewhere,json=screensElsewhere,proto3" json:"screens_elsewhere,omitempty"`    // two people have recorded that the bank screens in another system; set by the state
-	HasHadTwoAdmins  bool                   `protobuf:"varint,502,opt,name=has_had_two_admins,json=hasHadTwoAdmins,proto3" json:"has_had_two_admins,omitempty"`   // set by the state
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Id                 string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name               string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Key                []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // wrapped
+	CreatedNs          int64                  `protobuf:"varint,4,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
+	Test               string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                                              // specimens, load; empty: of real customers
+	Imported           *TenantOrigin          `protobuf:"bytes,190,opt,name=imported,proto3" json:"imported,omitempty"`                                                    // absent: it was created in this cluster
+	KeyNs              int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                                             // when it got its key; 0: created_ns
+	HsmKey             *HSMKey                `protobuf:"bytes,154,opt,name=hsm_key,json=hsmKey,proto3" json:"hsm_key,omitempty"`                                          // set by the state
+	SameCreatorNs      int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"`                   // time of the last four-eyes approval by two new credentials with one creator; set by the state
+	Connectors         []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                                 // set by the state
+	Tariff             *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                                         // set by the state
+	SuspendedNs        int64                  `protobuf:"varint,178,opt,name=suspended_ns,json=suspendedNs,proto3" json:"suspended_ns,omitempty"`                          // 0: it is not suspended; set by the state
+	Requests           []*TenantRequest       `protobuf:"bytes,179,rep,name=requests,proto3" json:"requests,omitempty"`                                                    // at most one for each action; set by the state
+	Exports            []*TenantExport        `protobuf:"bytes,185,rep,name=exports,proto3" json:"exports,omitempty"`                                                      // the oldest first; set by the state
+	Deletion           *TenantDeletion        `protobuf:"bytes,180,opt,name=deletion,proto3" json:"deletion,omitempty"`                                                    // the row is a tombstone; set by the state
+	TokenIssuer        *TokenIssuer           `protobuf:"bytes,200,opt,name=token_issuer,json=tokenIssuer,proto3" json:"token_issuer,omitempty"`                           // set by the state
+	TokenIssuerSetBy   []*Issuer              `protobuf:"bytes,201,rep,name=token_issuer_set_by,json=tokenIssuerSetBy,proto3" json:"token_issuer_set_by,omitempty"`        // set by the state
+	Trust              *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                          // the active version of its trust store; set by the state
+	TrustWaiting       *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                        // set by the state
+	StatusLists        *TrustVersion          `protobuf:"bytes,440,opt,name=status_lists,json=statusLists,proto3" json:"status_lists,omitempty"`                           // of the issuers of wallets' credentials; set by the state
+	Deletions          []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                                  // set by the state
+	EmergencyNs        int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                          // when it last got an emergency credential; set by the state
+	IdFloors           []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                                    // one for each reset of the time; set by the state
+	FaceIndex          bool                   `protobuf:"varint,310,opt,name=face_index,json=faceIndex,proto3" json:"face_index,omitempty"`                                // every node keeps an HNSW index of its customers; set by the state
+	ImportingUntilNs   int64                  `protobuf:"varint,320,opt,name=importing_until_ns,json=importingUntilNs,proto3" json:"importing_until_ns,omitempty"`         // when its newest import of customers closes; set by the state
+	CreatedVersion     uint32                 `protobuf:"varint,330,opt,name=created_version,json=createdVersion,proto3" json:"created_version,omitempty"`                 // the command version that was active when it was created, from 8 on; set by the state
+	ArchivedNs         int64                  `protobuf:"varint,400,opt,name=archived_ns,json=archivedNs,proto3" json:"archived_ns,omitempty"`                             // when an import last created a subject whose retention had begun earlier; set by the state
+	LiveSinceNs        int64                  `protobuf:"varint,500,opt,name=live_since_ns,json=liveSinceNs,proto3" json:"live_since_ns,omitempty"`                        // when it met the conditions for its first real person; set by the state
+	ScreensElsewhere   bool                   `protobuf:"varint,501,opt,name=screens_elsewhere,json=screensElsewhere,proto3" json:"screens_elsewhere,omitempty"`           // two people have recorded that the bank screens in another system; set by the state
+	ListsWaivedUntilNs int64                  `protobuf:"varint,530,opt,name=lists_waived_until_ns,json=listsWaivedUntilNs,proto3" json:"lists_waived_until_ns,omitempty"` // until then, new customers need no current sanctions list; set by the state
+	HasHadTwoAdmins    bool                   `protobuf:"varint,502,opt,name=has_had_two_admins,json=hasHadTwoAdmins,proto3" json:"has_had_two_admins,omitempty"`          // set by the state
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10992,7 +11164,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11005,7 +11177,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Tenant) GetId() string {
@@ -11211,6 +11383,13 @@ func (x *Tenant) GetScreensElsewhere() bool {
 	return false
 }
 
+func (x *Tenant) GetListsWaivedUntilNs() int64 {
+	if x != nil {
+		return x.ListsWaivedUntilNs
+	}
+	return 0
+}
+
 func (x *Tenant) GetHasHadTwoAdmins() bool {
 	if x != nil {
 		return x.HasHadTwoAdmins
@@ -11245,7 +11424,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11257,7 +11436,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11270,7 +11449,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Client) GetId() string {
@@ -11410,7 +11589,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11422,7 +11601,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11435,7 +11614,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Issuer) GetId() string {
@@ -11482,7 +11661,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11494,7 +11673,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11507,7 +11686,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Subject) GetId() string {
@@ -11672,7 +11851,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11684,7 +11863,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11697,7 +11876,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -11754,7 +11933,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11766,7 +11945,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11779,7 +11958,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -11850,7 +12029,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11862,7 +12041,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11875,7 +12054,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Shards) GetTenant() string {
@@ -11910,7 +12089,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11922,7 +12101,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11935,7 +12114,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Wiped) GetNode() string {
@@ -11963,7 +12142,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11975,7 +12154,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11988,7 +12167,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -12033,7 +12212,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12045,7 +12224,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12058,7 +12237,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Ticket) GetLink() string {
@@ -12150,7 +12329,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12162,7 +12341,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12175,7 +12354,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -12217,7 +12396,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12229,7 +12408,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12242,7 +12421,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -12279,7 +12458,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12291,7 +12470,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12304,7 +12483,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -12357,7 +12536,7 @@ type ChangeWallet struct {
 
 func (x *ChangeWallet) Reset() {
 	*x = ChangeWallet{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12369,7 +12548,7 @@ func (x *ChangeWallet) String() string {
 func (*ChangeWallet) ProtoMessage() {}
 
 func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12382,7 +12561,7 @@ func (x *ChangeWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallet.ProtoReflect.Descriptor instead.
 func (*ChangeWallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ChangeWallet) GetSession() string {
@@ -12439,7 +12618,7 @@ type Wallet struct {
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12451,7 +12630,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12464,7 +12643,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Wallet) GetRequests() uint32 {
@@ -12504,7 +12683,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12516,7 +12695,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12529,7 +12708,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -12599,7 +12778,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12611,7 +12790,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12624,7 +12803,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Session) GetId() string {
@@ -13017,7 +13196,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13029,7 +13208,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13042,7 +13221,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Evidence) GetId() string {
@@ -13183,7 +13362,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13195,7 +13374,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13208,7 +13387,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Result) GetSession() string {
@@ -13255,7 +13434,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13267,7 +13446,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13280,7 +13459,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Template) GetSession() string {
@@ -13352,7 +13531,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13364,7 +13543,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13377,7 +13556,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -13418,7 +13597,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13430,7 +13609,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13443,7 +13622,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -13481,7 +13660,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13493,7 +13672,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13506,7 +13685,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -13585,7 +13764,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13597,7 +13776,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13610,7 +13789,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -13654,7 +13833,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13666,7 +13845,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13679,7 +13858,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -13728,7 +13907,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13740,7 +13919,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13753,7 +13932,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Embedding) GetModel() string {
@@ -13786,7 +13965,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13798,7 +13977,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13811,7 +13990,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ModelPack) GetName() string {
@@ -13874,7 +14053,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13886,7 +14065,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13899,7 +14078,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -13935,7 +14114,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13947,7 +14126,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13960,7 +14139,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -14041,7 +14220,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14053,7 +14232,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14066,7 +14245,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -14124,7 +14303,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14136,7 +14315,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14149,7 +14328,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -14200,7 +14379,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14212,7 +14391,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14225,7 +14404,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -14319,7 +14498,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14331,7 +14510,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14344,7 +14523,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -14392,7 +14571,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14404,7 +14583,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14417,7 +14596,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *TrialCount) GetName() string {
@@ -14449,7 +14628,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14461,7 +14640,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14474,7 +14653,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Trial) GetPair() string {
@@ -14534,7 +14713,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14546,7 +14725,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14559,7 +14738,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Enrolment) GetList() string {
@@ -14621,7 +14800,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14633,7 +14812,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14646,7 +14825,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Blocked) GetId() string {
@@ -14719,7 +14898,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14731,7 +14910,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14744,7 +14923,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -14807,7 +14986,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14819,7 +14998,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14832,7 +15011,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -14896,7 +15075,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14908,7 +15087,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14921,7 +15100,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -14960,7 +15139,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14972,7 +15151,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14985,7 +15164,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -15035,7 +15214,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15047,7 +15226,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15060,7 +15239,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -15091,7 +15270,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15103,7 +15282,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15116,7 +15295,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Invitation) GetId() string {
@@ -15176,7 +15355,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15188,7 +15367,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15201,7 +15380,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Member) GetId() string {
@@ -15308,7 +15487,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15320,7 +15499,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15333,7 +15512,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Location) GetNode() string {
@@ -15388,7 +15567,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15400,7 +15579,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15413,7 +15592,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Webhook) GetId() string {
@@ -15523,7 +15702,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15535,7 +15714,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15548,7 +15727,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -15568,7 +15747,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15580,7 +15759,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15593,7 +15772,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -15639,7 +15818,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15651,7 +15830,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15664,7 +15843,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Notice) GetId() string {
@@ -15815,7 +15994,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15827,7 +16006,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15840,7 +16019,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -15899,7 +16078,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15911,7 +16090,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15924,7 +16103,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -15985,7 +16164,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15997,7 +16176,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16010,7 +16189,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Case) GetTenant() string {
@@ -16180,7 +16359,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16192,7 +16371,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16205,7 +16384,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Step) GetAction() string {
@@ -16338,7 +16517,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16350,7 +16529,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16363,7 +16542,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -16408,7 +16587,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16420,7 +16599,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16433,7 +16612,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *User) GetId() string {
@@ -16584,7 +16763,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16596,7 +16775,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16609,7 +16788,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Login) GetAuthn() string {
@@ -16675,7 +16854,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16687,7 +16866,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16700,7 +16879,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Provider) GetTenant() string {
@@ -16796,7 +16975,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16808,7 +16987,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16821,7 +17000,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -16840,7 +17019,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16852,7 +17031,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16865,7 +17044,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -16894,7 +17073,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16906,7 +17085,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16919,7 +17098,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -17003,7 +17182,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17015,7 +17194,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17028,7 +17207,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Group) GetName() string {
@@ -17058,7 +17237,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17070,7 +17249,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17083,7 +17262,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -17129,7 +17308,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17141,7 +17320,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17154,7 +17333,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -17210,7 +17389,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17222,7 +17401,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17235,7 +17414,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -17266,7 +17445,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17278,7 +17457,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17291,7 +17470,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -17340,7 +17519,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17352,7 +17531,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17365,7 +17544,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -17393,7 +17572,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17405,7 +17584,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17418,7 +17597,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -17448,7 +17627,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17460,7 +17639,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17473,7 +17652,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -17518,7 +17697,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17530,7 +17709,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17543,7 +17722,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -17597,7 +17776,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17609,7 +17788,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17622,7 +17801,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Standby) GetId() string {
@@ -17683,7 +17862,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17695,7 +17874,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17708,7 +17887,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -17729,7 +17908,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17741,7 +17920,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17754,7 +17933,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -17789,7 +17968,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17801,7 +17980,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17814,7 +17993,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -17848,7 +18027,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17860,7 +18039,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17873,7 +18052,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -17903,7 +18082,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17915,7 +18094,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17928,7 +18107,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -17985,7 +18164,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17997,7 +18176,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18010,7 +18189,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -18145,7 +18324,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18157,7 +18336,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18170,7 +18349,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -18213,7 +18392,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18225,7 +18404,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18238,7 +18417,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -18279,7 +18458,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18291,7 +18470,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18304,7 +18483,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -18380,7 +18559,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18392,7 +18571,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18405,7 +18584,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Backup) GetTarget() string {
@@ -18476,7 +18655,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18488,7 +18667,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18501,7 +18680,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -18527,7 +18706,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18539,7 +18718,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18552,7 +18731,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -18575,7 +18754,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18587,7 +18766,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18600,7 +18779,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -18644,7 +18823,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18656,7 +18835,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18669,7 +18848,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -18703,7 +18882,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18715,7 +18894,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18728,7 +18907,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -18756,7 +18935,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18768,7 +18947,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18781,7 +18960,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -18863,7 +19042,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18875,7 +19054,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18888,7 +19067,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -18949,7 +19128,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18961,7 +19140,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18974,7 +19153,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -18993,7 +19172,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19005,7 +19184,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19018,7 +19197,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -19044,7 +19223,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19056,7 +19235,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19069,7 +19248,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Hold) GetTenant() string {
@@ -19132,7 +19311,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19144,7 +19323,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19157,7 +19336,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -19209,7 +19388,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19221,7 +19400,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19234,7 +19413,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Policy) GetTenant() string {
@@ -19376,7 +19555,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19388,7 +19567,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19401,7 +19580,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Connector) GetName() string {
@@ -19443,7 +19622,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19455,7 +19634,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19468,7 +19647,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -19497,7 +19676,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19509,7 +19688,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19522,7 +19701,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -19565,7 +19744,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19577,7 +19756,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19590,7 +19769,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -19675,7 +19854,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19687,7 +19866,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19700,7 +19879,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -19740,7 +19919,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19752,7 +19931,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19765,7 +19944,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -19833,7 +20012,7 @@ type OpenProposal struct {
 
 func (x *OpenProposal) Reset() {
 	*x = OpenProposal{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19845,7 +20024,7 @@ func (x *OpenProposal) String() string {
 func (*OpenProposal) ProtoMessage() {}
 
 func (x *OpenProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19858,7 +20037,7 @@ func (x *OpenProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProposal.ProtoReflect.Descriptor instead.
 func (*OpenProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *OpenProposal) GetKind() string {
@@ -19912,7 +20091,7 @@ type RejectProposal struct {
 
 func (x *RejectProposal) Reset() {
 	*x = RejectProposal{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19924,7 +20103,7 @@ func (x *RejectProposal) String() string {
 func (*RejectProposal) ProtoMessage() {}
 
 func (x *RejectProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19937,7 +20116,7 @@ func (x *RejectProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectProposal.ProtoReflect.Descriptor instead.
 func (*RejectProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *RejectProposal) GetId() string {
@@ -19960,7 +20139,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19972,7 +20151,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19985,7 +20164,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -20037,7 +20216,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20049,7 +20228,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20062,7 +20241,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Quota) GetTenant() string {
@@ -20113,7 +20292,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20125,7 +20304,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20138,7 +20317,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -20189,7 +20368,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20201,7 +20380,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20214,7 +20393,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *List) GetTenant() string {
@@ -20305,7 +20484,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20317,7 +20496,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[256]
+	mi := &file_command_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20330,7 +20509,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{256}
+	return file_command_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -20358,7 +20537,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20370,7 +20549,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[257]
+	mi := &file_command_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20383,7 +20562,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{257}
+	return file_command_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -20424,7 +20603,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20436,7 +20615,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[258]
+	mi := &file_command_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20449,7 +20628,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{258}
+	return file_command_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -20576,7 +20755,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20588,7 +20767,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[259]
+	mi := &file_command_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20601,7 +20780,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{259}
+	return file_command_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *Raised) GetSession() string {
@@ -20684,7 +20863,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20696,7 +20875,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[260]
+	mi := &file_command_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20709,7 +20888,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{260}
+	return file_command_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -20751,7 +20930,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20763,7 +20942,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[261]
+	mi := &file_command_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20776,7 +20955,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{261}
+	return file_command_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *ListVersion) GetId() string {
@@ -20952,7 +21131,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20964,7 +21143,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[262]
+	mi := &file_command_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20977,7 +21156,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{262}
+	return file_command_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *ListFile) GetName() string {
@@ -21028,7 +21207,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21040,7 +21219,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[263]
+	mi := &file_command_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21053,7 +21232,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{263}
+	return file_command_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -21129,23 +21308,24 @@ func (x *Judgement) GetSecond() bool {
 // Marks are what a session's pictures say about who came.
 type Marks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Documents     [][]byte               `protobuf:"bytes,1,rep,name=documents,proto3" json:"documents,omitempty"`                                // blind indexes of issuer, type and number; new pictures add to them
-	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                         // the selfie has passed as live, or is neither a copy nor the document's holder
-	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                 // it looks like a copy, a screen or a mask
-	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`              // it is not the reference's face on file
-	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"`  // the document names somebody else than the reference
-	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`        // the document is on file with another face
-	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                   // a new selfie shows somebody else than the one that a finding is attached to
-	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                 // the selfie has a usable face, which has neither passed as live nor looks like a copy
-	SignedFace    bool                   `protobuf:"varint,440,opt,name=signed_face,json=signedFace,proto3" json:"signed_face,omitempty"`         // the selfie matches the portrait in a wallet's credential
-	ImportedFaces []string               `protobuf:"bytes,400,rep,name=imported_faces,json=importedFaces,proto3" json:"imported_faces,omitempty"` // the monitoring records whose faces have raised its suspicion
+	Documents     [][]byte               `protobuf:"bytes,1,rep,name=documents,proto3" json:"documents,omitempty"`                                 // blind indexes of issuer, type and number; new pictures add to them
+	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                          // the selfie has passed as live, or is neither a copy nor the document's holder
+	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                  // it looks like a copy, a screen or a mask
+	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`               // it is not the reference's face on file
+	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"`   // the document names somebody else than the reference
+	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`         // the document is on file with another face
+	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                    // a new selfie shows somebody else than the one that a finding is attached to
+	Unproven      bool                   `protobuf:"varint,8,opt,name=unproven,proto3" json:"unproven,omitempty"`                                  // the selfie has a usable face, which has neither passed as live nor looks like a copy
+	FollowsAttack bool                   `protobuf:"varint,530,opt,name=follows_attack,json=followsAttack,proto3" json:"follows_attack,omitempty"` // it counts as replayed only because an attack came before it
+	SignedFace    bool                   `protobuf:"varint,440,opt,name=signed_face,json=signedFace,proto3" json:"signed_face,omitempty"`          // the selfie matches the portrait in a wallet's credential
+	ImportedFaces []string               `protobuf:"bytes,400,rep,name=imported_faces,json=importedFaces,proto3" json:"imported_faces,omitempty"`  // the monitoring records whose faces have raised its suspicion
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21157,7 +21337,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[264]
+	mi := &file_command_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21170,7 +21350,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{264}
+	return file_command_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -21229,6 +21409,13 @@ func (x *Marks) GetUnproven() bool {
 	return false
 }
 
+func (x *Marks) GetFollowsAttack() bool {
+	if x != nil {
+		return x.FollowsAttack
+	}
+	return false
+}
+
 func (x *Marks) GetSignedFace() bool {
 	if x != nil {
 		return x.SignedFace
@@ -21257,7 +21444,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21269,7 +21456,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[265]
+	mi := &file_command_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21282,7 +21469,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{265}
+	return file_command_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *Past) GetApproved() bool {
@@ -21341,7 +21528,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21353,7 +21540,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[266]
+	mi := &file_command_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21366,7 +21553,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{266}
+	return file_command_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *Finding) GetSession() string {
@@ -21465,7 +21652,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21477,7 +21664,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[267]
+	mi := &file_command_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21490,7 +21677,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{267}
+	return file_command_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -21530,7 +21717,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21542,7 +21729,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[268]
+	mi := &file_command_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21555,7 +21742,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{268}
+	return file_command_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *Filing) GetSession() string {
@@ -21618,7 +21805,7 @@ type Person struct {
 
 func (x *Person) Reset() {
 	*x = Person{}
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21630,7 +21817,7 @@ func (x *Person) String() string {
 func (*Person) ProtoMessage() {}
 
 func (x *Person) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[269]
+	mi := &file_command_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21643,7 +21830,7 @@ func (x *Person) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Person.ProtoReflect.Descriptor instead.
 func (*Person) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{269}
+	return file_command_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *Person) GetRevision() uint64 {
@@ -21687,7 +21874,7 @@ type PersonEntry struct {
 
 func (x *PersonEntry) Reset() {
 	*x = PersonEntry{}
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21699,7 +21886,7 @@ func (x *PersonEntry) String() string {
 func (*PersonEntry) ProtoMessage() {}
 
 func (x *PersonEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[270]
+	mi := &file_command_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21712,7 +21899,7 @@ func (x *PersonEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonEntry.ProtoReflect.Descriptor instead.
 func (*PersonEntry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{270}
+	return file_command_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *PersonEntry) GetSession() string {
@@ -21847,7 +22034,7 @@ type PersonChange struct {
 
 func (x *PersonChange) Reset() {
 	*x = PersonChange{}
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21859,7 +22046,7 @@ func (x *PersonChange) String() string {
 func (*PersonChange) ProtoMessage() {}
 
 func (x *PersonChange) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[271]
+	mi := &file_command_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21872,7 +22059,7 @@ func (x *PersonChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonChange.ProtoReflect.Descriptor instead.
 func (*PersonChange) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{271}
+	return file_command_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *PersonChange) GetEntry() *PersonEntry {
@@ -21914,7 +22101,7 @@ type StoreRecords struct {
 
 func (x *StoreRecords) Reset() {
 	*x = StoreRecords{}
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21926,7 +22113,7 @@ func (x *StoreRecords) String() string {
 func (*StoreRecords) ProtoMessage() {}
 
 func (x *StoreRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[272]
+	mi := &file_command_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21939,7 +22126,7 @@ func (x *StoreRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRecords.ProtoReflect.Descriptor instead.
 func (*StoreRecords) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{272}
+	return file_command_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *StoreRecords) GetRecords() []*StoredRecord {
@@ -21977,7 +22164,7 @@ type StoredRecord struct {
 
 func (x *StoredRecord) Reset() {
 	*x = StoredRecord{}
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21989,7 +22176,7 @@ func (x *StoredRecord) String() string {
 func (*StoredRecord) ProtoMessage() {}
 
 func (x *StoredRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[273]
+	mi := &file_command_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22002,7 +22189,7 @@ func (x *StoredRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRecord.ProtoReflect.Descriptor instead.
 func (*StoredRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{273}
+	return file_command_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *StoredRecord) GetSubject() string {
@@ -22056,7 +22243,7 @@ type WithdrawVote struct {
 
 func (x *WithdrawVote) Reset() {
 	*x = WithdrawVote{}
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22068,7 +22255,7 @@ func (x *WithdrawVote) String() string {
 func (*WithdrawVote) ProtoMessage() {}
 
 func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[274]
+	mi := &file_command_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22081,7 +22268,7 @@ func (x *WithdrawVote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawVote.ProtoReflect.Descriptor instead.
 func (*WithdrawVote) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{274}
+	return file_command_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *WithdrawVote) GetSession() string {
@@ -22103,7 +22290,7 @@ type DismissFinding struct {
 
 func (x *DismissFinding) Reset() {
 	*x = DismissFinding{}
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22115,7 +22302,7 @@ func (x *DismissFinding) String() string {
 func (*DismissFinding) ProtoMessage() {}
 
 func (x *DismissFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[275]
+	mi := &file_command_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22128,7 +22315,7 @@ func (x *DismissFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissFinding.ProtoReflect.Descriptor instead.
 func (*DismissFinding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{275}
+	return file_command_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *DismissFinding) GetSession() string {
@@ -22171,7 +22358,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22183,7 +22370,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[276]
+	mi := &file_command_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22196,7 +22383,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{276}
+	return file_command_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -22241,7 +22428,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22253,7 +22440,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[277]
+	mi := &file_command_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22266,7 +22453,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{277}
+	return file_command_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -22367,7 +22554,7 @@ type Impostor struct {
 
 func (x *Impostor) Reset() {
 	*x = Impostor{}
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22379,7 +22566,7 @@ func (x *Impostor) String() string {
 func (*Impostor) ProtoMessage() {}
 
 func (x *Impostor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[278]
+	mi := &file_command_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22392,7 +22579,7 @@ func (x *Impostor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Impostor.ProtoReflect.Descriptor instead.
 func (*Impostor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{278}
+	return file_command_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *Impostor) GetSession() string {
@@ -22772,7 +22959,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05desks\x18\x02 \x03(\tR\x05desks\"'\n" +
 	"\vReleaseCase\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xf7\x04\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xb1\x05\n" +
 	"\n" +
 	"DecideCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
@@ -22793,7 +22980,8 @@ const file_command_proto_rawDesc = "" +
 	"compliance\x12:\n" +
 	"\achanges\x18\xca\x02 \x03(\v2\x1f.gatehouse.command.PersonChangeR\achanges\x12\x1e\n" +
 	"\n" +
-	"change_sum\x18\xcb\x02 \x01(\fR\tchangeSum\x12&\n" +
+	"change_sum\x18\xcb\x02 \x01(\fR\tchangeSum\x128\n" +
+	"\aaliases\x18\x92\x04 \x03(\v2\x1d.gatehouse.command.EntryAliasR\aaliases\x12&\n" +
 	"\x0eearlier_holder\x18\xcc\x02 \x01(\tR\rearlierHolder\"\x9b\x02\n" +
 	"\rEnterIdentity\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
@@ -23166,7 +23354,18 @@ const file_command_proto_rawDesc = "" +
 	"\tsame_face\x18\xf0\x01 \x03(\tR\bsameFace\"4\n" +
 	"\bEntryRef\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
-	"\x05entry\x18\x02 \x01(\tR\x05entry\"\x8a\x01\n" +
+	"\x05entry\x18\x02 \x01(\tR\x05entry\"L\n" +
+	"\n" +
+	"EntryAlias\x12\x12\n" +
+	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
+	"\x05entry\x18\x02 \x01(\tR\x05entry\x12\x14\n" +
+	"\x05other\x18\x03 \x01(\tR\x05other\"\x1e\n" +
+	"\n" +
+	"WaiveLists\x12\x10\n" +
+	"\x03end\x18\x01 \x01(\bR\x03end\"B\n" +
+	"\x0eResumeSessions\x12\x1a\n" +
+	"\bsessions\x18\x01 \x03(\tR\bsessions\x12\x14\n" +
+	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\x8a\x01\n" +
 	"\bJudgeHit\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\tR\x05entry\x12:\n" +
@@ -23359,7 +23558,7 @@ const file_command_proto_rawDesc = "" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
 	"\x05named\x18\t \x03(\tR\x05named\x12\x1a\n" +
 	"\bproposal\x18\n" +
-	" \x01(\tR\bproposal\"\x81\v\n" +
+	" \x01(\tR\bproposal\"\xb5\v\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -23394,7 +23593,8 @@ const file_command_proto_rawDesc = "" +
 	"\varchived_ns\x18\x90\x03 \x01(\x03R\n" +
 	"archivedNs\x12#\n" +
 	"\rlive_since_ns\x18\xf4\x03 \x01(\x03R\vliveSinceNs\x12,\n" +
-	"\x11screens_elsewhere\x18\xf5\x03 \x01(\bR\x10screensElsewhere\x12,\n" +
+	"\x11screens_elsewhere\x18\xf5\x03 \x01(\bR\x10screensElsewhere\x122\n" +
+	"\x15lists_waived_until_ns\x18\x92\x04 \x01(\x03R\x12listsWaivedUntilNs\x12,\n" +
 	"\x12has_had_two_admins\x18\xf6\x03 \x01(\bR\x0fhasHadTwoAdmins\"\xe4\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -24336,7 +24536,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xbe\x02\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xe6\x02\n" +
 	"\x05Marks\x12\x1c\n" +
 	"\tdocuments\x18\x01 \x03(\fR\tdocuments\x12\x12\n" +
 	"\x04live\x18\x02 \x01(\bR\x04live\x12\x1a\n" +
@@ -24346,7 +24546,8 @@ const file_command_proto_rawDesc = "" +
 	"\x0eother_identity\x18\x05 \x01(\bR\rotherIdentity\x12!\n" +
 	"\fother_holder\x18\x06 \x01(\bR\votherHolder\x12\x18\n" +
 	"\aswapped\x18\a \x01(\bR\aswapped\x12\x1a\n" +
-	"\bunproven\x18\b \x01(\bR\bunproven\x12 \n" +
+	"\bunproven\x18\b \x01(\bR\bunproven\x12&\n" +
+	"\x0efollows_attack\x18\x92\x04 \x01(\bR\rfollowsAttack\x12 \n" +
 	"\vsigned_face\x18\xb8\x03 \x01(\bR\n" +
 	"signedFace\x12&\n" +
 	"\x0eimported_faces\x18\x90\x03 \x03(\tR\rimportedFaces\"\x88\x01\n" +
@@ -24468,7 +24669,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xf1?\n" +
+	"\bREPEATED\x10\x03*\xe5@\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -24661,7 +24862,11 @@ const file_command_proto_rawDesc = "" +
 	"\rCHANGE_WALLET\x10\xb8\x03\x1a$\x88\xb5\x18\b\x92\xb5\x18\fChangeWallet\xa2\xb5\x18\fchangeWallet\x12?\n" +
 	"\x11PUSH_STATUS_LISTS\x10\xb9\x03\x1a'\x88\xb5\x18\b\x92\xb5\x18\fProposeTrust\xa2\xb5\x18\x0fpushStatusLists\x128\n" +
 	"\rWITHDRAW_VOTE\x10\xcb\x02\x1a$\x88\xb5\x18\b\x92\xb5\x18\fWithdrawVote\xa2\xb5\x18\fwithdrawVote\x12>\n" +
-	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding\x12>\n" +
+	"\x0fDISMISS_FINDING\x10\xcc\x02\x1a(\x88\xb5\x18\b\x92\xb5\x18\x0eDismissFinding\xa2\xb5\x18\x0edismissFinding\x122\n" +
+	"\vWAIVE_LISTS\x10\x92\x04\x1a \x88\xb5\x18\t\x92\xb5\x18\n" +
+	"WaiveLists\xa2\xb5\x18\n" +
+	"waiveLists\x12>\n" +
+	"\x0fRESUME_SESSIONS\x10\x93\x04\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eResumeSessions\xa2\xb5\x18\x0eresumeSessions\x12>\n" +
 	"\x0fREJECT_PROPOSAL\x10\xf4\x03\x1a(\x88\xb5\x18\t\x92\xb5\x18\x0eRejectProposal\xa2\xb5\x18\x0erejectProposal\x12&\n" +
 	"\aGO_LIVE\x10\x9c\x04\x1a\x18\x88\xb5\x18\t\x92\xb5\x18\x06GoLive\xa2\xb5\x18\x06goLive\x12A\n" +
 	"\x10SCREEN_ELSEWHERE\x10\x9d\x04\x1a*\x88\xb5\x18\t\x92\xb5\x18\x0fScreenElsewhere\xa2\xb5\x18\x0fscreenElsewhere:9\n" +
@@ -24685,7 +24890,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 284)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 287)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -24812,453 +25017,457 @@ var file_command_proto_goTypes = []any{
 	(*ScreeningRecord)(nil),               // 122: gatehouse.command.ScreeningRecord
 	(*JudgeHits)(nil),                     // 123: gatehouse.command.JudgeHits
 	(*EntryRef)(nil),                      // 124: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 125: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 126: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 127: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 128: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 129: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 130: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 131: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 132: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 133: gatehouse.command.MonitoredCustomer
-	(*CustomerImport)(nil),                // 134: gatehouse.command.CustomerImport
-	(*ChangeCustomerImport)(nil),          // 135: gatehouse.command.ChangeCustomerImport
-	(*ImportCustomer)(nil),                // 136: gatehouse.command.ImportCustomer
-	(*Imported)(nil),                      // 137: gatehouse.command.Imported
-	(*ImportEntry)(nil),                   // 138: gatehouse.command.ImportEntry
-	(*EndMonitoring)(nil),                 // 139: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 140: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 141: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 142: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 143: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 144: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 145: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 146: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 147: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 148: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 149: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 150: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 151: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 152: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 153: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 154: gatehouse.command.Tenant
-	(*Client)(nil),                        // 155: gatehouse.command.Client
-	(*Issuer)(nil),                        // 156: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 157: gatehouse.command.Subject
-	(*Note)(nil),                          // 158: gatehouse.command.Note
-	(*Renewal)(nil),                       // 159: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 160: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 161: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 162: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 163: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 164: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 165: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 166: gatehouse.command.ChangeTicket
-	(*ChangeWallet)(nil),                  // 167: gatehouse.command.ChangeWallet
-	(*Wallet)(nil),                        // 168: gatehouse.command.Wallet
-	(*ExtendTicket)(nil),                  // 169: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 170: gatehouse.command.Session
-	(*Evidence)(nil),                      // 171: gatehouse.command.Evidence
-	(*Result)(nil),                        // 172: gatehouse.command.Result
-	(*Template)(nil),                      // 173: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 174: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 175: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 176: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 177: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 178: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 179: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 180: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 181: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 182: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 183: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 184: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 185: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 186: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 187: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 188: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 189: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 190: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 191: gatehouse.command.Replay
-	(*Head)(nil),                          // 192: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 193: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 194: gatehouse.command.Authority
-	(*Ring)(nil),                          // 195: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 196: gatehouse.command.Invitation
-	(*Member)(nil),                        // 197: gatehouse.command.Member
-	(*Location)(nil),                      // 198: gatehouse.command.Location
-	(*Webhook)(nil),                       // 199: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 200: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 201: gatehouse.command.Secret
-	(*Notice)(nil),                        // 202: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 203: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 204: gatehouse.command.Triage
-	(*Case)(nil),                          // 205: gatehouse.command.Case
-	(*Step)(nil),                          // 206: gatehouse.command.Step
-	(*Desk)(nil),                          // 207: gatehouse.command.Desk
-	(*User)(nil),                          // 208: gatehouse.command.User
-	(*Login)(nil),                         // 209: gatehouse.command.Login
-	(*Provider)(nil),                      // 210: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 211: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 212: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 213: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 214: gatehouse.command.Group
-	(*SetTier)(nil),                       // 215: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 216: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 217: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 218: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 219: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 220: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 221: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 222: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 223: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 224: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 225: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 226: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 227: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 228: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 229: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 230: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 231: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 232: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 233: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 234: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 235: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 236: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 237: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 238: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 239: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 240: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 241: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 242: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 243: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 244: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 245: gatehouse.command.Policy
-	(*Connector)(nil),                     // 246: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 247: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 248: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 249: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 250: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 251: gatehouse.command.Unpublished
-	(*OpenProposal)(nil),                  // 252: gatehouse.command.OpenProposal
-	(*RejectProposal)(nil),                // 253: gatehouse.command.RejectProposal
-	(*Proposal)(nil),                      // 254: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 255: gatehouse.command.Quota
-	(*Usage)(nil),                         // 256: gatehouse.command.Usage
-	(*List)(nil),                          // 257: gatehouse.command.List
-	(*ListContent)(nil),                   // 258: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 259: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 260: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 261: gatehouse.command.Raised
-	(*Identity)(nil),                      // 262: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 263: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 264: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 265: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 266: gatehouse.command.Marks
-	(*Past)(nil),                          // 267: gatehouse.command.Past
-	(*Finding)(nil),                       // 268: gatehouse.command.Finding
-	(*Basis)(nil),                         // 269: gatehouse.command.Basis
-	(*Filing)(nil),                        // 270: gatehouse.command.Filing
-	(*Person)(nil),                        // 271: gatehouse.command.Person
-	(*PersonEntry)(nil),                   // 272: gatehouse.command.PersonEntry
-	(*PersonChange)(nil),                  // 273: gatehouse.command.PersonChange
-	(*StoreRecords)(nil),                  // 274: gatehouse.command.StoreRecords
-	(*StoredRecord)(nil),                  // 275: gatehouse.command.StoredRecord
-	(*WithdrawVote)(nil),                  // 276: gatehouse.command.WithdrawVote
-	(*DismissFinding)(nil),                // 277: gatehouse.command.DismissFinding
-	(*FileSessions)(nil),                  // 278: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 279: gatehouse.command.FollowUp
-	(*Impostor)(nil),                      // 280: gatehouse.command.Impostor
-	nil,                                   // 281: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 282: gatehouse.command.Event.FactsEntry
-	nil,                                   // 283: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 284: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 285: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 286: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 287: google.protobuf.FieldOptions
+	(*EntryAlias)(nil),                    // 125: gatehouse.command.EntryAlias
+	(*WaiveLists)(nil),                    // 126: gatehouse.command.WaiveLists
+	(*ResumeSessions)(nil),                // 127: gatehouse.command.ResumeSessions
+	(*JudgeHit)(nil),                      // 128: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 129: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 130: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 131: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 132: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 133: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 134: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 135: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 136: gatehouse.command.MonitoredCustomer
+	(*CustomerImport)(nil),                // 137: gatehouse.command.CustomerImport
+	(*ChangeCustomerImport)(nil),          // 138: gatehouse.command.ChangeCustomerImport
+	(*ImportCustomer)(nil),                // 139: gatehouse.command.ImportCustomer
+	(*Imported)(nil),                      // 140: gatehouse.command.Imported
+	(*ImportEntry)(nil),                   // 141: gatehouse.command.ImportEntry
+	(*EndMonitoring)(nil),                 // 142: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 143: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 144: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 145: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 146: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 147: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 148: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 149: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 150: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 151: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 152: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 153: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 154: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 155: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 156: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 157: gatehouse.command.Tenant
+	(*Client)(nil),                        // 158: gatehouse.command.Client
+	(*Issuer)(nil),                        // 159: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 160: gatehouse.command.Subject
+	(*Note)(nil),                          // 161: gatehouse.command.Note
+	(*Renewal)(nil),                       // 162: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 163: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 164: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 165: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 166: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 167: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 168: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 169: gatehouse.command.ChangeTicket
+	(*ChangeWallet)(nil),                  // 170: gatehouse.command.ChangeWallet
+	(*Wallet)(nil),                        // 171: gatehouse.command.Wallet
+	(*ExtendTicket)(nil),                  // 172: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 173: gatehouse.command.Session
+	(*Evidence)(nil),                      // 174: gatehouse.command.Evidence
+	(*Result)(nil),                        // 175: gatehouse.command.Result
+	(*Template)(nil),                      // 176: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 177: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 178: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 179: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 180: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 181: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 182: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 183: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 184: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 185: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 186: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 187: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 188: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 189: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 190: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 191: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 192: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 193: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 194: gatehouse.command.Replay
+	(*Head)(nil),                          // 195: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 196: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 197: gatehouse.command.Authority
+	(*Ring)(nil),                          // 198: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 199: gatehouse.command.Invitation
+	(*Member)(nil),                        // 200: gatehouse.command.Member
+	(*Location)(nil),                      // 201: gatehouse.command.Location
+	(*Webhook)(nil),                       // 202: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 203: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 204: gatehouse.command.Secret
+	(*Notice)(nil),                        // 205: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 206: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 207: gatehouse.command.Triage
+	(*Case)(nil),                          // 208: gatehouse.command.Case
+	(*Step)(nil),                          // 209: gatehouse.command.Step
+	(*Desk)(nil),                          // 210: gatehouse.command.Desk
+	(*User)(nil),                          // 211: gatehouse.command.User
+	(*Login)(nil),                         // 212: gatehouse.command.Login
+	(*Provider)(nil),                      // 213: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 214: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 215: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 216: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 217: gatehouse.command.Group
+	(*SetTier)(nil),                       // 218: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 219: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 220: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 221: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 222: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 223: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 224: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 225: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 226: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 227: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 228: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 229: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 230: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 231: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 232: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 233: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 234: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 235: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 236: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 237: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 238: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 239: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 240: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 241: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 242: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 243: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 244: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 245: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 246: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 247: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 248: gatehouse.command.Policy
+	(*Connector)(nil),                     // 249: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 250: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 251: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 252: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 253: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 254: gatehouse.command.Unpublished
+	(*OpenProposal)(nil),                  // 255: gatehouse.command.OpenProposal
+	(*RejectProposal)(nil),                // 256: gatehouse.command.RejectProposal
+	(*Proposal)(nil),                      // 257: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 258: gatehouse.command.Quota
+	(*Usage)(nil),                         // 259: gatehouse.command.Usage
+	(*List)(nil),                          // 260: gatehouse.command.List
+	(*ListContent)(nil),                   // 261: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 262: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 263: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 264: gatehouse.command.Raised
+	(*Identity)(nil),                      // 265: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 266: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 267: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 268: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 269: gatehouse.command.Marks
+	(*Past)(nil),                          // 270: gatehouse.command.Past
+	(*Finding)(nil),                       // 271: gatehouse.command.Finding
+	(*Basis)(nil),                         // 272: gatehouse.command.Basis
+	(*Filing)(nil),                        // 273: gatehouse.command.Filing
+	(*Person)(nil),                        // 274: gatehouse.command.Person
+	(*PersonEntry)(nil),                   // 275: gatehouse.command.PersonEntry
+	(*PersonChange)(nil),                  // 276: gatehouse.command.PersonChange
+	(*StoreRecords)(nil),                  // 277: gatehouse.command.StoreRecords
+	(*StoredRecord)(nil),                  // 278: gatehouse.command.StoredRecord
+	(*WithdrawVote)(nil),                  // 279: gatehouse.command.WithdrawVote
+	(*DismissFinding)(nil),                // 280: gatehouse.command.DismissFinding
+	(*FileSessions)(nil),                  // 281: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 282: gatehouse.command.FollowUp
+	(*Impostor)(nil),                      // 283: gatehouse.command.Impostor
+	nil,                                   // 284: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 285: gatehouse.command.Event.FactsEntry
+	nil,                                   // 286: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 287: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 288: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 289: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 290: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	281, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	282, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	180, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	194, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	154, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	155, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	154, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	155, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	180, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	284, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	285, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	183, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	197, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	157, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	158, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	157, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	158, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	183, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	154, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	157, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	180, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	183, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	155, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	170, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	157, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	171, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	158, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	173, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	160, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	174, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	171, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	133, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	174, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	136, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	122, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	269, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	173, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	171, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	171, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
-	254, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	157, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	283, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	172, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	173, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	204, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	272, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	176, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	174, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	174, // 29: gatehouse.command.Attach.parts:type_name -> gatehouse.command.Evidence
+	257, // 30: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	160, // 31: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	286, // 32: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	175, // 33: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	176, // 34: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	207, // 35: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	41,  // 36: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	39,  // 37: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	122, // 38: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	124, // 39: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	269, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	266, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	268, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	273, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
-	284, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	272, // 40: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	269, // 41: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	271, // 42: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	276, // 43: gatehouse.command.Complete.change:type_name -> gatehouse.command.PersonChange
+	287, // 44: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	41,  // 45: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	198, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	201, // 46: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	124, // 47: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	269, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
-	273, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
-	41,  // 50: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	204, // 51: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	122, // 52: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	285, // 53: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	60,  // 54: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	54,  // 55: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	54,  // 56: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	254, // 57: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
-	55,  // 58: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
-	58,  // 59: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	64,  // 60: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
-	190, // 61: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	157, // 62: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	173, // 63: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	193, // 64: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	194, // 65: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	194, // 66: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	78,  // 67: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	195, // 68: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	196, // 69: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	197, // 70: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	198, // 71: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	199, // 72: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	90,  // 73: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	208, // 74: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	209, // 75: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	95,  // 76: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	210, // 77: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	245, // 78: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	255, // 79: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	103, // 80: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	157, // 81: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 82: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 83: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	104, // 84: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	117, // 85: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	112, // 86: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 87: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 88: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	114, // 89: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	114, // 90: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	114, // 91: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 92: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 93: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	263, // 94: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	157, // 95: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	259, // 96: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 97: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	122, // 98: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	265, // 99: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	261, // 100: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	261, // 101: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	204, // 102: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	128, // 103: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	129, // 104: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	128, // 105: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	261, // 106: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	41,  // 107: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	204, // 108: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	133, // 109: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	41,  // 110: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	204, // 111: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	157, // 112: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	261, // 113: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	254, // 114: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
-	3,   // 115: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
-	254, // 116: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
-	3,   // 117: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
-	134, // 118: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
-	132, // 119: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
-	138, // 120: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
-	171, // 121: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
-	173, // 122: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
-	269, // 123: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
-	279, // 124: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
-	266, // 125: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
-	138, // 126: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
-	159, // 127: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	142, // 128: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	148, // 129: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	152, // 130: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	191, // 131: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 132: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	104, // 133: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	247, // 134: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	117, // 135: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	112, // 136: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	115, // 137: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	116, // 138: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	213, // 139: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	156, // 140: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	103, // 141: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	103, // 142: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	103, // 143: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
-	35,  // 144: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	57,  // 145: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
-	21,  // 146: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	156, // 147: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	156, // 148: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	158, // 149: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 150: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	160, // 151: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	161, // 152: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	162, // 153: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	171, // 154: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
-	162, // 155: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	171, // 156: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	163, // 157: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 158: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	266, // 159: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	267, // 160: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	168, // 161: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
-	137, // 162: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
-	3,   // 163: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	179, // 164: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	175, // 165: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	179, // 166: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	178, // 167: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	178, // 168: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	180, // 169: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	180, // 170: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 171: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	180, // 172: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	180, // 173: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	183, // 174: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	184, // 175: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	187, // 176: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	187, // 177: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	187, // 178: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	171, // 179: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 180: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	198, // 181: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	201, // 182: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	199, // 183: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	204, // 184: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 185: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	206, // 186: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	171, // 187: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	206, // 188: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 189: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	198, // 190: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	156, // 191: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	214, // 192: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	213, // 193: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	155, // 194: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	214, // 195: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	218, // 196: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	218, // 197: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	217, // 198: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	223, // 199: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	233, // 200: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	154, // 201: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	155, // 202: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	208, // 203: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	97,  // 204: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	236, // 205: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	243, // 206: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	244, // 207: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	233, // 208: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	232, // 209: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 210: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 211: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	234, // 212: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	236, // 213: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	236, // 214: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	236, // 215: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 216: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 217: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	240, // 218: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	238, // 219: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	236, // 220: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 221: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 222: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	243, // 223: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 224: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 225: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	200, // 226: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	246, // 227: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	201, // 228: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 229: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 230: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	254, // 231: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	251, // 232: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	250, // 233: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 234: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 235: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
-	3,   // 236: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	263, // 237: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	263, // 238: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	263, // 239: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	260, // 240: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	259, // 241: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	254, // 242: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	258, // 243: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	260, // 244: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
-	204, // 245: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	264, // 246: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 247: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 248: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	259, // 249: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 250: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	254, // 251: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	206, // 252: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
-	266, // 253: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	267, // 254: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	268, // 255: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	122, // 256: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	261, // 257: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	272, // 258: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
-	272, // 259: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
-	275, // 260: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
-	269, // 261: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
-	272, // 262: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
-	270, // 263: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	173, // 264: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	204, // 265: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	269, // 266: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
-	280, // 267: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
-	133, // 268: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
-	173, // 269: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
-	171, // 270: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
-	286, // 271: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	286, // 272: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	286, // 273: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	286, // 274: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	287, // 275: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 276: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	277, // [277:277] is the sub-list for method output_type
-	277, // [277:277] is the sub-list for method input_type
-	276, // [276:277] is the sub-list for extension type_name
-	271, // [271:276] is the sub-list for extension extendee
-	0,   // [0:271] is the sub-list for field type_name
+	272, // 48: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	276, // 49: gatehouse.command.DecideCase.changes:type_name -> gatehouse.command.PersonChange
+	125, // 50: gatehouse.command.DecideCase.aliases:type_name -> gatehouse.command.EntryAlias
+	41,  // 51: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	207, // 52: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	122, // 53: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	288, // 54: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	60,  // 55: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	54,  // 56: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	54,  // 57: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	257, // 58: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	55,  // 59: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
+	58,  // 60: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	64,  // 61: gatehouse.command.Finalise.tenants:type_name -> gatehouse.command.TenantChoices
+	193, // 62: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	160, // 63: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	176, // 64: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	196, // 65: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	197, // 66: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	197, // 67: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	78,  // 68: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	198, // 69: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	199, // 70: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	200, // 71: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	201, // 72: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	202, // 73: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	90,  // 74: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	211, // 75: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	212, // 76: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	95,  // 77: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	213, // 78: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	248, // 79: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	258, // 80: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	103, // 81: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	160, // 82: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 83: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 84: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	104, // 85: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	117, // 86: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	112, // 87: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 88: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 89: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	114, // 90: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	114, // 91: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	114, // 92: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 93: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 94: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	266, // 95: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	160, // 96: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	262, // 97: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 98: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	122, // 99: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	268, // 100: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	264, // 101: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	264, // 102: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	207, // 103: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	131, // 104: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	132, // 105: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	131, // 106: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	264, // 107: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	41,  // 108: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	207, // 109: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	136, // 110: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	41,  // 111: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	207, // 112: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	160, // 113: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	264, // 114: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	257, // 115: gatehouse.command.CustomerImport.proposal:type_name -> gatehouse.command.Proposal
+	3,   // 116: gatehouse.command.CustomerImport.approved_by:type_name -> gatehouse.command.Actor
+	257, // 117: gatehouse.command.CustomerImport.undo:type_name -> gatehouse.command.Proposal
+	3,   // 118: gatehouse.command.CustomerImport.undo_approved_by:type_name -> gatehouse.command.Actor
+	137, // 119: gatehouse.command.ChangeCustomerImport.of:type_name -> gatehouse.command.CustomerImport
+	135, // 120: gatehouse.command.ImportCustomer.monitor:type_name -> gatehouse.command.MonitorCustomers
+	141, // 121: gatehouse.command.ImportCustomer.entry:type_name -> gatehouse.command.ImportEntry
+	174, // 122: gatehouse.command.ImportCustomer.evidence:type_name -> gatehouse.command.Evidence
+	176, // 123: gatehouse.command.ImportCustomer.template:type_name -> gatehouse.command.Template
+	272, // 124: gatehouse.command.ImportCustomer.bases:type_name -> gatehouse.command.Basis
+	282, // 125: gatehouse.command.ImportCustomer.hold:type_name -> gatehouse.command.FollowUp
+	269, // 126: gatehouse.command.ImportCustomer.marks:type_name -> gatehouse.command.Marks
+	141, // 127: gatehouse.command.Imported.entries:type_name -> gatehouse.command.ImportEntry
+	162, // 128: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	145, // 129: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	151, // 130: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	155, // 131: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	194, // 132: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 133: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	104, // 134: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	250, // 135: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	117, // 136: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	112, // 137: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	115, // 138: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	116, // 139: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	216, // 140: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	159, // 141: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	103, // 142: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	103, // 143: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	103, // 144: gatehouse.command.Tenant.status_lists:type_name -> gatehouse.command.TrustVersion
+	35,  // 145: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	57,  // 146: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 147: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	159, // 148: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	159, // 149: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	161, // 150: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 151: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	163, // 152: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	164, // 153: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	165, // 154: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	174, // 155: gatehouse.command.ChangeWallet.evidence:type_name -> gatehouse.command.Evidence
+	165, // 156: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	174, // 157: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	166, // 158: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 159: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	269, // 160: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	270, // 161: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	171, // 162: gatehouse.command.Session.wallet:type_name -> gatehouse.command.Wallet
+	140, // 163: gatehouse.command.Session.imported:type_name -> gatehouse.command.Imported
+	3,   // 164: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	182, // 165: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	178, // 166: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	182, // 167: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	181, // 168: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	181, // 169: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	183, // 170: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	183, // 171: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 172: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	183, // 173: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	183, // 174: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	186, // 175: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	187, // 176: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	190, // 177: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	190, // 178: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	190, // 179: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	174, // 180: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 181: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	201, // 182: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	204, // 183: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	202, // 184: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	207, // 185: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 186: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	209, // 187: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	174, // 188: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	209, // 189: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 190: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	201, // 191: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	159, // 192: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	217, // 193: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	216, // 194: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	158, // 195: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	217, // 196: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	221, // 197: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	221, // 198: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	220, // 199: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	226, // 200: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	236, // 201: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	157, // 202: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	158, // 203: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	211, // 204: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	97,  // 205: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	239, // 206: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	246, // 207: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	247, // 208: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	236, // 209: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	235, // 210: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 211: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 212: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	237, // 213: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	239, // 214: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	239, // 215: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	239, // 216: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 217: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 218: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	243, // 219: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	241, // 220: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	239, // 221: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 222: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 223: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	246, // 224: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 225: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 226: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	203, // 227: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	249, // 228: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	204, // 229: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 230: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 231: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	257, // 232: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	254, // 233: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	253, // 234: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 235: gatehouse.command.OpenProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 236: gatehouse.command.OpenProposal.held:type_name -> gatehouse.command.Command
+	3,   // 237: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	266, // 238: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	266, // 239: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	266, // 240: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	263, // 241: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	262, // 242: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	257, // 243: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	261, // 244: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	263, // 245: gatehouse.command.Repeat.earlier:type_name -> gatehouse.command.Repeat
+	207, // 246: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	267, // 247: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 248: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 249: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	262, // 250: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 251: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	257, // 252: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	209, // 253: gatehouse.command.Finding.dismissals:type_name -> gatehouse.command.Step
+	269, // 254: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	270, // 255: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	271, // 256: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	122, // 257: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	264, // 258: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	275, // 259: gatehouse.command.Person.entries:type_name -> gatehouse.command.PersonEntry
+	275, // 260: gatehouse.command.PersonChange.entry:type_name -> gatehouse.command.PersonEntry
+	278, // 261: gatehouse.command.StoreRecords.records:type_name -> gatehouse.command.StoredRecord
+	272, // 262: gatehouse.command.StoredRecord.basis:type_name -> gatehouse.command.Basis
+	275, // 263: gatehouse.command.StoredRecord.entries:type_name -> gatehouse.command.PersonEntry
+	273, // 264: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	176, // 265: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	207, // 266: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	272, // 267: gatehouse.command.FollowUp.basis:type_name -> gatehouse.command.Basis
+	283, // 268: gatehouse.command.FollowUp.impostor:type_name -> gatehouse.command.Impostor
+	136, // 269: gatehouse.command.Impostor.record:type_name -> gatehouse.command.MonitoredCustomer
+	176, // 270: gatehouse.command.Impostor.template:type_name -> gatehouse.command.Template
+	174, // 271: gatehouse.command.Impostor.selfie:type_name -> gatehouse.command.Evidence
+	289, // 272: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	289, // 273: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	289, // 274: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	289, // 275: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	290, // 276: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 277: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	278, // [278:278] is the sub-list for method output_type
+	278, // [278:278] is the sub-list for method input_type
+	277, // [277:278] is the sub-list for extension type_name
+	272, // [272:277] is the sub-list for extension extendee
+	0,   // [0:272] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -25275,7 +25484,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   284,
+			NumMessages:   287,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

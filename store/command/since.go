@@ -27,18 +27,21 @@ const (
 // If package state changes how it applies an existing command, it must check the version too: see
 // rule.Context.IsVersionActive.
 var addedInVersion = addActionVersions(map[any]uint32{
-	"Client.may_vouch":          9,
-	"Finalise.tenants":          9,
-	"Finalise.trial":            9,
-	"Found.trial":               9,
-	"Session.attended_by":       9,
-	"Session.other_senders":     9,
-	"Session.vouched_by":        9,
-	"SetBranch.keeps_branch":    9,
-	"SetBranch.may_vouch":       9,
-	"Tenant.has_had_two_admins": 9,
-	"Tenant.live_since_ns":      9,
-	"Tenant.screens_elsewhere":  9,
+	"Client.may_vouch":             9,
+	"Finalise.tenants":             9,
+	"Finalise.trial":               9,
+	"DecideCase.aliases":           9,
+	"Marks.follows_attack":         9,
+	"Tenant.lists_waived_until_ns": 9,
+	"Found.trial":                  9,
+	"Session.attended_by":          9,
+	"Session.other_senders":        9,
+	"Session.vouched_by":           9,
+	"SetBranch.keeps_branch":       9,
+	"SetBranch.may_vouch":          9,
+	"Tenant.has_had_two_admins":    9,
+	"Tenant.live_since_ns":         9,
+	"Tenant.screens_elsewhere":     9,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -80,6 +80,8 @@ func (a *applier) noteCase(p *command.NoteCase) error {
 		return err
 	case len(p.Note) == 0:
 		return rule.Refuse(Malformed)
+	case AwaitsList(c): // the rules' decision deletes it
+		return rule.Refuse(CaseClosed)
 	case len(c.Comments) >= MaxNotes:
 		return rule.Refuse(TooManySteps)
 	}

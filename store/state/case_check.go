@@ -30,7 +30,7 @@ func (c *checker) checkCases(tenant string) error {
 			{r.State != CaseJoined || c.hasLeader(r), "the case follows no undecided case of the same person"},
 			{r.Follows == "" || r.State == CaseJoined || r.State == CaseDecided, "the case follows another, and is reviewed on its own"},
 			{open == row(table.Queue, queueKey(r)), "the case is open but not queued, or queued but not open"},
-			{(open && !r.Late) == row(table.Deadlines, caseDeadlineKey(r)), "the case is open without a deadline, or has a deadline but is not open"},
+			{(open && hasDeadline(r)) == row(table.Deadlines, caseDeadlineKey(r)), "the case is open without a deadline, or has a deadline but is not open"},
 			{r.Holder == nil || (open && string(c.Get(table.Claims, claimKey(r))) == r.Holder.Id), "the case's holder has no matching claim"},
 		} {
 			if err := c.Expect(e.ok, "case", at, "%s", e.what); err != nil {

@@ -29,6 +29,9 @@ func caseDeadlineKey(c *command.Case) []byte {
 	return rule.DeadlineKey(c.DueNs, deadlineCase, &command.Session{Tenant: c.Tenant, Id: c.Session})
 }
 
+// hasDeadline reports whether a case becomes overdue if it stays in its queue.
+func hasDeadline(c *command.Case) bool { return !c.Late && !AwaitsList(c) }
+
 // startReview opens a case, sets its deadline from now, and queues it.
 func (a *applier) startReview(c *command.Case) error {
 	c.State = CaseOpen
@@ -44,7 +47,7 @@ func (a *applier) startReview(c *command.Case) error {
 // enqueueCase adds a case to its queue.
 func (a *applier) enqueueCase(c *command.Case) error {
 	a.Put(table.Queue, queueKey(c), nil)
-	if !c.Late {
+	if hasDeadline(c) {
 		a.Put(table.Deadlines, caseDeadlineKey(c), nil)
 	}
 	return a.adjustQueueCounts(c, 1)
@@ -55,7 +58,7 @@ func (a *applier) dequeueCase(c *command.Case) error {
 	a.releaseClaim(c)
 	c.Assignee = ""
 	a.Del(table.Queue, queueKey(c))
-	if !c.Late {
+	if hasDeadline(c) {
 		a.Del(table.Deadlines, caseDeadlineKey(c))
 	}
 	return a.adjustQueueCounts(c, -1)

@@ -107,6 +107,9 @@ func (a *applier) requeueCase(s *command.Session, event, why string) (*command.E
 	if err != nil {
 		return nil, db.CorruptRowError(table.Cases, k, err)
 	}
+	if err := a.passToReviewers(c, nil); err != nil {
+		return nil, err
+	}
 	for _, e := range s.Evidence {
 		e.Refused, e.OnArrival = "", false // the reviewer sees whatever was uploaded
 	}
@@ -119,6 +122,9 @@ func (a *applier) deleteCase(s *command.Session) error {
 	k := table.Key(s.Tenant, s.Id)
 	c, err := db.Load[command.Case](a, table.Cases, k)
 	if errors.Is(err, ErrNotFound) {
+		if hasSafeDefaults(a) { // it may have waited for a list
+			a.deletePreviousResults(k)
+		}
 		return nil
 	}
 	if err != nil {
@@ -134,6 +140,13 @@ func (a *applier) deleteCase(s *command.Session) error {
 			return err
 		}
 	}
+	a.deletePreviousResults(k)
+	a.Del(table.Cases, k)
+	return nil
+}
+
+// deletePreviousResults deletes the superseded results of the session with the key k.
+func (a *applier) deletePreviousResults(k []byte) {
 	var all [][]byte
 	a.Scan(table.Results, append(k[:len(k):len(k)], 0), nil, func(k, _ []byte) bool {
 		all = append(all, slices.Clone(k))
@@ -142,6 +155,4 @@ func (a *applier) deleteCase(s *command.Session) error {
 	for _, earlier := range all {
 		a.Del(table.Results, earlier)
 	}
-	a.Del(table.Cases, k)
-	return nil
 }

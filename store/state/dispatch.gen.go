@@ -302,6 +302,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.pushStatusLists(payload.(*command.ProposeTrust))
 	case command.Type_REJECT_PROPOSAL:
 		return a.rejectProposal(payload.(*command.RejectProposal))
+	case command.Type_WAIVE_LISTS:
+		return a.waiveLists(payload.(*command.WaiveLists))
+	case command.Type_RESUME_SESSIONS:
+		return a.resumeSessions(payload.(*command.ResumeSessions))
 	case command.Type_GO_LIVE:
 		return a.goLive(payload.(*command.GoLive))
 	case command.Type_SCREEN_ELSEWHERE:

@@ -102,7 +102,7 @@ func (r *Ruling) Approve(steps int, weighed []string) {
 }
 
 // Reject applies the votes that have rejected a session. isMatch means that a true match is about it, which is the
-// finding behind a rejection as listed.
+// finding behind a rejection as listed. It corrects the marks of a selfie that only an earlier attack has made a replay.
 func (r *Ruling) Reject(s *command.Session, votes []*command.Step, isMatch bool) {
 	last := votes[len(votes)-1]
 	if revokesIdentity(last.Reason) {
@@ -124,6 +124,10 @@ func (r *Ruling) Reject(s *command.Session, votes []*command.Step, isMatch bool)
 			return
 		}
 		r.Finding.Replayed = last.Reason == ReasonNotLive || last.Reason == ReasonOtherPerson && !ProvesPresenter(s)
+		if m := s.Marks; m.GetFollowsAttack() && m.Replayed && !r.Finding.Replayed { // staff take it for the fraudster's own face
+			m.Replayed = false
+			m.Unproven = true
+		}
 	case last.Reason == ReasonNotValid && (IsDoubt(r.Finding) || r.Finding.GetState() == FindingConfirmed && agreeing > 1):
 		r.end()
 	}

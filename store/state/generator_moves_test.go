@@ -65,6 +65,7 @@ func (g *generator) moves(n int) {
 		{2, g.examinationMove},
 		{3, g.dismissalMove},
 		{1, g.correctionMove},
+		{2, g.listWaitMove},
 		{2, g.authorityMove},
 		{3, g.followUpMove}, {2, g.impostorMove}, {2, g.filingMove}, {2, g.checksumMove}, {2, g.recordingMove},
 	} {
@@ -173,6 +174,10 @@ func (g *generator) decideSession(s *command.Session) {
 	if state.AwaitsRetake(s) {
 		outcome = state.InReview
 	}
+	g.decideSessionAs(s, outcome)
+}
+
+func (g *generator) decideSessionAs(s *command.Session, outcome string) {
 	c := g.complete(s.Id, s.Attempt, outcome)
 	p := decoded[command.Complete](g.t, c)
 	p.Identity, p.Screened, p.KeepNs = []byte("sealed"), g.screened(), oneOf(g, 0, day)

@@ -32,14 +32,14 @@ func (c *Clearance) IsClear() bool {
 
 // Clearance returns what stands against approving subject. sameAs is a subject that the approval would link it
 // to, or empty. True matches of the delisted entries count only as earlier matches.
-func (v *View) Clearance(tenant, subject, sameAs string, delisted []*command.EntryRef) (*Clearance, error) {
+func (v *View) Clearance(tenant, subject, sameAs string, delisted []*command.EntryRef, aliases ...*command.EntryAlias) (*Clearance, error) {
 	if !v.SupportsScreeningHistory() {
 		return &Clearance{}, nil
 	}
-	return loadClearance(v, tenant, subject, sameAs, delisted)
+	return loadClearance(v, tenant, subject, sameAs, delisted, aliases...)
 }
 
-func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*command.EntryRef) (*Clearance, error) {
+func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*command.EntryRef, aliases ...*command.EntryAlias) (*Clearance, error) {
 	person := LinkedSubjects(r, tenant, subject)
 	if sameAs != "" && !slices.Contains(person, sameAs) {
 		person = append(person, LinkedSubjects(r, tenant, sameAs)...)
@@ -76,7 +76,7 @@ func loadClearance(r db.Scanner, tenant, subject, sameAs string, delisted []*com
 	for _, h := range open {
 		c.OpenIn, unconfirmed[entryKey{h.List, h.Entry}] = cmp.Or(c.OpenIn, h.Session), true
 	}
-	others, err := matchesOfOthers(r, tenant, person, unconfirmed)
+	others, err := matchesUnderAnyName(r, tenant, person, unconfirmed, aliases)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acce
 	if rule.IsLegacy(a, sinceScreeningHistory) {
 		return acceptance{}, nil
 	}
-	held, err := loadClearance(a, a.Tenant, c.Subject, p.SameAs, p.Delisted)
+	held, err := loadClearance(a, a.Tenant, c.Subject, p.SameAs, p.Delisted, p.Aliases...)
 	switch {
 	case err != nil:
 		return acceptance{}, err

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state/internal/db"
 )
 
 // EarlierMatch is a true match that does not forbid an approval, but rules out that one person gives it.
@@ -31,6 +32,35 @@ func recategorisedMatches(all []Judged, history []*command.ScreeningRecord) (fou
 }
 
 type entryKey struct{ list, entry string }
+
+// matchesUnderAnyName is matchesOfOthers, but also finds the true matches that name an entry by its alias: rows from before version 9
+// have its id, and later ones a keyed hash. It returns them under the person's own name for the entry.
+func matchesUnderAnyName(r db.Scanner, tenant string, person []string, entries map[entryKey]bool, aliases []*command.EntryAlias) ([]EarlierMatch, error) {
+	found, err := matchesOfOthers(r, tenant, person, entries)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, alias := range aliases {
+		if !entries[entryKey{alias.GetList(), alias.GetEntry()}] {
+			continue
+		}
+		more, err := matchesOfOthers(r, tenant, person, map[entryKey]bool{{alias.List, alias.Other}: true})
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range more {
+			m.Entry = alias.Entry
+			found = append(found, m)
+		}
+	}
+	return found, nil
+}
+
+// HasTrueMatch reports whether anybody is a true match under this name of an entry.
+func (v *View) HasTrueMatch(tenant, list, entry string) bool {
+	return len(loadSharers(v, tenant, entryIndex(list, entry))) > 0
+}
 
 // contradictingJudgements returns the false positives that another customer's true match casts doubt on.
 func contradictingJudgements(all []Judged, earlier []EarlierMatch) []Judged {

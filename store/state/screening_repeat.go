@@ -204,6 +204,9 @@ func (a *applier) addReason(session, reason string, t *command.Triage) error {
 		c.Reasons = append(c.Reasons, reason)
 	}
 	c.Triage.Second = c.Triage.Second || t.GetSecond()
+	if err := a.passToReviewers(c, t); err != nil {
+		return err
+	}
 	if err := a.raiseUrgency(c, t); err != nil {
 		return err
 	}

@@ -359,7 +359,11 @@ func (a *applier) completeJob(p *command.Complete) error {
 	if p.Outcome != Approved && p.Outcome != Rejected && p.Outcome != InReview || p.Result == nil {
 		return rule.Refuse(Malformed)
 	}
-	if again && p.Outcome != InReview { // only a reviewer may decide after a retake
+	hasWaited, err := a.endWaitForList(s, p)
+	if err != nil {
+		return err
+	}
+	if again && !hasWaited && (p.Outcome != InReview || a.beginsWaitForList(p)) { // only a reviewer may decide after a retake
 		return rule.Refuse(Malformed)
 	}
 	if err := a.checkCompletionOfKind(s, p); err != nil {
@@ -389,7 +393,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	why := ""
 	if again {
-		why = "new_pictures"
+		if !hasWaited {
+			why = "new_pictures"
+		}
 		a.archiveResult(s)
 		if p.Template != nil {
 			if err := a.unenrolFace(a.Tenant, s.Id); err != nil {
@@ -397,7 +403,8 @@ func (a *applier) completeJob(p *command.Complete) error {
 			}
 		}
 	}
-	a.countResult(s, p)
+	isFirstResult := s.Outcome == "" || hasWaited
+	a.countResult(s, p, isFirstResult && !a.beginsWaitForList(p))
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
 	s.DiscardFrames, s.DiscardSelfie = p.DiscardFrames, p.DiscardSelfie
 	s.Assurance, s.Presence, s.CloningExcluded = p.Assurance, p.Presence, p.CloningExcluded
@@ -410,7 +417,11 @@ func (a *applier) completeJob(p *command.Complete) error {
 			return err
 		}
 	}
-	if p.Outcome == InReview && !rule.IsLegacy(a, sinceCases) {
+	if a.beginsWaitForList(p) {
+		if err := a.awaitList(s); err != nil {
+			return err
+		}
+	} else if p.Outcome == InReview && !rule.IsLegacy(a, sinceCases) {
 		e, err := a.openCase(s, p.Triage, a.DeriveEventID(0), why)
 		if err != nil {
 			return err
@@ -424,6 +435,10 @@ func (a *applier) completeJob(p *command.Complete) error {
 		}
 	}
 	switch {
+	case p.Template == nil && hasWaited && p.Outcome == Approved: // the face of its first decision stays
+		err = a.promoteToCustomer(s)
+	case p.Template == nil && hasWaited && p.Outcome == Rejected:
+		err = a.restoreDeadlines(s)
 	case p.Template == nil:
 	case p.Outcome == Approved || rule.IsLegacy(a, sinceApplicants):
 		err = a.enrolFace(a.Tenant, FaceListSubjects, s.Subject, p.Template)

@@ -124,13 +124,13 @@ func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]stri
 	}
 }
 
-// countResult counts a decision of the rules. Only a session's first one is a verification.
-func (a *applier) countResult(s *command.Session, p *command.Complete) {
+// countResult counts a decision of the rules. Only a session's first one that does not wait for a list is a verification.
+func (a *applier) countResult(s *command.Session, p *command.Complete, isVerification bool) {
 	if rule.IsLegacy(a, tally.SinceStatistics) {
 		return
 	}
 	tallies := []tally.Tally{tally.Of(tally.CountComputeMS, "", p.Observed.GetComputeMs())}
-	if s.Outcome != "" {
+	if !isVerification {
 		tally.Count(&a.Context, s, tallies...)
 		return
 	}

@@ -40,6 +40,9 @@ func (a *applier) withdrawConsent(subject string) error {
 		if err != nil {
 			return db.CorruptRowError(table.Sessions, table.Key(a.Tenant, id), err)
 		}
+		if err := a.stopAwaitingList(s); err != nil {
+			return err
+		}
 		if isCollecting(s) && AwaitsRetake(s) && a.IsVersionActive(sinceConsentEndsCases) {
 			if err := a.abandonRetake(s); err != nil {
 				return err

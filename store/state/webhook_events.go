@@ -50,7 +50,15 @@ func DefaultEventTypes() []string {
 func WebhookKinds() []string { return []string{KindIdentity, KindReauthentication, KindDocument} }
 
 // Receives reports whether a webhook gets events of a type about sessions of a kind. Events about a subject have no kind.
-func Receives(w *command.Webhook, event, kind string) bool {
+func (v *View) Receives(w *command.Webhook, event, kind string) bool {
+	return receives(v, w, event, kind)
+}
+
+func receives(r db.Reader, w *command.Webhook, event, kind string) bool {
+	if len(w.Kinds) == 0 && kind == KindDocument && hasSafeDefaults(r) { // a receiver would take it for a verified person
+		return false
+	}
+
 	types := w.Types
 	if len(types) == 0 {
 		types = DefaultEventTypes()
@@ -126,7 +134,7 @@ func (a *applier) notifyOfSubject(subject, what string, due []byte) error {
 }
 
 func (a *applier) enqueueForSubscribers(tenant string, n *command.Notice, kind string) error {
-	return outbox.Enqueue(&a.Context, tenant, n, func(w *command.Webhook) bool { return Receives(w, n.Type, kind) })
+	return outbox.Enqueue(&a.Context, tenant, n, func(w *command.Webhook) bool { return receives(a, w, n.Type, kind) })
 }
 
 // webhookEventID returns the event id for one change of one session. All webhooks get the same id.
@@ -140,10 +148,10 @@ func (c *checker) checkWebhooks(tenant string) error {
 }
 
 // MixedWebhooks returns the tenant's webhooks that name no kinds, if it has had document checks in the 30 days before
-// time now. A receiver that does not read an event's kind takes those for verified people.
+// time now. They get those until the cluster is finalised to version 9, and then there are none.
 func (v *View) MixedWebhooks(tenant string, now time.Time) ([]*command.Webhook, error) {
 	all, err := v.Webhooks(tenant)
-	all = slices.DeleteFunc(all, func(w *command.Webhook) bool { return len(w.Kinds) > 0 || !Receives(w, EventDecided, KindDocument) })
+	all = slices.DeleteFunc(all, func(w *command.Webhook) bool { return len(w.Kinds) > 0 || !v.Receives(w, EventDecided, KindDocument) })
 	checks := false
 	if len(all) > 0 {
 		v.Statistics(tenant, tally.AllBranches, now.AddDate(0, 0, -30), now.Add(time.Hour), func(row tally.Row) {

@@ -23,7 +23,7 @@ import (
 // TokenConfig holds the dependencies of a Service.
 type TokenConfig struct {
 	proposal.Backend
-	Allow   egress.Networks // from which signing keys may be fetched; nil means egress.PrivateNetworks
+	Allow   egress.Networks // from which signing keys may be fetched; if it is empty, Dialer has the default
 	Proxies egress.Proxies
 	Dialer  egress.Dialer
 }
@@ -38,9 +38,6 @@ type Tokens struct {
 
 // NewTokens returns a Tokens.
 func NewTokens(c TokenConfig) *Tokens {
-	if c.Allow == nil {
-		c.Allow = egress.PrivateNetworks()
-	}
 	return &Tokens{TokenConfig: c, keys: map[string]*keyCache{}}
 }
 

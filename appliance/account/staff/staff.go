@@ -46,7 +46,7 @@ const (
 // Config configures a Service. Zero fields take the defaults in parentheses.
 type Config struct {
 	proposal.Backend
-	Allow   egress.Networks // networks a provider may be in (egress.PrivateNetworks)
+	Allow   egress.Networks // networks a provider may be in (the default of Dialer)
 	Proxies egress.Proxies
 	Dialer  egress.Dialer
 	Pause   time.Duration // duration of a failed sign-in (1 s)
@@ -66,9 +66,6 @@ type Service struct {
 
 // New returns a Service. The caller must also start Run.
 func New(c Config) *Service {
-	if c.Allow == nil {
-		c.Allow = egress.PrivateNetworks()
-	}
 	if c.Pause == 0 {
 		c.Pause = failureDelay
 	}

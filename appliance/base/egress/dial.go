@@ -9,8 +9,12 @@ import (
 )
 
 // Dialer says how allowed addresses are reached. The zero value uses the host's resolver and network. Only tests set
-// its fields.
+// the fields after the first.
 type Dialer struct {
+	// OnlyNamed reports whether an empty list of networks allows nothing. Otherwise, or if it is nil, that allows the private networks.
+	// It is asked for each connection, because finalising an upgrade changes the answer.
+	OnlyNamed func() bool
+
 	Resolver *net.Resolver
 	// Intercept is called with each allowed address just before the connection, which an error prevents.
 	Intercept func(netip.AddrPort) error
@@ -18,11 +22,19 @@ type Dialer struct {
 	InMemory func(netip.AddrPort) net.Conn
 }
 
+// allowed returns the networks that are named, or else the default.
+func (d Dialer) allowed(named Networks) Networks {
+	if len(named) > 0 || (d.OnlyNamed != nil && d.OnlyNamed()) {
+		return named
+	}
+	return PrivateNetworks()
+}
+
 // Restrict returns a dial function that connects only to these networks. It checks each resolved address just before
 // the connection, so a name cannot resolve differently in between.
 func (n Networks) Restrict(d Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	sockets := &net.Dialer{Resolver: d.Resolver, Control: func(_, address string, _ syscall.RawConn) error {
-		a, err := n.CheckDestination(address)
+		a, err := d.allowed(n).CheckDestination(address)
 		if err != nil || d.Intercept == nil {
 			return err
 		}
@@ -32,7 +44,7 @@ func (n Networks) Restrict(d Dialer) func(ctx context.Context, network, address 
 		return sockets.DialContext
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		if a, err := n.CheckDestination(address); err == nil {
+		if a, err := d.allowed(n).CheckDestination(address); err == nil {
 			if c := d.InMemory(a); c != nil {
 				return c, nil
 			}

@@ -114,7 +114,7 @@ func (s Sender) CheckAddress(text string) error {
 		return bad("url must begin with https://; http:// is allowed only to the node itself (127.0.0.1)")
 	case literal && IsBlocked(a):
 		return bad("nothing may be sent to %s: it is link-local, multicast or a cloud's metadata service", a)
-	case literal && !s.networks().Allows(a):
+	case literal && !s.Dialer.allowed(s.Allow).Allows(a):
 		return bad("this node may not send to %s: its operator can allow the network with 'gatehouse run --webhook-allow'", a)
 	}
 	return nil

@@ -74,7 +74,7 @@ func (f *Failure) Text() string {
 
 // Sender sends signed messages, to allowed addresses only.
 type Sender struct {
-	Allow     Networks // nil means PrivateNetworks
+	Allow     Networks // if it is empty, Dialer has the default
 	Authority string   // CA file; if empty, only the host's CAs are trusted
 	Dialer    Dialer
 }
@@ -88,13 +88,6 @@ type Message struct {
 	Body    []byte
 	// Timeout bounds the whole attempt, from the DNS lookup to the end of the response.
 	Timeout time.Duration
-}
-
-func (s Sender) networks() Networks {
-	if s.Allow == nil {
-		return PrivateNetworks()
-	}
-	return s.Allow
 }
 
 // newClient returns an HTTP client for one request. Connections are not reused, so a receiver that has moved is
@@ -111,7 +104,7 @@ func (s Sender) newClient() (*http.Client, error) {
 	}
 	return &http.Client{
 		Transport: &http.Transport{ // no Proxy: it would hide the destination from the check
-			DialContext: s.networks().Restrict(s.Dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+			DialContext: s.Allow.Restrict(s.Dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 			DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeaders,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

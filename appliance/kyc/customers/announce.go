@@ -61,7 +61,7 @@ func (s *Service) Announce(ctx context.Context) (more bool, err error) {
 func awaitsAnnouncements(v *state.View, tenant string) (yes bool) {
 	hooks, _ := v.Webhooks(tenant) // the sender reports a damaged row
 	for _, w := range hooks {
-		if state.Receives(w, state.EventDue, "") {
+		if v.Receives(w, state.EventDue, "") {
 			if b, _ := v.Backlog(tenant, w.Id); b.GetWaiting() >= announceBacklog {
 				return false
 			}

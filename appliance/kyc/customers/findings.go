@@ -20,6 +20,9 @@ import (
 // FindingsOf describes the findings of a person to staff whose access has been recorded.
 func (s *Service) FindingsOf(p *standing.Standing) (all []api.Finding, err error) {
 	for _, f := range p.Findings {
+		if f, err = s.standing.WithEntryID(f); err != nil {
+			return nil, err
+		}
 		codes, err1 := s.reasonsOf(f)
 		face, err2 := state.Read(s.store.State, func(v *state.View) (string, error) { return faceToBlock(v, p, f) })
 		dismissal, err3 := s.proposedDismissal(f)

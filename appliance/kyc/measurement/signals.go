@@ -63,11 +63,12 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if m.standalone {
 		rules = rules.WithoutGallery()
 	}
-	d, err := rules.Decide(ctx, r.Signals)
+	seen := m.signalsForRules(r.Signals)
+	d, err := rules.Decide(ctx, seen)
 	if err != nil {
 		return nil, err
 	}
-	if r.Turn, err = w.explain(ctx, rules, r.Signals, d); err != nil {
+	if r.Turn, err = w.explain(ctx, rules, seen, d); err != nil {
 		return nil, err
 	}
 	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage

@@ -270,6 +270,8 @@ type Measurements struct {
 	answers []engine.Signal
 	// standalone is set if there is no gallery, so that the rules about it do not apply.
 	standalone bool
+	// takesListsAsCurrent hides from the rules that a list is too old or missing.
+	takesListsAsCurrent bool
 	// simulatedMatches names the search signals that a test tenant's specimens make fail.
 	simulatedMatches []string
 }

@@ -109,7 +109,11 @@ func (s *Store) addAbandonedAlerts(lists *screening.Service, row *command.Sessio
 		return nil, err
 	}
 	for _, a := range alerts.Standing {
-		isIt := func(h screening.Hit) bool { return h.Alert && h.List == a.List && h.Entry == a.Entry }
+		entry, err := lists.EntryID(row.Tenant, row.Subject, a.Entry)
+		if err != nil {
+			return nil, err
+		}
+		isIt := func(h screening.Hit) bool { return h.Alert && h.List == a.List && h.Entry == entry }
 		for _, id := range a.OpenIn {
 			other, err := s.Session(row.Tenant, id)
 			if err != nil {

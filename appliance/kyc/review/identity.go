@@ -105,7 +105,7 @@ func (s *Service) identityCommand(ctx context.Context, c access.Caller, row *com
 				return nil, nil, err
 			}
 		}
-		if p.Alerts, err = found.AlertRecords(u, row.Session); err != nil {
+		if p.Alerts, err = s.screening.AlertRecords(u, row.Tenant, row.Subject, row.Session, found); err != nil {
 			return nil, nil, err
 		}
 		entered.Hits = slices.DeleteFunc(found.Hits, func(h screening.Hit) bool { return !h.Alert || history.Screening.HasAlert(h) })

@@ -156,6 +156,8 @@ func ShortReason(code string) string {
 		return "Screening alert"
 	case NotScreened:
 		return "Not screened"
+	case state.ReasonAwaitsList:
+		return "Waited for a sanctions list"
 	case "screening.not_searched":
 		return "Screening incomplete"
 	case state.ReasonDoubted:

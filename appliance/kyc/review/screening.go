@@ -80,10 +80,33 @@ func (s *Service) CheckCleared(ctx context.Context, tenant, session string) (*co
 	return r.Current, nil
 }
 
+// checkListGate refuses to approve a new customer while the rules may not either.
+func (s *Service) checkListGate(ctx context.Context, tenant string, c *command.Case) error {
+	if c.State != state.CaseOpen { // the state refuses or replays the vote
+		return nil
+	}
+	row, err := s.store.Session(tenant, c.Session)
+	if err != nil || state.IsReauthentication(row) || state.IsMonitoring(row) || state.IsOnFile(row) {
+		return err
+	}
+	gate, err := s.screening.Gate(ctx, tenant)
+	if err != nil || !gate.IsClosed() {
+		return err
+	}
+	person, err := s.standing.Of(tenant, c.Subject)
+	if err != nil || person.IsCustomer() {
+		return err
+	}
+	return problem.New(problem.NotScreened, "no new customer can be approved, because %s", gate.Gap).WithAdvice(screening.GateAdvice)
+}
+
 func isUnjudged(h screening.Hit) bool { return h.Alert && h.Judged == "" }
 
 // addClearance adds to an approval what the state machine needs to weigh the person's true matches.
 func (s *Service) addClearance(ctx context.Context, row *command.Case, d Decision, p *command.DecideCase) (err error) {
+	if p.Aliases, err = s.screening.Aliases(row.Tenant, row.Subject, p.SameAs); err != nil {
+		return err
+	}
 	if p.Delisted, err = s.screening.Delisted(ctx, row.Tenant, row.Subject, p.SameAs); err != nil || d.Diligence == "" {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -118,6 +119,9 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		if d.Outcome == state.Approved {
 			p.EarlierHolder = d.EarlierHolder
 			if err := s.checkComplete(ctx, c.Tenant, append([]string{row.Session}, p.Followers...)); err != nil {
+				return nil, err
+			}
+			if err := s.checkListGate(ctx, c.Tenant, row); err != nil {
 				return nil, err
 			}
 			if p.Screened, err = s.CheckCleared(ctx, c.Tenant, row.Session); err != nil {
@@ -319,7 +323,7 @@ func (s *Service) sealNote(e *command.Event, row *command.Case, text string, val
 func (s *Service) proposeStep(ctx context.Context, c access.Caller, of string, t command.Type, p proto.Message,
 	idem *proposal.Idempotency, events ...*command.Event) (*Case, error) {
 	a, err := s.store.Propose(ctx, c, t, p, idem, events...)
-	if errors.Is(err, problem.New(problem.CaseClosed, "")) {
+	if errors.Is(err, problem.New(problem.CaseClosed, "")) || errors.Is(err, problem.New(problem.Forbidden, "")) {
 		return nil, s.caseStateError(c, of, t, err)
 	}
 	if errors.Is(err, problem.New(problem.NotClaimed, "")) {
@@ -346,6 +350,10 @@ func (s *Service) caseStateError(c access.Caller, of string, t command.Type, err
 		return err
 	}
 	switch votes := state.Votes(row); {
+	case state.AwaitsList(row):
+		return problem.New(problem.CaseClosed, "the session waits only for a current sanctions list, and the rules will then decide it").
+			WithAdvice(screening.GateAdvice)
+	case errors.Is(err, problem.New(problem.Forbidden, "")):
 	case row.State == state.CaseJoined:
 		return problem.New(problem.CaseClosed, "the case is decided together with case %s of the same customer", state.DecidingCaseID(row)).
 			WithAdvice("claim that case and decide it")

@@ -15,6 +15,8 @@ import (
 // trueMatch is a true match with its entry as the list has it now.
 type trueMatch struct {
 	state.Judged
+	stored  string      // the entry's name in the state
+	names   *entryNames // of its person
 	entry   *list.Entry // nil if the entry was removed or has expired, or its list does not apply
 	version string
 }
@@ -25,12 +27,19 @@ func (s *Service) trueMatches(ctx context.Context, tenant string, subjects ...st
 		if subject == "" {
 			continue
 		}
-		judged, err := s.Judgements(tenant, subject)
+		judged, err := s.storedJudgements(tenant, subject)
+		if err != nil {
+			return nil, err
+		}
+		if len(judged.TrueMatches()) == 0 {
+			continue
+		}
+		names, err := s.entryNames(tenant, subject)
 		if err != nil {
 			return nil, err
 		}
 		for _, j := range judged.TrueMatches() {
-			all = append(all, trueMatch{Judged: j})
+			all = append(all, trueMatch{Judged: names.open(j), stored: j.Entry, names: names})
 		}
 	}
 	if len(all) == 0 {
@@ -49,7 +58,12 @@ func (s *Service) trueMatches(ctx context.Context, tenant string, subjects ...st
 		if at < 0 {
 			continue
 		}
-		if e := snap.entry(m.List, m.Entry); e != nil && (e.Until == "" || e.Until >= s.Now().UTC().Format(time.DateOnly)) {
+		e, err := m.names.find(snap, m.List, m.stored)
+		if err != nil {
+			return nil, err
+		}
+		all[i].Entry = m.names.id(m.stored)
+		if e != nil && (e.Until == "" || e.Until >= s.Now().UTC().Format(time.DateOnly)) {
 			all[i].entry, all[i].version = e, lists[at].Active.Id
 		}
 	}
@@ -63,19 +77,25 @@ func (s *Service) Delisted(ctx context.Context, tenant string, subjects ...strin
 	all, err := s.trueMatches(ctx, tenant, subjects...)
 	for _, m := range all {
 		if m.entry == nil || m.hasChanged() && m.AcceptedIn != "" {
-			gone = append(gone, &command.EntryRef{List: m.List, Entry: m.Entry})
+			gone = append(gone, &command.EntryRef{List: m.List, Entry: m.stored})
 		}
 	}
 	return gone, err
 }
 
 // Clearance returns what stands against approving subject and linking it to sameAs, which may be empty. It also
-// returns the result of Delisted, which the approval must present.
+// returns the result of Delisted, which the approval must present. Both name the entries as the state does.
 func (s *Service) Clearance(ctx context.Context, tenant, subject, sameAs string) (c *state.Clearance, delisted []*command.EntryRef, err error) {
 	if delisted, err = s.Delisted(ctx, tenant, subject, sameAs); err != nil {
 		return nil, nil, err
 	}
-	c, err = state.Read(s.State, func(v *state.View) (*state.Clearance, error) { return v.Clearance(tenant, subject, sameAs, delisted) })
+	aliases, err := s.Aliases(tenant, subject, sameAs)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err = state.Read(s.State, func(v *state.View) (*state.Clearance, error) {
+		return v.Clearance(tenant, subject, sameAs, delisted, aliases...)
+	})
 	return c, delisted, err
 }
 

@@ -3,6 +3,7 @@ package screening
 import (
 	"bytes"
 	"cmp"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"reflect"
@@ -111,12 +112,18 @@ func (s *Service) isBeyond(tenant, subject string, h *Hit, j *command.Judgement)
 	var oldNs int64 // of the latest judgement that has not recorded its facts
 	for _, r := range history {
 		// The sum identifies the entry, which may have been judged under several of its IDs.
-		if r.List != h.List || !bytes.Equal(r.Sum, j.Sum) || r.Kind != state.RecordFalsePositive && r.Kind != state.RecordReversed {
+		if r.List != h.List || (r.Kind != state.RecordFalsePositive && r.Kind != state.RecordReversed) {
+			continue
+		}
+		if !isKeyedName(r.Entry) && !bytes.Equal(r.Sum, j.Sum) {
 			continue
 		}
 		was, err := s.openHit(tenant, r)
 		if err != nil {
 			return false, err
+		}
+		if isKeyedName(r.Entry) && was.Sum != hex.EncodeToString(j.Sum) {
+			continue
 		}
 		if judged = append(judged, was.Facts...); was.Facts == nil {
 			oldNs = max(oldNs, r.AtNs)

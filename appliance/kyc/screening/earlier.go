@@ -56,7 +56,12 @@ func (s *Service) EarlierMatches(ctx context.Context, tenant, subject string) (a
 	if err != nil {
 		return nil, err
 	}
+	names, err := s.entryNames(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
 	add := func(j state.Judged, why string) {
+		j = names.open(j)
 		all = append(all, EarlierMatch{Why: why, Subject: j.Subject, List: j.List, Entry: j.Entry, Category: cmp.Or(Category(j.Category), Sanctions),
 			By: j.By.GetId(), At: time.Unix(0, j.AtNs).UTC()})
 	}
@@ -64,7 +69,7 @@ func (s *Service) EarlierMatches(ctx context.Context, tenant, subject string) (a
 		switch {
 		case m.OfOther:
 			add(m.Judged, OtherCustomer)
-		case slices.ContainsFunc(own, func(o trueMatch) bool { return o.List == m.List && o.Entry == m.Entry && o.entry == nil }):
+		case slices.ContainsFunc(own, func(o trueMatch) bool { return o.List == m.List && o.stored == m.Entry && o.entry == nil }):
 			add(m.Judged, EntryRemoved)
 		default:
 			add(m.Judged, EntryChanged)

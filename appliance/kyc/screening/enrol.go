@@ -1,7 +1,6 @@
 package screening
 
 import (
-	"bytes"
 	"slices"
 
 	"gatehouse/appliance/base/access"
@@ -19,7 +18,12 @@ type SealedAlert struct {
 }
 
 // SealNewAlerts returns the open alerts of r that were not raised for a monitoring record before.
-func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, session string, r *Result) (all []SealedAlert, err error) {
+func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, session string, r *Result) ([]SealedAlert, error) {
+	return s.SealMovedAlerts(c, u, subject, subject, session, r)
+}
+
+// SealMovedAlerts is SealNewAlerts for a record that takes over the history of the subject from, and so its names for the entries.
+func (s *Service) SealMovedAlerts(c access.Caller, u *keys.Subject, from, subject, session string, r *Result) (all []SealedAlert, err error) {
 	alerts := r.OpenAlerts()
 	if len(alerts) == 0 {
 		return nil, nil
@@ -28,18 +32,24 @@ func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, sessi
 	if err != nil {
 		return nil, err
 	}
+	names, err := s.entryNames(c.Tenant, from)
+	if err != nil {
+		return nil, err
+	}
 	for _, h := range alerts {
 		triage, err := s.MonitoringTriage(c.Tenant, h.Category.Reason())
 		if err != nil {
 			return nil, err
 		}
-		one, err := (&customerHit{key: u, session: session, subject: subject, hit: h, triage: triage}).seal()
+		one, err := (&customerHit{key: u, session: session, subject: subject, hit: h, triage: triage, names: names}).seal()
 		if err != nil {
 			return nil, err
 		}
-		if !h.Beyond && slices.ContainsFunc(known, func(k *command.Raised) bool {
-			return k.List == one.List && k.Entry == one.Entry && bytes.Equal(k.Sum, one.Sum)
-		}) {
+		isRaised, err := names.isRaised(known, &h)
+		if err != nil {
+			return nil, err
+		}
+		if isRaised && !h.Beyond {
 			continue
 		}
 		e := proposal.Event(c, audit.ScreeningPerform, "session", session)

@@ -36,7 +36,11 @@ func (s *Service) CompleteForecasts(ctx context.Context) error {
 
 // Judge records a judgement on one hit without a case, a category or a rationale, as 0.3.0 has stored them.
 func (s *Service) Judge(ctx context.Context, c access.Caller, subject string, h *Hit, judgement string, idem *proposal.Idempotency) error {
-	sum, err := h.sum()
+	names, err := s.entryNames(c.Tenant, subject)
+	if err != nil {
+		return err
+	}
+	entry, sum, err := names.store(h)
 	if err != nil {
 		return err
 	}
@@ -45,7 +49,7 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, subject string, h 
 		return err
 	}
 
-	p := &command.JudgeHit{Subject: subject, List: h.List, Entry: h.Entry, Judgement: &command.Judgement{Sum: sum, Same: judgement == Same}}
+	p := &command.JudgeHit{Subject: subject, List: h.List, Entry: entry, Judgement: &command.Judgement{Sum: sum, Same: judgement == Same}}
 	_, err = s.Propose(ctx, c, command.Type_JUDGE_HIT, p, idem, e)
 	return err
 }

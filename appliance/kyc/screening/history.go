@@ -66,25 +66,39 @@ func (r *Result) DescribeMonitoring(status string, since time.Time) string {
 }
 
 // AlertRecords returns the history records of r's open alerts, sealed for a session. r may be nil.
-func (r *Result) AlertRecords(u *keys.Subject, session string) ([]*command.ScreeningRecord, error) {
+func (s *Service) AlertRecords(u *keys.Subject, tenant, subject, session string, r *Result) ([]*command.ScreeningRecord, error) {
 	if r == nil {
 		return nil, nil
 	}
-	return sealRecords(u, session, slices.DeleteFunc(slices.Clone(r.Hits), func(h Hit) bool { return !h.IsOpenAlert() }))
+	return s.sealRecords(u, tenant, subject, session, r.OpenAlerts())
 }
 
 // maxRecordedName keeps the records of a result small beside the result itself, which shares their log entry.
 const maxRecordedName = 120
 
 // sealRecords returns a record for each hit, with as much of it as a history shows.
-func sealRecords(u *keys.Subject, session string, hits []Hit) (all []*command.ScreeningRecord, err error) {
+func (s *Service) sealRecords(u *keys.Subject, tenant, subject, session string, hits []Hit) (all []*command.ScreeningRecord, err error) {
+	if len(hits) == 0 {
+		return nil, nil
+	}
+	names, err := s.entryNames(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, h := range hits {
-		r := &command.ScreeningRecord{List: h.List, Entry: h.Entry, Category: string(h.Category), Pep: h.PEP, Beyond: h.Beyond}
-		if r.Sum, err = h.sum(); err != nil {
+		r := &command.ScreeningRecord{List: h.List, Category: string(h.Category), Pep: h.PEP, Beyond: h.Beyond}
+		if r.Entry, r.Sum, err = names.store(&h); err != nil {
 			return nil, err
 		}
-		b, err := json.Marshal(Hit{Version: h.Version, Score: h.Score, Facts: h.facts(),
-			EntrySummary: EntrySummary{Name: clip(h.Name, maxRecordedName), Category: h.Category}})
+		b, err := json.Marshal(Hit{
+			Version:      h.Version,
+			Entry:        h.Entry,
+			Sum:          h.Sum,
+			Score:        h.Score,
+			Facts:        h.facts(),
+			EntrySummary: EntrySummary{Name: clip(h.Name, maxRecordedName), Category: h.Category},
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -125,6 +139,10 @@ func (s *Service) History(tenant, subject string) ([]Event, error) {
 	if err != nil {
 		return nil, err
 	}
+	names, err := s.entryNames(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
 	all, opened := make([]Event, len(rows)), map[string]*keys.Subject{}
 	for i, r := range rows {
 		var err error
@@ -136,6 +154,7 @@ func (s *Service) History(tenant, subject string) ([]Event, error) {
 		if all[i], err = openRecord(opened[r.Subject], r); err != nil {
 			return nil, fmt.Errorf("the screening history of %s: %w", r.Subject, err)
 		}
+		all[i].Entry = names.id(r.Entry)
 	}
 	return all, nil
 }

@@ -51,7 +51,7 @@ func (s *Service) Record(ctx context.Context, c access.Caller, v Verdict, idem *
 		return err
 	}
 	p := &command.JudgeHits{Session: v.Session, Same: v.Judgement == Same}
-	if p.Hits, err = sealRecords(u, v.Session, v.Hits); err != nil {
+	if p.Hits, err = s.sealRecords(u, c.Tenant, v.Subject, v.Session, v.Hits); err != nil {
 		return err
 	}
 	for i := range v.Hits {
@@ -122,7 +122,7 @@ func (s *Service) judgeResult(tenant, subject string, r *Result) error {
 	if subject == "" {
 		return nil
 	}
-	all, err := s.Judgements(tenant, subject)
+	all, err := s.Judgements(tenant, subject, r.Hits...)
 	if err != nil {
 		return err
 	}
@@ -148,8 +148,30 @@ func (s *Service) judgeResult(tenant, subject string, r *Result) error {
 	return nil
 }
 
-// Judgements returns the judgements of a person, under all of their subjects.
-func (s *Service) Judgements(tenant, subject string) (state.Judgements, error) {
+// Judgements returns the judgements of a person, under all of their subjects, with the ids and sums that the lists have. Those on
+// the entries of some hits get them even if the history does not have them.
+func (s *Service) Judgements(tenant, subject string, on ...Hit) (state.Judgements, error) {
+	all, err := s.storedJudgements(tenant, subject)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	names, err := s.entryNames(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range on {
+		if _, _, err := names.store(&on[i]); err != nil {
+			return nil, err
+		}
+	}
+	for i, j := range all {
+		all[i] = names.open(j)
+	}
+	return all, nil
+}
+
+func (s *Service) storedJudgements(tenant, subject string) (state.Judgements, error) {
 	return state.Read(s.State, func(v *state.View) (state.Judgements, error) { return v.Judgements(tenant, subject) })
 }
 

@@ -30,7 +30,7 @@ func (s *Service) hitEvent(c access.Caller, f *customerHit) (*command.Event, err
 
 // seal returns the hit as the state stores it.
 func (f *customerHit) seal() (*command.Raised, error) {
-	sum, err := f.hit.sum()
+	name, sum, err := f.names.store(&f.hit)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func (f *customerHit) seal() (*command.Raised, error) {
 	one := &command.Raised{
 		Session: cmp.Or(f.through, f.session),
 		List:    f.hit.List,
-		Entry:   f.hit.Entry,
+		Entry:   name,
 		Sum:     sum,
 		Beyond:  f.hit.Beyond,
 		Reason:  f.hit.Category.Reason(),

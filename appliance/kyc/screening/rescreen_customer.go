@@ -2,7 +2,6 @@ package screening
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -88,6 +87,7 @@ type customerHit struct {
 	hit     Hit
 	triage  *command.Triage
 	through string // the session whose case gets it, if that is another
+	names   *entryNames
 }
 
 // partyHit is a hit with the dates of birth of the party that it was found for.
@@ -179,7 +179,7 @@ func (s *Service) loadIdentities(t *keys.Tenant, tenant string, f *customer) (u 
 	switch {
 	case errors.Is(err, keys.ErrErased):
 		return nil, nil, nil
-	case errors.Is(err, keys.ErrSealed), errors.Is(err, keys.ErrLocked), errors.Is(err, keys.ErrUnknownKey):
+	case isKeyUnavailable(err):
 		return nil, nil, err
 	case err != nil:
 		f.unreadable = fmt.Errorf("the name cannot be read: %w", err)
@@ -199,16 +199,25 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 	inForce := func(e *list.Entry) bool {
 		return e != nil && (e.Until == "" || e.Until >= s.Now().UTC().Format(time.DateOnly))
 	}
+	names, err := s.entryNames(tenant, f.subject.Id)
+	if err != nil {
+		return nil, err
+	}
 	var shown []Hit
 	for _, h := range hits {
 		if e := snap.entry(h.List, h.Entry); inForce(e) && bar.isAlert(h.Hit, e) {
 			shown = addHit(shown, newHit(h.Hit, e, true).of(h.births))
 		}
 	}
-	for _, l := range snap.lists {
-		for _, j := range f.unaccepted {
-			if e := snap.entry(j.List, j.Entry); j.List == l.ID && inForce(e) {
-				shown = addHit(shown, newHit(match.Hit{List: l.ID, Version: l.Version, Matcher: match.Version, Entry: j.Entry}, e, true))
+	for i, j := range f.unaccepted {
+		e, err := names.find(snap, j.List, j.Entry)
+		if err != nil {
+			return nil, err
+		}
+		f.unaccepted[i] = names.open(j)
+		for _, l := range snap.lists {
+			if j.List == l.ID && inForce(e) {
+				shown = addHit(shown, newHit(match.Hit{List: l.ID, Version: l.Version, Matcher: match.Version, Entry: names.id(j.Entry)}, e, true))
 			}
 		}
 	}
@@ -220,16 +229,17 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 		return nil, err
 	}
 	for _, h := range shown {
-		raised := slices.ContainsFunc(known, func(k *command.Raised) bool {
-			return k.List == h.List && k.Entry == h.Entry && hex.EncodeToString(k.Sum) == h.Sum
-		})
+		raised, err := names.isRaised(known, &h)
+		if err != nil {
+			return nil, err
+		}
 		isSettled := h.Judged == Same && f.through.State == state.Rejected && !state.IsMonitoring(f.through)
 		if h.IsOpenAlert() && !isSettled && (!raised || f.approved || h.Beyond) {
 			triage, err := s.MonitoringTriage(tenant, h.Category.Reason())
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, customerHit{u, f.session, f.subject.Id, h, triage, f.through.Id})
+			all = append(all, customerHit{u, f.session, f.subject.Id, h, triage, f.through.Id, names})
 		}
 	}
 	return all, nil

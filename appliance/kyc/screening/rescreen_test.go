@@ -130,13 +130,15 @@ func TestRestoredEntryRevokesApproval(t *testing.T) {
 		_, err := w.lists.Propose(t.Context(), c, kind, p, nil, proposal.Event(c, audit.ReviewOpen, "case", "ses_a"))
 		must(t, err)
 	}
+	delisted, err := w.lists.Delisted(t.Context(), bank, "sub_a")
+	must(t, err)
 	for _, by := range []access.Caller{c, officer(bank, "b")} {
 		propose(by, command.Type_CLAIM_CASE, &command.ClaimCase{Session: "ses_a", Desks: []string{state.QueueCompliance}})
 		propose(by, command.Type_DECIDE_CASE, &command.DecideCase{Session: "ses_a", Outcome: state.Approved, Reason: "not_listed",
-			Screened: &command.Screened{Versions: []string{l.Active.Id}}, Delisted: []*command.EntryRef{{List: "own", Entry: "x2"}}})
+			Screened: &command.Screened{Versions: []string{l.Active.Id}}, Delisted: delisted})
 	}
 	require.Equal(t, "approved approved approved ", w.states("a", "b", "c"), "states")
-	_, err := w.lists.Undo(t.Context(), c, "own", l.Active.Id, nil)
+	_, err = w.lists.Undo(t.Context(), c, "own", l.Active.Id, nil)
 	must(t, err)
 	must(t, w.lists.Rescreen(t.Context()))
 	assert.Equal(t, "review review review ", w.states("a", "b", "c"), "states")

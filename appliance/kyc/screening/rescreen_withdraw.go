@@ -41,7 +41,12 @@ func (r *rescreenRun) withdrawHits(ctx context.Context) error {
 			if h.List != r.List {
 				continue
 			}
-			if staysRaised(h, findSuccessor(entries, h.Entry)) {
+			opened, err := r.s.openRaised(r.Tenant, h)
+			if isKeyUnavailable(err) {
+				return err
+			}
+			// A hit that cannot be read is being erased, or is left to people.
+			if err != nil || staysRaised(opened, findSuccessor(entries, opened.Entry)) {
 				continue
 			}
 			if err := r.withdrawHit(ctx, l, h); err != nil {

@@ -154,6 +154,11 @@ func (r *Assessment) knowsLookAlike(subject string) bool {
 	return slices.ContainsFunc(r.own, func(p *Standing) bool { return p.knowsLookAlike(subject) })
 }
 
+// IsOfCustomer reports whether the session is a customer's, so that its approval takes on nobody new.
+func (r *Assessment) IsOfCustomer() bool {
+	return state.IsReauthentication(r.applicant.Session) || slices.ContainsFunc(r.own, (*Standing).IsCustomer)
+}
+
 // Has reports whether there is an objection with a reason.
 func (r *Assessment) Has(reason string) bool {
 	return slices.ContainsFunc(r.Objections, func(o Objection) bool { return o.Reason == reason })

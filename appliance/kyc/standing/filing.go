@@ -295,7 +295,7 @@ func (s *Service) fillAlerts(ctx context.Context, f *command.Filing, x *command.
 		stored, err := s.Store.Screened(u, x.Tenant, x.Id)
 		if stored != nil {
 			stored.Hits = slices.DeleteFunc(stored.Hits, func(h screening.Hit) bool { return judged.On(h.List, h.Entry) != nil })
-			f.Alerts, err = stored.AlertRecords(u, x.Id)
+			f.Alerts, err = s.Screening.AlertRecords(u, x.Tenant, x.Subject, x.Id, stored)
 		}
 		return err
 	}

@@ -41,12 +41,13 @@ type Finding struct {
 	Since       time.Time
 	Subject     string
 	Source      string // the session in which it came up, or the blocklist entry; may be empty for an alert
-	List, Entry string // of an alert
+	List, Entry string // of an alert; the entry as the state names it, unless the finding is from Service.WithEntryID
 	// OfStranger means that somebody else has used the customer's reference. Overruled means that people have approved the
 	// customer in view of it. In both cases it does not count against the customer.
 	OfStranger, Overruled bool
 	KeptIn                string // the subject of the impostor's own record, if they have one
 
+	tenant     string             // of an alert
 	key        string             // the same while its strength is, also after a detachment
 	compliance bool               // only compliance may judge it
 	faces      []*command.Session // the sessions whose selfie it is attached to
@@ -81,6 +82,7 @@ func (p *Standing) addAlerts(v *state.View, u *command.Subject) error {
 	for _, a := range alerts.Standing {
 		f := &Finding{Kind: Alert, Confirmed: a.Match.GetSame(), Since: timeOf(a.SinceNs), Subject: u.Id, List: a.List, Entry: a.Entry,
 			OfStranger: a.OfStranger, compliance: true, alert: a}
+		f.tenant = u.Tenant
 		entry := sha256.Sum256([]byte(a.List + "\x00" + a.Entry))
 		f.key = fmt.Sprintf("%s/%x/%t", Alert, entry[:8], f.Confirmed)
 		for _, x := range p.Sessions {
@@ -192,6 +194,16 @@ func (p *Standing) add(f *Finding) {
 
 func reasonsPlace(session string) keys.FieldLocation {
 	return records.Place("findings", "reasons", session)
+}
+
+// WithEntryID returns a finding as people are shown it: an alert has the id of its entry.
+func (s *Service) WithEntryID(f *Finding) (_ *Finding, err error) {
+	if f == nil || f.Kind != Alert {
+		return f, nil
+	}
+	shown := *f
+	shown.Entry, err = s.Screening.EntryID(f.tenant, f.Subject, f.Entry)
+	return &shown, err
 }
 
 // Reasons returns the reason codes of a finding of the kind Fraud: the reviewer's if it is confirmed, and then those of the

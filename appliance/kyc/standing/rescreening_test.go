@@ -57,7 +57,9 @@ func alertedEntries(t *testing.T, b *banktest.Bank, subject string) (entries []s
 	alerts, err := state.Read(b.Cluster.Store.State, func(v *state.View) (state.Alerts, error) { return v.Alerts(kyctest.Bank, subject) })
 	require.NoError(t, err)
 	for _, a := range alerts.Standing {
-		entries = append(entries, a.Entry)
+		id, err := b.Screening.EntryID(kyctest.Bank, subject, a.Entry)
+		require.NoError(t, err)
+		entries = append(entries, id)
 	}
 	return entries
 }

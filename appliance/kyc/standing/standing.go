@@ -46,6 +46,7 @@ type Standing struct {
 
 	weighed              map[string]bool // the keys in Past.weighed
 	slips                []string        // rejected sessions whose finding was dismissed
+	hasEnded             bool            // the bank has ended the relationship
 	onlyStrangersAlerted bool            // so no judgement under the reference is about the customer
 }
 
@@ -73,6 +74,7 @@ func Of(v *state.View, tenant, subject string) (*Standing, error) {
 	}
 	p.findOnFile()
 	p.Status = p.status(first)
+	p.hasEnded = first.Relationship == state.RelationshipEnded
 	if u.ErasedNs != 0 || first.ErasedNs != 0 {
 		return p, nil
 	}
@@ -146,6 +148,11 @@ func (p *Standing) session(id string) *command.Session {
 		return p.Sessions[i]
 	}
 	return nil
+}
+
+// IsCustomer reports whether the bank has accepted the person, and still has a relationship with them.
+func (p *Standing) IsCustomer() bool {
+	return !p.hasEnded && slices.ContainsFunc(p.OnFile, func(x *command.Session) bool { return state.IsCleared(x) || isUndecided(x) })
 }
 
 // LosesFinding reports whether a confirmed finding would be lost with the person's data.

@@ -68,7 +68,12 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	// could keep their own out of the finding by sending an attack first.
 	isNoCustomer := c.passed(ruleset.Unique) && !c.passed(ruleset.SameFace) && !state.IsReauthentication(c.session)
 	isAttacker := c.passed(ruleset.Liveness) && (isNoCustomer || c.failed(ruleset.PossibleFace))
-	m.Replayed = m.Replayed || c.isReplay || (c.failed(ruleset.NoAttack) && !isAttacker)
+	m.Replayed = m.Replayed || c.isReplay
+	if !m.Replayed && c.failed(ruleset.NoAttack) && !isAttacker {
+		// It stops nobody until staff reject the session for a fraud other than the replay.
+		m.Replayed = true
+		m.FollowsAttack = c.hasOtherSelfie()
+	}
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
 	hasUsableFace := c.passed(ruleset.NoAttack) || c.failed(ruleset.Liveness) || c.passed(ruleset.Match) || c.failed(ruleset.Match)
 	if !m.Live && !m.Replayed && hasUsableFace {
@@ -81,6 +86,12 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	hasOtherPortrait := c.isStrangersDocument || (c.otherPortrait && c.showsHolder())
 	m.OtherFace = m.OtherFace || isStolen || hasOtherPortrait
 	return m
+}
+
+// hasOtherSelfie reports whether the last selfie is not the attack that the session has seen, although it may be doubtful.
+func (c checks) hasOtherSelfie() bool {
+	live, limit := c.signal(ruleset.Liveness), c.signal(ruleset.NoAttack).Threshold
+	return c.passed(ruleset.Liveness) || (c.failed(ruleset.Liveness) && live.Value != nil && limit != nil && *live.Value >= *limit)
 }
 
 // lacksUsableSelfie reports whether a verification has no selfie that shows who has come.

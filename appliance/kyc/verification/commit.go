@@ -21,7 +21,10 @@ import (
 // commit proposes the decision and adds the face to this node's galleries. If some pictures
 // cannot be judged and nothing was found, it asks for new ones instead; then nothing is decided and nobody is enrolled.
 func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
-	mustDecide := v.hasFinding() || state.IsIncomplete(v.session)
+	if v.isResumed, err = p.isResumed(v.session); err != nil {
+		return err
+	}
+	mustDecide := v.isResumed || v.hasFinding() || state.IsIncomplete(v.session)
 	if v.unusable != nil && !mustDecide {
 		return v.unusable
 	}
@@ -62,7 +65,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		}
 	}
 	came := d.Outcome
-	if state.AwaitsRetake(row) { // the reviewer who requested the pictures decides
+	if state.AwaitsRetake(row) && !v.isResumed { // the reviewer who requested the pictures decides
 		came = state.InReview
 	}
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
@@ -90,8 +93,11 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if err := p.standing.Apply(ctx, v.assessed, u, &d, cmd); err != nil {
 		return err
 	}
+	if cmd.Outcome == state.Approved && v.gate.IsClosed() && !v.assessed.IsOfCustomer() {
+		awaitList(&d, cmd)
+	}
 	came = cmd.Outcome
-	if cmd.Alerts, err = r.Screening.AlertRecords(u, row.Id); err != nil {
+	if cmd.Alerts, err = p.screening.AlertRecords(u, row.Tenant, row.Subject, row.Id, r.Screening); err != nil {
 		return err
 	}
 	if cmd.Result.Summary, err = p.store.SealCompact(u, records.Place("results", "summary", row.Id), d); err != nil {
@@ -145,7 +151,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 			cmd.Reasons = append(cmd.Reasons, code) // new pictures do not clear a hit
 		}
 	}
-	if _, err = p.store.Propose(ctx, c, command.Type_COMPLETE, cmd, nil, events...); err == nil {
+	if _, err = p.store.Propose(ctx, c, command.Type_COMPLETE, cmd, nil, events...); err == nil && cmd.Triage.GetDesk() != state.QueueLists {
 		p.countFinished(row.Tenant, came)
 	}
 	return err

@@ -45,6 +45,14 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 		return err
 	}
 	m = m.WithPresence(presence)
+	if !state.IsReauthentication(v.session) {
+		if v.gate, err = p.screening.Gate(ctx, v.session.Tenant); err != nil {
+			return err
+		}
+	}
+	if v.gate.Applies {
+		m = m.WithListsTakenAsCurrent()
+	}
 	v.result, err = m.WithConnectorAnswers(v.answers).WithPolicy(&v.policy.Policy).Decide(ctx, searchResult)
 	return err
 }
@@ -134,7 +142,8 @@ type AttemptLimits struct {
 	Keep      time.Duration // retention of unapproved faces; 0 means state.ApplicantRetention
 }
 
-func (a AttemptLimits) orDefault() AttemptLimits {
+// OrDefault returns the limits with the defaults in place of zeros.
+func (a AttemptLimits) OrDefault() AttemptLimits {
 	if a.Documents == 0 {
 		a.Documents = 3 // from the product's requirements
 	}

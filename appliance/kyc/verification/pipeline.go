@@ -36,6 +36,8 @@ import (
 
 // Nodes chooses the cluster node that a job is moved to.
 type Nodes interface {
+	// Assign returns the node that should take a new job.
+	Assign() string
 	// AssignOther returns another node to take a job, or this node if there is no other.
 	AssignOther() string
 }
@@ -100,7 +102,7 @@ type Pipeline struct {
 // NewPipeline returns a pipeline.
 func NewPipeline(c Config) *Pipeline {
 	return &Pipeline{store: c.Store, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries, screening: c.Screening,
-		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.orDefault(), fatal: c.Fatal,
+		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.OrDefault(), fatal: c.Fatal,
 		trust: c.Trust, standing: c.Standing, memos: NewMemos(c.Store, c.MemoBytes)}
 }
 
@@ -133,7 +135,9 @@ type verification struct {
 	applicant    *standing.Applicant
 	assessed     *standing.Assessment
 	policy       *policy.Policy
+	gate         screening.Gate
 	result       *measurement.Result
+	isResumed    bool // it has waited for a list, and the rules may still decide it
 
 	// These are of the documents that were set aside.
 	asideDocuments []*asideDocument

@@ -170,3 +170,28 @@ func TestAttackDoesNotShieldTheFaceThatFollows(t *testing.T) {
 
 	assert.True(t, state.ShowsPresenter(s.Session, nil), "whether the finding is attached to the face of the live selfie")
 }
+
+func TestFraudAfterAnAttackReachesTheCustomer(t *testing.T) {
+	for name, c := range map[string]struct {
+		reference, fault, reason string
+		want                     string
+	}{
+		"under another reference":  {"K-2", "", "several_identities", state.InReview},
+		"under their own":          {"K-1", "", state.ReasonForged, state.InReview},
+		"with a doubtful selfie":   {"K-2", ruleset.ReasonDoubtful, state.ReasonForged, state.InReview},
+		"rejected as a replay":     {"K-2", "", state.ReasonNotLive, state.Approved},
+		"rejected as another face": {"K-2", "", state.ReasonOtherPerson, state.Approved},
+		"with a second attack":     {"K-2", measurement.Replayed, state.ReasonForged, state.Approved},
+	} {
+		b := banktest.New(t)
+		own := b.Onboard("K-1", emeka)
+		s := b.Create(state.KindIdentity, c.reference)
+		putAll(t, b, s, ingrid.WithFaceOf(emeka).Passport(), attackOn(emeka))
+		s = b.Submit(s, emeka.Selfie().With(c.fault))
+		require.Equal(t, state.InReview, s.State, "%s: state of the session with the attack", name)
+		require.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "%s: re-authentication before the rejection", name)
+
+		b.Reject(b.Officer, s, c.reason)
+		assert.Equal(t, c.want, b.State(own), "%s: state of the customer", name)
+	}
+}

@@ -25,6 +25,7 @@ type Setup struct {
 	Specimens     bool            `json:"specimens,omitempty"` // it accepts them, or is a demo
 	Starter       bool            `json:"starter,omitempty"`   // it decides with the starter pack
 	Scraped       time.Time       `json:"scraped,omitzero"`    // when a monitor last read its metrics
+	Shared        SharedSettings  `json:"shared,omitempty"`    // 0.7.0 does not send it
 }
 
 // Has reports whether the node has a slot of a kind. s may be nil.

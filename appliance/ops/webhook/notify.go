@@ -37,7 +37,7 @@ type Config struct {
 	// LeaderAttempts fetches a webhook's recent attempts from the leader, if that is another node.
 	LeaderAttempts func(ctx context.Context, webhook string) ([]Attempt, error)
 
-	Allow     egress.Networks // networks that events may be sent to (Private)
+	Allow     egress.Networks // networks that events may be sent to (the default of Dialer)
 	Authority string          // file of CA certificates to trust in addition to the host's
 	Dialer    egress.Dialer
 

@@ -83,7 +83,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 
 // worksOn reports whether the user works on the queue of a case.
 func (v *requestContext) worksOn(c *review.Case) bool {
-	return c.Desk != state.QueueCompliance || v.who.HasRole(access.Compliance)
+	return c.Desk == state.QueueReview || (c.Desk == state.QueueCompliance && v.who.HasRole(access.Compliance))
 }
 
 // caseSummary builds what everybody sees who opens a case.
@@ -122,6 +122,9 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 }
 
 func caseBadge(c *review.Case, s *session.Session) ui.Badge {
+	if state.AwaitsList(c.Case) {
+		return ui.Badge{Text: "Awaiting a sanctions list", Icon: "clock"}
+	}
 	if c.State == state.CaseWaiting {
 		return ui.Badge{Text: "Awaiting resubmission", Icon: "clock"}
 	}

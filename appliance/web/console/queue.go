@@ -26,7 +26,7 @@ import (
 const casesPerPage = 50
 
 func queueName(queue string) string {
-	return map[string]string{state.QueueReview: "Review", state.QueueCompliance: "Compliance"}[queue]
+	return map[string]string{state.QueueReview: "Review", state.QueueCompliance: "Compliance", state.QueueLists: "None"}[queue]
 }
 
 // refreshHeader marks the request with which a page reloads itself.

@@ -197,6 +197,10 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	if c.State == state.CaseJoined { // clients generated for 0.3.0 fail on a state that they do not know
 		out.State = state.CaseWaiting
 	}
+	if state.AwaitsList(c.Case) { // its queue is nobody's, and unknown to clients
+		out.State = state.CaseWaiting
+		out.Desk = state.QueueReview
+	}
 	if c.Follows != "" {
 		out.Follows = opt.Of(state.CaseID(c.Follows))
 	}

@@ -122,9 +122,6 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	if why, err := s.Screening.NotScreened(r.who.Tenant); err == nil { // a node that cannot read the settings must still answer
 		out.NotScreened = opt.Of(why)
 	}
-	if err := s.warnOfMixedWebhooks(r.who, &out); err != nil {
-		return nil, err
-	}
 	out.Forwarding = []api.Forwarding{}
 	if out.Webhooks, err = s.webhookBacklog(r.who); err != nil {
 		return nil, err

@@ -92,18 +92,15 @@ func TestWebhookLimitedToKinds(t *testing.T) {
 		return c.tenant.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/hooks"`+more+`}`))
 	}
 	add(`,"kinds":["monitoring"]`).Want(t, 400)
-	all, limited := add("").Want(t, 201).Text(t, "id"), add(`,"kinds":["identity"]`).Want(t, 201).Text(t, "id")
-	warnings := func() string { return string(c.tenant.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body) }
-	if strings.Contains(warnings(), "document checks") {
-		t.Errorf("before any document check: %s", warnings())
-	}
+	add("").Want(t, 201)
+	add(`,"kinds":["identity"]`).Want(t, 201)
+	asking := add(`,"kinds":["identity","document"]`).Want(t, 201).Text(t, "id")
 	c.branch.VerifyKind(t, "document", "K-1", appliancetest.Evidence(t).Document)
 	var listed api.Webhooks
 	c.tenant.Admin.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200).JSON(t, &listed)
-	require.Len(t, listed.Webhooks, 2, "listed.Webhooks")
+	require.Len(t, listed.Webhooks, 3, "listed.Webhooks")
 	for _, w := range listed.Webhooks {
-		events := map[string]int{all: 1, limited: 0}[w.Id]
+		events := map[string]int{asking: 1}[w.Id]
 		assert.Equal(t, events, w.Waiting, "Waiting")
-		assert.Equal(t, events > 0, strings.Contains(warnings(), w.Id+" also receives"), "whether warnings contains w.Id+ also receives: %+v", w)
 	}
 }

@@ -2,7 +2,6 @@ package rest
 
 import (
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/webhook"
@@ -89,16 +88,4 @@ func (s *Server) resendWebhook(r *request, id string, in api.ResendRequest) (*ap
 		return nil, err
 	}
 	return s.Webhooks.Resend(r.ctx, r.who, id, opt.Value(in.Events), r.idem)
-}
-
-// warnOfMixedWebhooks adds a warning for each webhook that gets document checks without having asked for them.
-func (s *Server) warnOfMixedWebhooks(c access.Caller, out *api.Status) error {
-	return s.Sources.State.View(func(v *state.View) error {
-		all, err := v.MixedWebhooks(c.Tenant, s.Now())
-		for _, w := range all {
-			out.Warnings = new(append(opt.Value(out.Warnings), "webhook "+w.Id+" also receives document checks, which a receiver may take for "+
-				"verified people: name its kinds with 'gatehouse webhook change --kind'"))
-		}
-		return err
-	})
 }

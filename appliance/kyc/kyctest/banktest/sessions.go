@@ -97,6 +97,12 @@ func (b *Bank) TryWork(s *session.Session) error {
 	return b.pipeline.Work(b.t.Context(), jobs.Job{Tenant: kyctest.Bank, Session: s.Id, Attempt: b.Cluster.Session(s.Id).Attempt})
 }
 
+// ResumeWaiting does what the leader does once a second for the sessions that wait for a list. It verifies none of them.
+func (b *Bank) ResumeWaiting() {
+	b.t.Helper()
+	require.NoError(b.t, b.pipeline.ResumeWaiting(b.t.Context()), "resuming the waiting sessions")
+}
+
 // Abandon lets the time pass until a session has expired, or the node has submitted and verified it. It returns the session as
 // compliance sees it.
 func (b *Bank) Abandon(s *session.Session) *session.Session {

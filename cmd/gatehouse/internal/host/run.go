@@ -127,7 +127,7 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 		p, err := egress.ParseNetwork(s)
 		r.config.WebhookNetworks = append(r.config.WebhookNetworks, p)
 		return err
-	}}, "webhook-allow", "send webhooks to this `NETWORK`, for example 10.1.0.0/16; may be repeated (default: private networks)")
+	}}, "webhook-allow", "reach webhooks and connectors in this `NETWORK`, such as 10.1.0.0/16; may be repeated (default: none, or private networks in a trial)")
 	fs.Var(&validatedFlag{check: func(s string) error {
 		r.config.WebhookAuthority = s
 		return egress.CheckAuthority(s)
@@ -136,7 +136,7 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 		p, err := egress.ParseNetwork(s)
 		r.config.ProviderNetworks = append(r.config.ProviderNetworks, p)
 		return err
-	}}, "provider-allow", "connect to an identity provider in this `NETWORK`; may be repeated (default: private networks)")
+	}}, "provider-allow", "connect to an identity provider in this `NETWORK`; may be repeated (default: none, or private networks in a trial)")
 	fs.Var(&validatedFlag{many: true, check: r.config.ProviderProxies.Add},
 		"provider-proxy", "reach an identity provider's host through a proxy, as `HOST=URL`; may be repeated")
 	fs.StringVar(&r.config.FontsDir, "fonts-dir", "", "`DIR` with .ttf, .otf or .ttc fonts for further scripts in PDF reports")

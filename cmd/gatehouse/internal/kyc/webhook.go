@@ -28,8 +28,7 @@ Events: session.decided, session.returned (another picture is needed), session.f
 session.expired, session.erased, session.staff_asked. Without --event, these are sent.
 Only on request: session.rectified, subject.unlinked, subject.consent_withdrawn,
 subject.due (a periodic review, or the expiry of a document).
-An approved document check verifies no person: if the receiver does not read the kind
-of each event, add --kind identity.
+A document check verifies no person, so its events are sent only with --kind document.
 
 The receiver must respond with a status from 200 to 299 within ten seconds. Otherwise
 the event is retried after 1 s, 5 s, 30 s, 5 min and 30 min, then every hour for a day.
@@ -59,7 +58,7 @@ Example:
 		Manual: `
 Replaces the URL and all that the flags say. The secret stays the same. Events that are
 waiting go to the new URL. Without --event, the default types of event are sent, and
-without --kind, those of every kind.
+without --kind, those of every kind but document.
 
 Example:
   gatehouse webhook change whk_06c2t0e6o1qk5f3b2a1s9d8f7g https://branch.bank.example/v2/hooks`,
@@ -172,7 +171,7 @@ type webhookEvents struct {
 func (e *webhookEvents) define(fs *flag.FlagSet) {
 	cli.ListVar(fs, &e.types, "event", "send this `EVENT`; may be repeated (default: the six about a session's progress)")
 	fs.BoolVar(&e.reference, "with-subject-ref", false, "add your reference for the customer to each event")
-	cli.ListVar(fs, &e.kinds, "kind", "only for sessions of this `KIND`: identity, reauthentication or document; may be repeated (default: all)")
+	cli.ListVar(fs, &e.kinds, "kind", "for sessions of this `KIND`: identity, reauthentication or document; may be repeated (default: the first two)")
 }
 
 func (e *webhookEvents) request(url string) api.WebhookRequest {
