@@ -9,6 +9,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/cluster"
 	"gatehouse/cmd/gatehouse/internal/diagnostics"
+	"gatehouse/cmd/gatehouse/internal/guide"
 	"gatehouse/cmd/gatehouse/internal/host"
 	"gatehouse/cmd/gatehouse/internal/kyc"
 	"gatehouse/cmd/gatehouse/internal/local"
@@ -63,7 +64,8 @@ func (a *app) groups() []group {
 		{verifying, "Calls to your own systems", slices.Concat(kyc.WebhookCommands(), kyc.ConnectorCommands())},
 		{compliance, "Reports and audit log", slices.Concat([]cli.Command{kyc.StatisticsCommand(), admin.TariffCommand()},
 			kyc.ReportFileCommands(), audit.AuditCommands())},
-		{access, "Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand(), admin.ReadyCommand()},
+		{access, "Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), guide.Command(), admin.StatusCommand(),
+			admin.ReadyCommand()},
 			admin.TenantExportCommands(),
 			admin.TenantCommands(), admin.TenantImportCommands(),
 			[]cli.Command{kyc.TenantCertificateCommand()},

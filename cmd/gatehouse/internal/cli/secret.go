@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -19,7 +20,7 @@ const maxSecret = 1024
 // ReadSecret reads one line from a file, or from stdin if name is "-". On a terminal it prompts without echo,
 // and asks for confirmation if twice is set.
 func ReadSecret(ctx context.Context, c *Call, name, what string, twice bool) (string, error) {
-	if name != "-" || !isTerminal() {
+	if name != "-" || !HasTerminal() {
 		b, err := readDecoded(name, maxSecret+2, textfile.DecodeSecret) // plus a line ending
 		if err != nil {
 			return "", err
@@ -49,7 +50,8 @@ func parseSecretLine(name string, b []byte) (string, error) {
 	return string(b), nil
 }
 
-func isTerminal() bool {
+// HasTerminal reports whether a person can answer on stdin.
+func HasTerminal() bool {
 	_, err := unix.IoctlGetTermios(int(os.Stdin.Fd()), unix.TCGETS)
 	return err == nil
 }
@@ -71,27 +73,47 @@ func promptSecret(ctx context.Context, c *Call, what string) (string, error) {
 	defer unix.IoctlSetTermios(fd, unix.TCSETS, before)
 	fmt.Fprintf(c.Err, "%s: ", what)
 	defer fmt.Fprintln(c.Err)
+	line, err := awaitLine(ctx, maxSecret+2)
+	if err != nil {
+		return "", err
+	}
+	return parseSecretLine("stdin", line)
+}
+
+// Prompt asks a question on the terminal, and returns what is typed. It shows otherwise as the answer that an empty line stands for.
+func Prompt(ctx context.Context, c *Call, question, otherwise string) (string, error) {
+	const maxAnswer = 4096 // a terminal's line
+	if otherwise != "" {
+		question += " [" + otherwise + "]"
+	}
+	fmt.Fprintf(c.Err, "%s: ", question)
+	line, err := awaitLine(ctx, maxAnswer)
+	return strings.TrimSpace(string(line)), err
+}
+
+// awaitLine reads a line from the terminal. It returns when ctx ends.
+func awaitLine(ctx context.Context, limit int) ([]byte, error) {
 	type result struct {
 		b   []byte
 		err error
 	}
 	done := make(chan result, 1)
 	go func() {
-		b, err := readLine(os.Stdin, maxSecret+2)
+		b, err := readLine(os.Stdin, limit)
 		done <- result{b, err}
 	}()
 	select {
 	case <-ctx.Done():
-		return "", ctx.Err()
+		return nil, ctx.Err()
 	case r := <-done:
 		if r.err != nil {
-			return "", Refusef("stdin", "cannot read from the terminal: %w", r.err)
+			return nil, Refusef("stdin", "cannot read from the terminal: %w", r.err)
 		}
-		return parseSecretLine("stdin", r.b)
+		return r.b, nil
 	}
 }
 
-// readLine reads one line a byte at a time, so that it consumes no input meant for the next prompt.
+// readLine reads one line a byte at a time, so that it consumes no input meant for the next prompt. It returns io.EOF if the input has ended.
 func readLine(r io.Reader, limit int) ([]byte, error) {
 	var line []byte
 	for one := make([]byte, 1); len(line) < limit; {
@@ -102,7 +124,7 @@ func readLine(r io.Reader, limit int) ([]byte, error) {
 			}
 			line = append(line, one[0])
 		}
-		if errors.Is(err, io.EOF) {
+		if errors.Is(err, io.EOF) && len(line) > 0 {
 			return line, nil
 		} else if err != nil {
 			return nil, err
