@@ -79,11 +79,18 @@ func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client stri
 	if changesVersion && !MayManage(c, row) {
 		return nil, problem.New(problem.Forbidden, "only a platform_admin can limit a platform_admin").WithField("client")
 	}
+	hasSafeDefaults, err := state.Read(s.State, func(v *state.View) (bool, error) { return v.HasSafeDefaults(), nil })
+	if err != nil {
+		return nil, err
+	}
 	was := access.Branch{Label: row.Branch, Own: row.OwnBranch}
 	l := Limits{
 		Branch:     was.WithLabel(*cmp.Or(to.Branch, &row.Branch)),
 		MinVersion: *cmp.Or(to.MinimumApiVersion, new(int(row.MinApiVersion))),
 		MayVouch:   *cmp.Or(to.MayVouch, &row.MayVouch),
+	}
+	if !hasSafeDefaults { // only Own limits the client, and a script that removes the label may not know that
+		l.Branch.Own = was.Own
 	}
 	l.Branch.Own = *cmp.Or(to.OwnBranch, &l.Branch.Own)
 	e := proposal.Event(c, audit.ClientBranch, "client", client)

@@ -73,7 +73,7 @@ func (c *Caller) SetLimits(row *command.Client, hasSafeDefaults bool) {
 	c.SetBranch(Branch{row.GetBranch(), row.GetOwnBranch()}, hasSafeDefaults)
 }
 
-// WithLabel returns b with another label. Removing the label ends Own, which needs one.
+// WithLabel returns b with another label. No form offers Own any more, so it ends with the label.
 func (b Branch) WithLabel(label string) Branch {
 	return Branch{Label: label, Own: b.Own && strings.TrimSpace(label) != ""}
 }

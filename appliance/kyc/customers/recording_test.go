@@ -96,7 +96,7 @@ func TestRulesCanAskForARecording(t *testing.T) {
 	b.Record(s, banktest.Recording(state.PartBytes+1))
 	s = b.Submit(s, banktest.Ingrid.Passport(), banktest.Ingrid.Selfie())
 	assert.Equal(t, state.Approved, s.State, "with one: %v", s.Reasons)
-	assert.Equal(t, "photo", s.Decision.Assurance.Presence, "the presence that it shows")
+	assert.Equal(t, "attended", s.Decision.Assurance.Presence, "the presence, which it does not raise")
 	assert.Equal(t, state.Approved, b.Reauthenticate("K-2", banktest.Ingrid.Selfie()).State, "a re-authentication without one")
 }
 

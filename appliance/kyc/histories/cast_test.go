@@ -146,9 +146,6 @@ var staff = map[string][]access.Caller{
 	"officer-pair":  {banktest.Staff("officer", access.Compliance), banktest.Staff("second_officer", access.Compliance)},
 }
 
-// settings lets a teller vouch for a customer with a capture link, because a challenge cannot be simulated.
-const settings = "minimum_presence: {capture_link: attended}\n"
-
 // proofSettings enables every proof that needs pictures. Wallets have histories of their own.
 const proofSettings = `proofs:
   - {by: chip, type: passport}

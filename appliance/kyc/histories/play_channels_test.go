@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 )
@@ -57,7 +56,8 @@ func (m *model) hasFiledSelfie(v *visit) bool {
 	return v.kind == state.KindIdentity && v.state == state.Approved && v.hasGoodPictures() && !v.wasRetaken && m.days-v.day < pictureDays
 }
 
-// followLink sends both pictures from the customer's phone, while a teller watches. The page would ask for poor ones again.
+// followLink sends the passport from the customer's phone. The page would ask for a poor one again. A teller uploads the selfie,
+// because a challenge cannot be simulated.
 func (w *world) followLink(s step) error {
 	v := &visit{name: s.words["NEW"], kind: state.KindIdentity, reference: referenceOf(s)}
 	v.passport, v.selfie = s.words["PASSPORT"], s.words["SELFIE"]
@@ -67,10 +67,10 @@ func (w *world) followLink(s step) error {
 
 	phone := w.openLink(v)
 	v.selfieFile = w.bank.Take(selfiePicture(v.selfie))
-	for _, file := range []banktest.Picture{passportPicture(v.passport), v.selfieFile} {
-		upload := session.Upload{Slot: file.Slot, Body: bytes.NewReader(w.bank.File(file))}
-		require.NoError(w.t, w.bank.Capture.Put(w.ctx, phone, upload), "sending the %s", file.Slot)
-	}
+	passport := passportPicture(v.passport)
+	upload := session.Upload{Slot: passport.Slot, Body: bytes.NewReader(w.bank.File(passport))}
+	require.NoError(w.t, w.bank.Capture.Put(w.ctx, phone, upload), "sending the passport")
+	require.NoError(w.t, w.bank.Put(v.session(), v.selfieFile), "uploading the selfie")
 	require.NoError(w.t, w.bank.Capture.Submit(w.ctx, phone), "submitting")
 	w.bank.Work(v.session())
 	w.observe()

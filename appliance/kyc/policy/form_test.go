@@ -56,7 +56,12 @@ func TestEverySettingHasAField(t *testing.T) {
 			}
 		}
 	}
-	want := settingPaths(reflect.TypeFor[policy.Settings](), "")
+	retired := []string{"api/minimum_version", "screening/closed_to_operators", "screening/require_rationale", "screening/second_person_for_exact_hits"}
+	want := slices.DeleteFunc(settingPaths(reflect.TypeFor[policy.Settings](), ""), func(path string) bool { return slices.Contains(retired, path) })
+	for _, origin := range ruleset.PresenceOrigins() { // they are the keys of one field
+		have = append(have, "minimum_presence/"+origin)
+	}
+	want = append(want, "minimum_presence")
 	for _, path := range want {
 		if !slices.Contains(have, path) {
 			t.Errorf("the setting %s has no field: add a row to NewForm", path)
@@ -73,7 +78,6 @@ func TestEverySettingHasAField(t *testing.T) {
 func TestFormHoldsEveryValue(t *testing.T) {
 	const more = `minimum_age: 0
 reauthentication: {max_attempts: 3}
-api: {minimum_version: 2}
 minimum_presence: {capture_link: attended, branch: attended, paper: photo, phone: challenge, web: challenge, app: challenge}
 capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}},
   other_consent_versions: [Paper-7, "2"], refuse_unknown_consent: true}

@@ -65,6 +65,7 @@ func TestMilderCategoryReopensAndApprovesNothing(t *testing.T) {
 			publish(b, c.before, emeka, ingrid, rafael)
 			b.Judge(b.Officer, cleared, emeka.Surname, "false_positive")
 			b.Approve(b.Officer, cleared, "not_listed")
+			b.Approve(b.SecondOfficer, cleared, "not_listed")
 			b.Judge(b.Officer, rejected, ingrid.Surname, "true_match")
 			kyctest.WantProblem(t, voteToAccept(t, b, b.Officer, rejected), problem.CaseClosed)
 			b.Reject(b.Officer, rejected, "listed")

@@ -140,7 +140,7 @@ func TestWithdrawnAlertGetsACase(t *testing.T) {
 	require.Equal(t, state.InReview, b.State(first), "state of the customer")
 	kyctest.WantProblem(t, b.Vote(b.Officer, first, state.Approved, "not_listed"), problem.CaseClosed)
 	b.Judge(b.Officer, first, "w-1", "false_positive")
-	b.Approve(b.Officer, first, "not_listed")
+	approveByTwo(t, b, first, "not_listed")
 	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication after the judgement")
 }
 
@@ -160,7 +160,7 @@ func TestFalsePositiveCoversOnlyItsParty(t *testing.T) {
 	b.ActivateList("w-1,person,Emeka Zoltowska,,sanctions")
 	s := b.Onboard("K-1", emeka)
 	b.Judge(b.Officer, s, "w-1", "false_positive")
-	b.Approve(b.Officer, s, "not_listed")
+	approveByTwo(t, b, s, "not_listed")
 	renewed, father := emeka, emeka
 	renewed.Number, father.Birth = "R1234567", "1950-02-03"
 	assert.Equal(t, state.Approved, b.Onboard("K-1", renewed).State, "state with a renewed passport")

@@ -192,7 +192,11 @@ func TestSessionWithoutASelfieIsNeverApproved(t *testing.T) {
 	kyctest.WantProblem(t, b.Vote(b.Officer, s, state.Approved, "confirmed"), problem.EvidenceMissing)
 
 	b.Reject(b.Officer, s, "withdrawn")
-	assert.Equal(t, state.Approved, b.Onboard("K-1", ingrid).State, "state of the namesake's next session")
+	next := b.Onboard("K-1", ingrid)
+	require.Equal(t, state.InReview, next.State, "state of the namesake's next session, whose exact hit only one officer has judged")
+	b.Approve(b.Officer, next, "not_listed")
+	b.Approve(b.SecondOfficer, next, "not_listed")
+	assert.Equal(t, state.Approved, b.State(next), "state after two votes")
 }
 
 func TestOpenSessionIsScreenedWithTheNext(t *testing.T) {

@@ -103,9 +103,9 @@ func TestScreeningInResponses(t *testing.T) {
 func TestScreenName(t *testing.T) {
 	t.Parallel()
 	_, home := newTenant(t)
-	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	reviewer, officer := home.Key(t, access.Reviewer), home.Key(t, access.Compliance)
 	ask := func(in map[string]any) *appliancetest.Response {
-		return op.Do(t, "POST", "/v1/screenings", appliancetest.JSON(in))
+		return reviewer.Do(t, "POST", "/v1/screenings", appliancetest.JSON(in))
 	}
 	var none, found screeningAnswer
 	ask(map[string]any{"name": "Utopia Trading"}).Want(t, 200).JSON(t, &none)

@@ -114,8 +114,8 @@ func TestScreeningClosedToOperators(t *testing.T) {
 	t.Parallel()
 	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	name := appliancetest.JSON(`{"name":"Utopia Trading"}`)
-	c.branch.Do(t, "POST", "/v1/screenings", name).Want(t, 200)
-	c.setSettings("screening: {closed_to_operators: true}")
+	c.branch.Do(t, "POST", "/v1/screenings", name).Want(t, 403)
+	c.setSettings("screening: {closed_to_operators: false}")
 	c.branch.Do(t, "POST", "/v1/screenings", name).Want(t, 403)
 	c.officer.Do(t, "POST", "/v1/screenings", name).Want(t, 200)
 }

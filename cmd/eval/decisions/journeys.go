@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/kyc/capture/liveness"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine/document/mrz"
@@ -87,7 +87,7 @@ func (e *evaluation) journeys(ctx context.Context) error {
 }
 
 // newBranch returns the operator of a new tenant, so that no journey meets the faces and findings of another.
-func newBranch(ctx context.Context, n *rig.Node, number int, needsChallenge bool) (*client.Client, error) {
+func newBranch(ctx context.Context, n *rig.Node, number int) (*client.Client, error) {
 	tenant, err := n.Admin.CreateTenant(ctx, "", api.TenantRequest{Organisation: fmt.Sprint("Bank ", number), Name: "administrator"})
 	if err != nil {
 		return nil, err
@@ -95,15 +95,6 @@ func newBranch(ctx context.Context, n *rig.Node, number int, needsChallenge bool
 	admin, err := n.Client(*tenant.Key)
 	if err != nil {
 		return nil, err
-	}
-	if !needsChallenge {
-		const settings = `{"document": "{format: 1, minimum_presence: {capture_link: photo}}"}`
-		c := &http.Client{Transport: n.Transport()}
-		defer c.CloseIdleConnections()
-		header := http.Header{"Authorization": {"Bearer " + *tenant.Key}, "Gatehouse-Version": {"3"}, "Content-Type": {"application/json"}}
-		if _, err := rig.Fetch(ctx, c, http.MethodPost, n.Address+"/v1/settings", header, strings.NewReader(settings)); err != nil {
-			return nil, err
-		}
 	}
 	made, err := admin.CreateClient(ctx, "", api.ClientRequest{Name: "branch", Roles: []api.Role{api.RoleOperator, api.RoleCompliance}})
 	if err != nil {
@@ -119,7 +110,7 @@ func (e *evaluation) travel(ctx context.Context, n *rig.Node, j *journey, number
 	if err != nil {
 		return err
 	}
-	branch, err := newBranch(ctx, n, number, j.performer != nil)
+	branch, err := newBranch(ctx, n, number)
 	if err != nil {
 		return err
 	}
@@ -162,6 +153,9 @@ func (e *evaluation) travel(ctx context.Context, n *rig.Node, j *journey, number
 			for _, reason := range opt.Value(session.Decision).Reasons {
 				j.steps = append(j.steps, reason.Rule)
 			}
+			if j.performer == nil && lacksOnlyChallenge(session) {
+				j.end = api.SessionStateApproved
+			}
 			return nil
 		}
 		if err := p.Refresh(ctx); err != nil {
@@ -169,6 +163,13 @@ func (e *evaluation) travel(ctx context.Context, n *rig.Node, j *journey, number
 		}
 	}
 	return fmt.Errorf("the session has not ended after %d steps", maxSteps)
+}
+
+// lacksOnlyChallenge reports whether a session would have been approved if somebody had vouched for its selfie. A journey without the
+// challenge counts as that, so that it shows what the stills alone let through.
+func lacksOnlyChallenge(s *api.Session) bool {
+	isOther := func(r api.Reason) bool { return r.Signal != ruleset.PresenceSufficient }
+	return s.State == api.SessionStateReview && !slices.ContainsFunc(opt.Value(s.Decision).Reasons, isOther)
 }
 
 func upload(ctx context.Context, p *rig.Phone, slot string, taken *picture.Picture) error {
