@@ -70,6 +70,7 @@ func (g *guide) moveKeyFile(ctx context.Context) error {
 			return err
 		}
 	}
+	g.call.Warn("if the node's flags or settings have a seal-file, change it to " + g.plan.KeyFile)
 	return nil
 }
 
